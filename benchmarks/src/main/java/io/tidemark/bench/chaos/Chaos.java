@@ -45,10 +45,6 @@ public final class Chaos {
   private static final long CALM_NANOS = MILLISECONDS.toNanos(2_500);
 
   private static final long REPORT_NANOS = SECONDS.toNanos(10);
-
-  /** At the end of a long wait, its cause may be gone. */
-  private static final long DUMP_NANOS = SECONDS.toNanos(30);
-
   private static final long SAMPLE_NANOS = SECONDS.toNanos(120);
   private static final int INTERVALS = 1_000;
   private static final long MIN_INTERVAL_NANOS = MILLISECONDS.toNanos(250);
@@ -202,7 +198,6 @@ public final class Chaos {
     health.reset();
     long calmSince = start;
     long reportedAt = start;
-    long dumpedAt = start;
     String problem = "";
     StarvedStarts starts = new StarvedStarts(Path.of("/proc"));
     long starved = 0;
@@ -216,10 +211,6 @@ public final class Chaos {
           long seconds = NANOSECONDS.toSeconds(starved);
           String note = "; a starting node has waited %d s for a processor".formatted(seconds);
           report("  waiting: " + found + (seconds > 0 ? note : ""));
-        }
-        if (now - dumpedAt >= DUMP_NANOS) {
-          dumpThreads();
-          dumpedAt = System.nanoTime();
         }
         problem = found;
         calmSince = System.nanoTime();
@@ -238,6 +229,7 @@ public final class Chaos {
     return false;
   }
 
+  /** Only when the run has failed: on busy cores, the pause can cost a node its lease. */
   private void dumpThreads() throws IOException, InterruptedException {
     nemesis.dumpThreads();
     report("  thread dumps are in the nodes' logs");
