@@ -267,7 +267,7 @@ public record LogState(
       LogState empty = restart(new LogRestarted(start), seq);
       return empty
           .with(seq, start, end, end, installed.epochs())
-          .with(seq, installed.producers(), empty.layout, empty.cleaning)
+          .with(seq, installed.producers().asPartial(), empty.layout, empty.cleaning)
           .withLocalStart(end);
     } else if (event instanceof VoteRecorded recorded) {
       return with(seq, quorum.with(recorded.vote()));
@@ -275,6 +275,10 @@ public record LogState(
       return with(seq, quorum.with(VoterSets.of(recorded.voters())));
     }
     throw new IllegalStateException("unknown event " + event);
+  }
+
+  LogState withPartialProducers(boolean partial) {
+    return partial ? with(sequenceNr, producers.asPartial(), layout, cleaning) : this;
   }
 
   LogState withLocalStart(long offset) {
@@ -316,7 +320,8 @@ public record LogState(
 
   private LogState restart(LogRestarted event, long seq) {
     return restart(event.startOffset(), LeaderEpochs.EMPTY, quorum, seq)
-        .with(cleaning.restarted(event, seq));
+        .with(cleaning.restarted(event, seq))
+        .withPartialProducers(event.startOffset() > 0 || event.cleanedHighWatermark() > 0);
   }
 
   private LogState restart(long start, LeaderEpochs newEpochs, QuorumLogState part, long seq) {

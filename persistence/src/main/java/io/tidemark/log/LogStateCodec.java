@@ -38,7 +38,8 @@ final class LogStateCodec {
         + sizeOf(state.quorum())
         + sizeOf(state.layout())
         + (versionOf(state) >= CLEANED ? sizeOf(state.cleaning()) : 0)
-        + (state.hasRemotePart() ? 8 : 0);
+        + (state.hasRemotePart() ? 8 : 0)
+        + (state.producers().isPartial() ? 1 : 0);
   }
 
   private static int sizeOf(Layout layout) {
@@ -84,6 +85,9 @@ final class LogStateCodec {
     }
     if (state.hasRemotePart()) {
       out.putLong(state.localStartOffset());
+    }
+    if (state.producers().isPartial()) {
+      out.put((byte) 1);
     }
   }
 
@@ -158,7 +162,8 @@ final class LogStateCodec {
                       Cleaning.NONE)
                   .with(f.hasRemaining() ? TransactionsCodec.get(f) : Transactions.NONE)
                   .with(version >= CLEANED ? cleaning(f) : Cleaning.NONE)
-                  .withLocalStart(version == VERSION ? f.getLong() : 0));
+                  .withLocalStart(version == VERSION ? f.getLong() : 0)
+                  .withPartialProducers(f.hasRemaining() && f.get() != 0));
     } catch (BufferUnderflowException e) {
       throw new IllegalArgumentException("log snapshot ends too early", e);
     }

@@ -46,20 +46,24 @@ public final class ProducerStates {
   }
 
   public static final ProducerStates EMPTY =
-      new ProducerStates(HashTreePMap.empty(), Transactions.NONE);
+      new ProducerStates(HashTreePMap.empty(), Transactions.NONE, false);
   private static final Verdict ACCEPT = new Verdict.Accept();
 
   private final PMap<Long, List<Batch>> producers;
 
   private final Transactions transactions;
 
-  private ProducerStates(PMap<Long, List<Batch>> producers, Transactions transactions) {
+  private final boolean partial;
+
+  private ProducerStates(
+      PMap<Long, List<Batch>> producers, Transactions transactions, boolean partial) {
+    this.partial = partial;
     this.transactions = transactions;
     this.producers = producers;
   }
 
   static ProducerStates of(Map<Long, List<Batch>> producers) {
-    return new ProducerStates(HashTreePMap.from(producers), Transactions.NONE);
+    return new ProducerStates(HashTreePMap.from(producers), Transactions.NONE, false);
   }
 
   public Transactions transactions() {
@@ -67,7 +71,19 @@ public final class ProducerStates {
   }
 
   ProducerStates with(Transactions others) {
-    return new ProducerStates(producers, others);
+    return new ProducerStates(producers, others, partial);
+  }
+
+  /**
+   * Whether an unknown producer may have written before: this replica has forgotten producers, or
+   * never had some batches. Replicas can differ in this, so {@link #equals} ignores it.
+   */
+  public boolean isPartial() {
+    return partial;
+  }
+
+  ProducerStates asPartial() {
+    return new ProducerStates(producers, transactions, true);
   }
 
   /** The producer's highest epoch in a batch or a marker; −1 for an unknown producer. */
@@ -146,7 +162,10 @@ public final class ProducerStates {
     if (known.isEmpty() && producers.size() >= MAX_PRODUCERS) {
       room = room.minusAll(longestSilent());
     }
-    return new ProducerStates(room.plus(batch.producerId(), List.of(next)), after);
+    return new ProducerStates(
+        room.plus(batch.producerId(), List.of(next)),
+        after,
+        partial || room.size() < producers.size());
   }
 
   public ProducerStates truncateFromEnd(long endOffset) {
@@ -160,7 +179,7 @@ public final class ProducerStates {
         kept = kept.plus(producer.getKey(), below);
       }
     }
-    return new ProducerStates(kept, transactions.truncateFromEnd(endOffset));
+    return new ProducerStates(kept, transactions.truncateFromEnd(endOffset), partial);
   }
 
   public ProducerStates truncateFromStart(long startOffset) {

@@ -1,7 +1,9 @@
 package io.tidemark.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Compression;
 import io.tidemark.log.LogEvent.BatchesAppended;
@@ -208,5 +210,25 @@ class RetentionTest {
 
     assertEquals(new BatchReader.Found(5, 50), find(41, 6));
     assertNull(find(51, 6));
+  }
+
+  @Test
+  void only_a_log_that_skips_batches_has_partial_producers_also_after_a_snapshot() {
+    append(10);
+    log.add(new LogStartAdvanced(1));
+    assertFalse(fromSnapshot().producers().isPartial());
+    log.add(new LogRestarted(7));
+    append(20);
+    assertTrue(fromSnapshot().producers().isPartial());
+    log.add(new LogRestarted(0));
+    assertFalse(fromSnapshot().producers().isPartial());
+    log.add(new LogRestarted(0, 3, 0));
+    assertTrue(fromSnapshot().producers().isPartial());
+  }
+
+  private LogState fromSnapshot() {
+    ByteBuffer bytes = ByteBuffer.allocate(LogStateCodec.sizeOf(log.state()));
+    LogStateCodec.encode(log.state(), bytes);
+    return LogStateCodec.decode(bytes.flip());
   }
 }

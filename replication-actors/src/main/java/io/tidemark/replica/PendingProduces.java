@@ -123,6 +123,7 @@ final class PendingProduces {
     RecordBatch batch = write.batch();
     Acks acks = write.request().acks();
     if (acks == Acks.ALL && !requireMinInsync(token, step)) {
+      firstBatches.refused(batch, producers);
       return;
     }
     TopicRestore restore = isr.view().restore();
@@ -153,9 +154,7 @@ final class PendingProduces {
       fail(token, ErrorCode.INVALID_PRODUCER_EPOCH, message, step);
     } else if (!(verdict instanceof Verdict.Accept)) {
       throw new IllegalArgumentException("unknown verdict " + verdict);
-    } else if (batch.hasProducerId()
-        && !producers.asMap().containsKey(batch.producerId())
-        && !firstBatches.admits(batch)) {
+    } else if (!firstBatches.admits(batch, producers)) {
       // All clients retry this error, and know from it that nothing was written.
       String message =
           "the leader has no batch of producer %d before sequence %d; retry from the first one that has no result"
@@ -183,6 +182,7 @@ final class PendingProduces {
     // A batch above the limit passes alone. Otherwise it could never be written.
     if ((pendingBytes > 0 && pendingBytes + batch.sizeInBytes() > settings.pendingMaxBytes())
         || forAll.size() + forLeader.size() >= MAX_WAITING) {
+      firstBatches.refused(batch, producers);
       String message =
           "the leader's disk is too slow: %d bytes and %d requests are waiting; nothing was written"
               .formatted(pendingBytes, forAll.size() + forLeader.size());

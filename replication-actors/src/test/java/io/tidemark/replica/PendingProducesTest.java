@@ -173,6 +173,35 @@ class PendingProducesTest {
     assertEquals(0, offsetOf(written));
   }
 
+  private void leadWithoutTheFirstRecords(int minInsync) {
+    scenario = new ReplicaScenario(A, B).minInsync(minInsync);
+    scenario.replica(A).startingAt(7);
+    scenario.holdController();
+    scenario.elect(A, 0, A);
+    scenario.crash(B);
+    scenario.pump();
+  }
+
+  @Test
+  void a_leader_that_never_had_a_producers_batches_takes_its_next_one_at_once() {
+    leadWithoutTheFirstRecords(1);
+    long next = write(Acks.LEADER, 7, "m");
+    scenario.pump();
+
+    assertEquals(7, offsetOf(next));
+  }
+
+  @Test
+  void such_a_leader_lets_no_batch_overtake_one_that_it_has_refused() {
+    leadWithoutTheFirstRecords(2);
+    assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(write(Acks.ALL, 7, "m")));
+    refusedOnce(8);
+    long retry = write(Acks.LEADER, 7, "m");
+    scenario.pump();
+
+    assertEquals(7, offsetOf(retry));
+  }
+
   @Test
   void sequence_numbers_wrap_to_zero_after_the_maximum() {
     refusedOnce(Integer.MAX_VALUE - 1);

@@ -117,7 +117,7 @@ public final class ReplicaScenario {
     state = new PartitionState(assignment, assignment, List.of(), -1, -1, 0, false);
   }
 
-  ReplicaScenario minInsync(int replicasInSync) {
+  public ReplicaScenario minInsync(int replicasInSync) {
     topic = TopicRules.keepingAll(replicasInSync, 1 << 20);
     return this;
   }
