@@ -53,7 +53,7 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
   private static final long IDLE_MS = TimeUnit.MINUTES.toMillis(10);
   private static final long POLL_MS = 1_000;
 
-  /** While connections wait for the end of their greeting, or for their quota. */
+  /** While connections wait for the end of their greeting, their quota, or a starting leader. */
   private static final long SHORT_POLL_MS = 10;
 
   /** Connections that wait to be served. */
@@ -73,6 +73,7 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
   private final Set<Connection> greeting = new HashSet<>();
   private final Set<Connection> throttled = new HashSet<>();
 
+  private final HeldRequests held = new HeldRequests();
   private final KeyRotation keys;
 
   /** Each belongs to a request in flight, and these are limited. */
@@ -153,6 +154,7 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
         for (int left = tasks.size(); left > 0; left--) {
           tasks.remove().run();
         }
+        held.handleDue(System.nanoTime());
         for (Connection it = answered.poll(); it != null; it = answered.poll()) {
           write(it);
           buffers.buffersChanged(it);
@@ -178,7 +180,7 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
     if (!tasks.isEmpty() || !answered.isEmpty()) {
       return 0;
     }
-    return greeting.isEmpty() && throttled.isEmpty() ? POLL_MS : SHORT_POLL_MS;
+    return greeting.isEmpty() && throttled.isEmpty() && held.isEmpty() ? POLL_MS : SHORT_POLL_MS;
   }
 
   private void register(SocketChannel socket) {
@@ -311,7 +313,9 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
     }
     muteOrUnmute(connection);
     try {
-      router.handle(receive.payload(), channelOf(connection), connection.client(), exchange);
+      held.handleOrHold(
+          connection.id(),
+          router.read(receive.payload(), channelOf(connection), connection.client(), exchange));
     } catch (RuntimeException e) {
       fail(connection, e.toString());
     }
@@ -379,6 +383,7 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
       limits.remove(connection);
       greeting.remove(connection);
       throttled.remove(connection);
+      held.closed(id);
       connection.end();
       Optional.ofNullable(connection.takeLogin()).ifPresent(ConnectionLoop::release);
       buffers.buffersChanged(connection);

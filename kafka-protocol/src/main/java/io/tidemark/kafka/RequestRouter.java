@@ -85,6 +85,7 @@ final class RequestRouter {
       new RateLimitedLogger(LoggerFactory.getLogger(RequestRouter.class));
   private final Executor network;
   private final ProduceRequests produces;
+  private final StartingLeaders starting;
   private final ApiVersionCollection versions = new ApiVersionCollection();
 
   /**
@@ -94,6 +95,7 @@ final class RequestRouter {
   RequestRouter(int brokerId, BrokerApi node, KafkaSettings settings, Executor network) {
     BrokerApi broker = new AnswersOn(network::execute, node);
     this.network = network;
+    this.starting = new StartingLeaders(brokerId, broker);
     this.handlers = new Handlers(broker);
     this.produces = new ProduceRequests(broker);
     handlers.add(ApiKeys.API_VERSIONS, ApiVersionsRequest.class, this::apiVersions);
@@ -193,10 +195,10 @@ final class RequestRouter {
    * @throws RuntimeException when it is no request, or one that was not offered: there is no answer
    *     that the client could read
    */
-  void handle(ByteBuffer payload, KafkaChannel connection, InetAddress client, Exchange exchange) {
+  HeldRequests.Request read(
+      ByteBuffer payload, KafkaChannel connection, InetAddress client, Exchange exchange) {
     RequestHeader header = BoundedRequest.header(payload);
-    var handler = handlers.get(header.apiKey());
-    if (handler == null) {
+    if (handlers.get(header.apiKey()) == null) {
       throw new InvalidRequestException(header.apiKey() + " is not supported");
     }
     RequestContext context =
@@ -212,13 +214,24 @@ final class RequestRouter {
     AbstractRequest request = BoundedRequest.body(context, payload);
     Caller caller =
         new Caller(Caller.Kind.CLIENT, context.principal().getName(), client.getHostAddress());
+    return new HeldRequests.Request(
+        starting.awaitedBy(request),
+        System.nanoTime(),
+        () -> handle(request, context, caller, exchange));
+  }
+
+  private void handle(
+      AbstractRequest request, RequestContext context, Caller caller, Exchange exchange) {
+    RequestHeader header = context.header;
     Consumer<AbstractResponse> answer =
         response -> network.execute(() -> send(response, context, exchange));
     try {
       if (request instanceof ProduceRequest produce && produce.acks() == 0) {
         produces.write(produce, caller, exchange);
       } else {
-        handler.handle(request, new Client(caller, header.clientId()), answer);
+        handlers
+            .get(header.apiKey())
+            .handle(request, new Client(caller, header.clientId()), answer);
       }
     } catch (InvalidRegularExpression e) {
       answer.accept(request.getErrorResponse(e));

@@ -11,9 +11,10 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Kafka's producer sends its second batch without waiting for the result of its first one. */
 @Tag("long")
@@ -21,13 +22,17 @@ class FirstBatchTest {
   @RegisterExtension
   static final ThreeBrokers BROKERS = new ThreeBrokers("tidemark.kafka.auto-create-topics = off");
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(strings = {"true", "false"})
   @Timeout(180)
-  void a_producer_that_begins_before_its_leaders_keeps_the_order_of_its_records() throws Exception {
+  void a_producer_that_begins_before_its_leaders_keeps_the_order_of_its_records(String idempotence)
+      throws Exception {
     BROKERS.kit();
-    for (int round = 0; round < 5; round++) {
+    for (int round = 0; round < 3; round++) {
       String topic = ThreeBrokers.name();
-      var producer = BROKERS.producer("batch.size", "1", "retry.backoff.ms", "1");
+      var producer =
+          BROKERS.producer(
+              "batch.size", "1", "retry.backoff.ms", "1", "enable.idempotence", idempotence);
       try {
         BROKERS.admin().createTopics(List.of(new NewTopic(topic, 20, (short) 3)));
         List<Future<RecordMetadata>> sent = new ArrayList<>();

@@ -41,6 +41,11 @@ public record AnswersOn(Consumer<Runnable> thread, BrokerApi broker) implements 
   }
 
   @Override
+  public int ledEpoch(PartitionId partition) {
+    return broker.ledEpoch(partition);
+  }
+
+  @Override
   public boolean allows(Caller caller, Access access) {
     return broker.allows(caller, access);
   }

@@ -33,6 +33,12 @@ public interface BrokerApi {
   MetadataImage image();
 
   /**
+   * The last epoch in which this broker's replica has served as the leader; −1 for none. The {@link
+   * #image} names a leader earlier, while its replica is still starting.
+   */
+  int ledEpoch(PartitionId partition);
+
+  /**
    * Sends a request to this broker's replica of a partition.
    *
    * @param answer receives exactly one answer. It is NOT_LEADER_OR_FOLLOWER when this broker has no

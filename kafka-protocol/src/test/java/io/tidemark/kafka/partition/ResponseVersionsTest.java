@@ -91,6 +91,11 @@ class ResponseVersionsTest {
     }
 
     @Override
+    public int ledEpoch(PartitionId partition) {
+      return -1;
+    }
+
+    @Override
     public <A extends ReplicaResponse> void ask(
         Caller caller, ReplicaRequest<A> request, Consumer<A> answer) {
       answer.accept(

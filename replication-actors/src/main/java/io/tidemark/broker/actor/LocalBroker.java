@@ -87,6 +87,11 @@ public final class LocalBroker implements BrokerApi {
   }
 
   @Override
+  public int ledEpoch(PartitionId partition) {
+    return replicas.ledEpoch(partition);
+  }
+
+  @Override
   public <A extends ReplicaResponse> void ask(
       Caller caller, ReplicaRequest<A> request, Consumer<A> answer) {
     gate.pass(

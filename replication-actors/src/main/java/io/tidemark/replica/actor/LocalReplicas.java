@@ -158,6 +158,12 @@ public final class LocalReplicas {
     }
   }
 
+  /** The last epoch in which the running replica has served as the leader; −1 for none. */
+  public int ledEpoch(PartitionId partition) {
+    Running found = running.get(partition);
+    return found == null ? -1 : found.offsets().ledEpoch();
+  }
+
   /** Returns null when no replica of the partition runs here. */
   public ActorRef<ReplicaMessage> find(PartitionId partition) {
     Running found = running.get(partition);

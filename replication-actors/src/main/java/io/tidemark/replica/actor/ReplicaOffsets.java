@@ -7,6 +7,7 @@ import io.tidemark.replica.ReplicaCore;
 import io.tidemark.replica.ReplicaStatus;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -23,6 +24,7 @@ final class ReplicaOffsets {
 
   private final AtomicLong localStart = new AtomicLong();
   private final AtomicReference<String> archiveFailure = new AtomicReference<>();
+  private final AtomicInteger ledEpoch = new AtomicInteger(-1);
   private volatile String readFailure;
   private volatile long readFailedAt;
 
@@ -41,7 +43,14 @@ final class ReplicaOffsets {
     return System.nanoTime() - readFailedAt < TimeUnit.MINUTES.toNanos(1) ? reason : null;
   }
 
+  int ledEpoch() {
+    return ledEpoch.get();
+  }
+
   void update(ReplicaCore core) {
+    if (core.isLeader()) {
+      ledEpoch.setRelease(core.leaderEpoch());
+    }
     if (core.log() != null) {
       start.setRelease(core.log().startOffset());
       end.setRelease(core.log().endOffset());

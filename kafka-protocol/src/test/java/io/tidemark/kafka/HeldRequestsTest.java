@@ -1,0 +1,43 @@
+package io.tidemark.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongPredicate;
+import org.junit.jupiter.api.Test;
+
+class HeldRequestsTest {
+  private final HeldRequests held = new HeldRequests();
+  private final List<String> handled = new ArrayList<>();
+
+  private void arrive(String connection, String name, LongPredicate... awaited) {
+    held.handleOrHold(
+        connection,
+        new HeldRequests.Request(new ArrayDeque<>(List.of(awaited)), 100, () -> handled.add(name)));
+  }
+
+  @Test
+  void a_request_waits_for_all_its_partitions_and_only_other_connections_overtake_it() {
+    arrive("a", "first", waited -> waited < 1, waited -> waited < 5);
+    arrive("a", "second");
+    arrive("b", "other");
+    held.handleDue(104);
+    assertEquals(List.of("other"), handled);
+
+    held.handleDue(105);
+    assertEquals(List.of("other", "first", "second"), handled);
+    assertTrue(held.isEmpty());
+  }
+
+  @Test
+  void the_requests_of_a_closed_connection_are_neither_dropped_nor_kept() {
+    arrive("a", "first", waited -> true);
+    held.closed("a");
+
+    assertEquals(List.of("first"), handled);
+    assertTrue(held.isEmpty());
+  }
+}
