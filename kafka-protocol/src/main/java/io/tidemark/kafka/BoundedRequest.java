@@ -26,7 +26,10 @@ final class BoundedRequest extends ByteBufferAccessor {
     int end = payload.limit();
     RequestHeader header = RequestHeader.parse(payload.limit(Math.min(end, MAX_HEADER_BYTES)));
     payload.limit(end);
-    if (header.apiKey() != ApiKeys.PRODUCE && end > MAX_BYTES_WITHOUT_RECORDS) {
+    // Some assignors name each topic for each member.
+    if (header.apiKey() != ApiKeys.PRODUCE
+        && header.apiKey() != ApiKeys.SYNC_GROUP
+        && end > MAX_BYTES_WITHOUT_RECORDS) {
       throw new InvalidRequestException(
           "%s has %d bytes; allowed: %d"
               .formatted(header.apiKey(), end, MAX_BYTES_WITHOUT_RECORDS));

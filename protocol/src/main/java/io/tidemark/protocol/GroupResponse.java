@@ -24,6 +24,10 @@ import java.util.Map;
 })
 public sealed interface GroupResponse extends Response {
 
+  default GroupResponse forNativeClient() {
+    return this;
+  }
+
   /** Answer to any request that failed; {@code message} says why and what to do. */
   record Failed(ErrorCode error, String message) implements GroupResponse {}
 
@@ -154,7 +158,15 @@ public sealed interface GroupResponse extends Response {
       List<ClassicMembership.Assigned> classicMembers,
       List<DescribedConsumer> consumers,
       int consumerEpoch)
-      implements GroupResponse {}
+      implements GroupResponse {
+
+    /** Only Kafka's port needs the subscriptions, and those of a large group fit into no frame. */
+    @Override
+    public GroupResponse forNativeClient() {
+      return new GroupDescribed(
+          error, state, protocolType, protocol, members, List.of(), List.of(), consumerEpoch);
+    }
+  }
 
   /**
    * A consumer of KIP-848.

@@ -60,8 +60,8 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
 
   private final class Log implements CoordinatorLog<R> {
     @Override
-    public void append(Supplier<R> record) {
-      unwritten.add(record);
+    public void appendAll(Supplier<List<R>> records) {
+      unwritten.add(records);
       enqueued++;
     }
 
@@ -88,7 +88,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private final Log log = new Log();
   private final CoordinatorShard<Q, A, R> machine;
   private final LogRewrite<R> rewrite;
-  private final Deque<Supplier<R>> unwritten = new ArrayDeque<>();
+  private final Deque<Supplier<List<R>>> unwritten = new ArrayDeque<>();
   private final Deque<Deferred> deferred = new ArrayDeque<>();
   private final Set<Long> unanswered = new LinkedHashSet<>();
   private List<CoordinatorEffect<A, R>> effects = new ArrayList<>();
@@ -283,9 +283,10 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
         && !rewrite.isWithinKey()
         && bytes < settings.appendBytes()
         && records.size() < MAX_RECORDS) {
-      R record = unwritten.poll().get();
-      records.add(record);
-      bytes += record.estimatedBytes();
+      for (R record : unwritten.poll().get()) {
+        records.add(record);
+        bytes += record.estimatedBytes();
+      }
       written++;
     }
     if (!records.isEmpty()) {

@@ -2,6 +2,7 @@ package io.tidemark.coordinator;
 
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -14,7 +15,15 @@ public interface CoordinatorLog<R> {
   /**
    * @param record called when the record is written, so that it contains all changes until then
    */
-  void append(Supplier<R> record);
+  default void append(Supplier<R> record) {
+    appendAll(() -> List.of(record.get()));
+  }
+
+  /**
+   * Like {@link #append}, for one or more consecutive records. A crash may keep only the first
+   * ones.
+   */
+  void appendAll(Supplier<List<R>> records);
 
   /**
    * Sends a request to the controller, a leader or another coordinator, when all records appended

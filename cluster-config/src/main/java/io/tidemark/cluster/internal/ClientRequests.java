@@ -119,7 +119,8 @@ final class ClientRequests implements ClientService {
     } else if (request instanceof AskGroup it) {
       Objects.requireNonNull(it.request().groupId(), "groupId");
       CompletableFuture<GroupResponse> once = new CompletableFuture<>();
-      once.thenAccept(response -> answer.accept(new GroupAnswered(it.requestId(), response)));
+      once.thenAccept(
+          response -> answer.accept(new GroupAnswered(it.requestId(), response.forNativeClient())));
       broker.group(caller, it.request(), once::complete);
       once.completeOnTimeout(NO_COORDINATOR, MAX_WAIT_MS, TimeUnit.MILLISECONDS);
     } else {

@@ -250,7 +250,8 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
     gate.pass(
         Callers.of(ask.replyTo()),
         ask.request(),
-        response -> ask.replyTo().tell(new GroupAnswered(ask.requestId(), response)),
+        response ->
+            ask.replyTo().tell(new GroupAnswered(ask.requestId(), response.forNativeClient())),
         answer -> onGroup(new Group(ask.request(), answer)));
     return this;
   }

@@ -46,11 +46,11 @@ final class ClassicAdmission {
           ErrorCode.GROUP_MAX_SIZE_REACHED,
           "group '%s' already has %d members".formatted(group.id, settings.maxMembers()));
     }
-    return refuseSize(
-        "members",
+    return settings.refuseSize(
+        "subscription",
+        joining.estimatedBytes(),
         all.stream().mapToLong(ClassicMembership::estimatedBytes).sum()
-            + others.stream().mapToLong(Group.Member::estimatedBytes).sum(),
-        settings);
+            + others.stream().mapToLong(Group.Member::estimatedBytes).sum());
   }
 
   private static String faultOf(JoinGroup request) {
@@ -64,21 +64,11 @@ final class ClassicAdmission {
     return null;
   }
 
-  /** Null when the assignments fit into the group's record. */
+  /** Null when the assignments fit into the group's records. */
   static Failed refuse(SyncGroup request, GroupSettings settings) {
-    return refuseSize(
-        "assignments",
-        request.assignments().values().stream().mapToLong(ByteBuffer::remaining).sum(),
-        settings);
-  }
-
-  private static Failed refuseSize(String what, long bytes, GroupSettings settings) {
-    return bytes <= settings.maxMembershipBytes()
-        ? null
-        : new Failed(
-            ErrorCode.GROUP_MAX_SIZE_REACHED,
-            "the group's %s would need %d bytes of %d"
-                .formatted(what, bytes, settings.maxMembershipBytes()));
+    var sizes =
+        request.assignments().values().stream().mapToInt(ByteBuffer::remaining).summaryStatistics();
+    return settings.refuseSize("assignment", sizes.getMax(), sizes.getSum());
   }
 
   static Failed inconsistent(Group group) {

@@ -105,7 +105,8 @@ final class ClassicGroups {
             ? ClassicGroup.FENCED
             : ClassicAdmission.refuse(request, group, settings);
     if (refusal == null && group.coordinatorAssigns()) {
-      refusal = groups.refuseSize(group, 0, request.member().subscription().orElseThrow().topics());
+      refusal =
+          groups.refuseSize(group, 0, 0, request.member().subscription().orElseThrow().topics());
     }
     if (refusal == null && isNew) {
       refusal = groups.keep(group);

@@ -79,7 +79,8 @@ final class ConsumerGroups {
               ? groups.admit(group, joining.id(), joining.estimatedBytes(), joining.topics())
               : groups.refuseSize(
                   group,
-                  joining.estimatedBytes() - before.consumer.membership.estimatedBytes(),
+                  before.estimatedBytes(),
+                  joining.estimatedBytes() + TextSize.of(before.consumer.matched),
                   joining.topics());
     }
     if (refusal != null) {
@@ -158,12 +159,12 @@ final class ConsumerGroups {
     }
     int bytes = next.estimatedBytes() + TextSize.of(matched);
     List<String> wanted = Stream.concat(next.topics().stream(), matched.stream()).toList();
-    Failed refusal = groups.refuseSize(group, bytes - consumer.estimatedBytes(), wanted);
+    Failed refusal = groups.refuseSize(group, member.estimatedBytes(), bytes, wanted);
     if (refusal == null) {
       consumer.membership = next;
       consumer.matched = matched;
       consumer.matchedAt = -1;
-      member.topics = consumer.topics();
+      member.subscribe(consumer.topics());
       groups.newGeneration(group);
     }
     return refusal;

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.function.LongSupplier;
 
 /**
@@ -66,11 +67,19 @@ final class Group {
     long commitSequence;
     long deadline;
 
+    /** −1 until it is needed. Each join adds up those of all members. */
+    private int bytes = -1;
+
     private Member(String id, long joined, List<String> topics, int sessionTimeoutMs) {
       this.id = id;
       this.joined = joined;
       this.topics = List.copyOf(topics);
       this.sessionTimeoutMs = sessionTimeoutMs;
+    }
+
+    void subscribe(List<String> newTopics) {
+      topics = newTopics;
+      bytes = -1;
     }
 
     void recordHeartbeat(long now) {
@@ -101,10 +110,11 @@ final class Group {
 
     /** Its share of the limit for a group's members. A proxy's consumer is counted instead. */
     int estimatedBytes() {
-      if (consumer != null) {
-        return consumer.estimatedBytes();
+      if (bytes < 0) {
+        bytes =
+            consumer != null ? consumer.estimatedBytes() : GroupRecord.Member.sizeOf(id, topics);
       }
-      return isProxy() ? 0 : GroupRecord.Member.sizeOf(id, topics);
+      return isProxy() ? 0 : bytes;
     }
 
     private GroupRecord.Member record() {
@@ -139,7 +149,7 @@ final class Group {
   final Map<PartitionId, CommittedOffset> offsets = new HashMap<>();
   final PendingOffsets pending = new PendingOffsets();
   private final Map<PartitionId, String> holders = new HashMap<>();
-  private final Map<PartitionId, String> topicNames = new HashMap<>();
+  private final Map<UUID, String> topicNames = new HashMap<>();
 
   Group(String id) {
     this.id = id;
@@ -210,7 +220,7 @@ final class Group {
     }
   }
 
-  GroupRecord record(int epoch) {
+  GroupRecord.GroupChanged record(int epoch) {
     return new GroupRecord.GroupChanged(
         epoch,
         id,
@@ -306,16 +316,17 @@ final class Group {
   /** Computes a new target assignment; {@link #settle} applies it step by step. */
   void plan(Map<String, TopicPartitions> topics) {
     Map<String, List<String>> subscriptions = new HashMap<>();
-    topicNames.clear();
+    Map<List<String>, List<String>> distinct = new HashMap<>();
     for (Member member : members.values()) {
+      // Equal lists become the same one, which the next plans compare at once.
+      member.topics = distinct.computeIfAbsent(member.topics, it -> it);
       subscriptions.put(member.id, member.topics);
-      for (String name : member.topics) {
-        TopicPartitions topic = topics.get(name);
-        for (int i = 0; topic != null && i < topic.count(); i++) {
-          topicNames.put(new PartitionId(topic.id(), i), name);
-        }
-      }
     }
+    topicNames.clear();
+    distinct.keySet().stream()
+        .flatMap(List::stream)
+        .filter(topics::containsKey)
+        .forEach(name -> topicNames.put(topics.get(name).id(), name));
     Map<String, Set<PartitionId>> plan =
         PartitionAssignor.assign(subscriptions, topics, holders, assignor().equals(RANGE));
     members.values().forEach(member -> member.target = plan.get(member.id));
@@ -392,7 +403,10 @@ final class Group {
       CommittedOffset at = offsets.getOrDefault(partition, new CommittedOffset(partition, -1, -1));
       all.add(
           new AssignedPartition(
-              partition, topicNames.get(partition), Math.max(-1, at.offset()), at.leaderEpoch()));
+              partition,
+              topicNames.get(partition.topicId()),
+              Math.max(-1, at.offset()),
+              at.leaderEpoch()));
     }
     return all;
   }

@@ -34,12 +34,13 @@ public final class GroupCoordinator
   private final ConsumerGroups consumers;
   private final GroupAdministration administration;
   private final GroupOwners owners;
+  private final MembersReader members = new MembersReader();
   private boolean leads;
 
   private GroupCoordinator(
       PartitionId partition, int epoch, GroupSettings settings, CoordinatorLog<GroupRecord> log) {
     this.epoch = epoch;
-    this.groups = new Groups(epoch, settings, log::append);
+    this.groups = new Groups(epoch, settings, log);
     this.classic = new ClassicGroups(groups, settings);
     this.owners = new GroupOwners(epoch, settings.maxGroups(), groups, log);
     this.consumers = new ConsumerGroups(groups);
@@ -63,10 +64,8 @@ public final class GroupCoordinator
 
   @Override
   public void load(GroupRecord record) {
-    if (record instanceof GroupRecord.GroupChanged changed) {
-      groups.load(changed);
-      classic.load(changed);
-    } else if (record instanceof GroupRecord.OffsetsDeleted deleted) {
+    members.read(record).ifPresent(this::restore);
+    if (record instanceof GroupRecord.OffsetsDeleted deleted) {
       administration.apply(deleted);
     } else if (record instanceof GroupRecord.OffsetsCommitted offsets) {
       groups.load(offsets);
@@ -79,13 +78,22 @@ public final class GroupCoordinator
       owners.load(expired);
     } else if (record instanceof GroupRecord.GroupOwned owned) {
       owners.load(owned);
-    } else if (!(record instanceof GroupRecord.CoordinatorStarted)) {
+    } else if (!(record instanceof GroupRecord.CoordinatorStarted
+        || record instanceof GroupRecord.GroupChanged
+        || record instanceof GroupRecord.MembersChanged)) {
       throw new IllegalArgumentException("unknown record " + record);
     }
   }
 
+  private void restore(GroupRecord.GroupChanged group) {
+    groups.load(group);
+    classic.load(group);
+  }
+
   @Override
   public void lead(long firstOffset, long now) {
+    members.largeGroups().forEach(this::restore);
+    members.clear();
     leads = true;
     groups.loaded(firstOffset << VERSION_BITS, now);
   }

@@ -43,6 +43,23 @@ public sealed interface GroupRecord extends CoordinatorRecord {
       @OptionalField List<ClassicState> classic)
       implements GroupRecord {
 
+    List<ClassicMembership.Assigned> classicMembers() {
+      return classic.isEmpty() ? List.of() : classic.get(0).members();
+    }
+
+    GroupChanged with(
+        Collection<Member> others, Collection<ClassicMembership.Assigned> classicOthers) {
+      return new GroupChanged(
+          epoch,
+          groupId,
+          generation,
+          List.copyOf(others),
+          memberEpoch,
+          classic.stream().map(it -> it.with(List.copyOf(classicOthers))).toList());
+    }
+
+    
+
     @Override
     public int estimatedBytes() {
       return 128
@@ -113,12 +130,42 @@ public sealed interface GroupRecord extends CoordinatorRecord {
       boolean stable,
       boolean byCoordinator,
       List<ClassicMembership.Assigned> members) {
+
+    ClassicState with(List<ClassicMembership.Assigned> others) {
+      return new ClassicState(generation, protocolType, protocol, stable, byCoordinator, others);
+    }
+
+    static int sizeOf(ClassicMembership.Assigned it) {
+      return it.member().estimatedBytes() + it.assignment().remaining();
+    }
+
     int estimatedBytes() {
       return 96
           + TextSize.of(List.of(protocolType, protocol))
-          + members.stream()
-              .mapToInt(it -> it.member().estimatedBytes() + it.assignment().remaining())
-              .sum();
+          + members.stream().mapToInt(ClassicState::sizeOf).sum();
+    }
+  }
+
+  /**
+   * A part of a change of a group that is too large for one record. The change counts with its last
+   * part.
+   *
+   * @param index of this part, from 0
+   * @param whole whether the parts have all members, and not only the new and changed ones
+   * @param group the group with some of its members
+   */
+  record MembersChanged(
+      int epoch,
+      int index,
+      int parts,
+      boolean whole,
+      GroupChanged group,
+      List<String> removed,
+      List<String> removedClassic)
+      implements GroupRecord {
+    @Override
+    public int estimatedBytes() {
+      return 128 + group.estimatedBytes() + TextSize.of(removed) + TextSize.of(removedClassic);
     }
   }
 

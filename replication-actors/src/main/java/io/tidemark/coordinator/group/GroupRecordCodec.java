@@ -57,6 +57,7 @@ public final class GroupRecordCodec {
   @JsonSubTypes({
     @JsonSubTypes.Type(value = GroupRecord.CoordinatorStarted.class, name = "coordinator-started"),
     @JsonSubTypes.Type(value = GroupRecord.GroupChanged.class, name = "group-changed"),
+    @JsonSubTypes.Type(value = GroupRecord.MembersChanged.class, name = "members-changed"),
     @JsonSubTypes.Type(value = GroupRecord.OffsetsCommitted.class, name = "offsets-committed"),
     @JsonSubTypes.Type(value = GroupRecord.OffsetsPending.class, name = "offsets-pending"),
     @JsonSubTypes.Type(value = GroupRecord.OffsetsDeleted.class, name = "offsets-deleted"),

@@ -1,12 +1,14 @@
 package io.tidemark.coordinator.group;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.coordinator.CoordinatorSettings;
+import io.tidemark.protocol.GroupResponse;
 
 /**
  * @param maxGroups maximum number of groups per coordinator
  * @param maxMembers maximum number of members per group
- * @param maxMembershipBytes maximum size of the IDs and topics of a group's members, because one
- *     record contains them
+ * @param maxMemberBytes maximum size of a member's ID and topics, and of its assignment, because
+ *     one record contains them
  * @param log limits of the coordinator's log
  * @param offsetsRetentionMs how long offsets are kept after the last member has left and the last
  *     commit was made (KIP-211)
@@ -14,13 +16,16 @@ import io.tidemark.coordinator.CoordinatorSettings;
 public record GroupSettings(
     int maxGroups,
     int maxMembers,
-    int maxMembershipBytes,
+    int maxMemberBytes,
     CoordinatorSettings log,
     long offsetsRetentionMs) {
 
   private static final long SEVEN_DAYS_MS = 7 * 24 * 3_600_000L;
 
-  /** With these limits, a group with 10,000 partitions fits into one batch. */
+  /** Of all subscriptions of a group, because one answer brings them to a classic leader. */
+  private static final int MAX_GROUP_BYTES = 30 << 20;
+
+  /** With these limits, a member with 10,000 partitions fits into one batch. */
   public static final GroupSettings DEFAULT =
       new GroupSettings(10_000, 1_000, 256 << 10, CoordinatorSettings.DEFAULT, SEVEN_DAYS_MS);
 
@@ -29,9 +34,19 @@ public record GroupSettings(
     return log.maxRecordBytes();
   }
 
-  /** One record also contains all partitions that the coordinator has assigned in a group. */
+  /** One member, and so one record, may get all partitions that the coordinator assigns. */
   int maxPartitions() {
     return log.maxRecordBytes() / GroupRecord.Member.PARTITION_BYTES;
+  }
+
+  /** Null when so many bytes are allowed for one member, and for all members of its group. */
+  GroupResponse.Failed refuseSize(String what, int ofMember, long ofGroup) {
+    return ofMember <= maxMemberBytes && ofGroup <= MAX_GROUP_BYTES
+        ? null
+        : new GroupResponse.Failed(
+            ErrorCode.GROUP_MAX_SIZE_REACHED,
+            "a member's %s would need %d bytes of %d, and those of its group %d of %d; divide the topics among several groups"
+                .formatted(what, ofMember, maxMemberBytes, ofGroup, MAX_GROUP_BYTES));
   }
 
   /** These limits, or lower ones for a transport with small frames. */
@@ -39,12 +54,12 @@ public record GroupSettings(
     return new GroupSettings(
         maxGroups,
         maxMembers,
-        Math.min(maxMembershipBytes, maxBatchBytes / 4),
+        Math.min(maxMemberBytes, maxBatchBytes / 4),
         log.within(maxBatchBytes),
         offsetsRetentionMs);
   }
 
   public GroupSettings withOffsetsRetention(long ms) {
-    return new GroupSettings(maxGroups, maxMembers, maxMembershipBytes, log, ms);
+    return new GroupSettings(maxGroups, maxMembers, maxMemberBytes, log, ms);
   }
 }

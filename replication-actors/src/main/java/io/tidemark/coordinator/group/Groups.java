@@ -1,6 +1,7 @@
 package io.tidemark.coordinator.group;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.CoordinatorLog;
 import io.tidemark.coordinator.TopicPartitions;
 import io.tidemark.coordinator.group.GroupRecord.GroupChanged;
 import io.tidemark.coordinator.group.GroupRecord.GroupExpired;
@@ -28,8 +29,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -42,10 +41,12 @@ final class Groups {
 
   private final int epoch;
   private final GroupSettings settings;
-  private final Consumer<Supplier<GroupRecord>> log;
+  private final CoordinatorLog<GroupRecord> log;
+  private final MembersWriter members;
   private final TreeMap<String, Group> groups = new TreeMap<>();
   private final Set<String> queued = new HashSet<>();
   private Map<String, TopicPartitions> topics = Map.of();
+  private int partitionsOfAllTopics;
   private long lastVersion;
 
   /** False until a restore is finished. */
@@ -57,10 +58,12 @@ final class Groups {
   /**
    * @param log receives the records to write; each record is created when it is written
    */
-  Groups(int epoch, GroupSettings settings, Consumer<Supplier<GroupRecord>> log) {
+  Groups(int epoch, GroupSettings settings, CoordinatorLog<GroupRecord> log) {
     this.epoch = epoch;
     this.settings = settings;
     this.log = log;
+    this.members =
+        new MembersWriter(Math.min(settings.maxMemberBytes(), settings.log().appendBytes() / 8));
   }
 
   void load(GroupChanged record) {
@@ -165,11 +168,11 @@ final class Groups {
     }
     if (!member.topics.equals(subscribedTopics(heartbeat))) {
       Failed refusal =
-          refuseSize(group, bytesOf(heartbeat) - member.estimatedBytes(), heartbeat.topics());
+          refuseSize(group, member.estimatedBytes(), bytesOf(heartbeat), heartbeat.topics());
       if (refusal != null) {
         return refusal;
       }
-      member.topics = subscribedTopics(heartbeat);
+      member.subscribe(subscribedTopics(heartbeat));
       newGeneration(group);
     } else if (heartbeat.version() == member.version
         && group.releasePartitions(member, heartbeat.held())) {
@@ -220,17 +223,16 @@ final class Groups {
     if (group.size() >= settings.maxMembers()) {
       return full("group '%s' already has %d members".formatted(group.id, group.size()));
     }
-    Failed refusal = refuseSize(group, bytes, wanted);
+    Failed refusal = refuseSize(group, 0, bytes, wanted);
     return refusal != null ? refusal : keep(group);
   }
 
-  /** Null when the group's members may grow by so many bytes, and also read these topics. */
-  Failed refuseSize(Group group, int moreBytes, List<String> wanted) {
-    long bytes = (long) group.membershipBytes() + moreBytes;
-    if (bytes > settings.maxMembershipBytes()) {
-      return full(
-          "the ids and topics of the members of group '%s' would need %d bytes of %d"
-              .formatted(group.id, bytes, settings.maxMembershipBytes()));
+  /** Null when a member may grow from one size in bytes to another, and also read these topics. */
+  Failed refuseSize(Group group, int before, int after, List<String> wanted) {
+    Failed refusal =
+        settings.refuseSize("subscription", after, (long) group.membershipBytes() - before + after);
+    if (refusal != null || partitionsOfAllTopics <= settings.maxPartitions()) {
+      return refusal;
     }
     Set<String> all = group.subscribedTopics();
     all.addAll(wanted);
@@ -283,7 +285,7 @@ final class Groups {
     }
 
     put(group, commit.offsets());
-    log.accept(() -> committed(group, commit.offsets()));
+    log.append(() -> committed(group, commit.offsets()));
     if (!group.pending.isEmpty()) {
       group.pending.replaced(commit.offsets());
       pendingChanged(group, List.of());
@@ -329,7 +331,7 @@ final class Groups {
         group.offsets.keySet().stream().filter(it -> !existing.contains(it.topicId())).toList();
     if (!gone.isEmpty()) {
       gone.forEach(group.offsets::remove);
-      log.accept(() -> new GroupRecord.OffsetsDeleted(epoch, group.id, gone));
+      log.append(() -> new GroupRecord.OffsetsDeleted(epoch, group.id, gone));
     }
     return group.offsetBytesWith(offsets) <= settings.maxOffsetBytes();
   }
@@ -352,7 +354,15 @@ final class Groups {
     groups.remove(group.id);
     // A later group of this name needs a record of its own, after the deletion.
     queued.remove(group.id);
-    log.accept(() -> new GroupExpired(epoch, group.id));
+    deleted(group);
+  }
+
+  private void deleted(Group group) {
+    log.append(
+        () -> {
+          members.forget(group.id);
+          return new GroupExpired(epoch, group.id);
+        });
   }
 
   /**
@@ -360,7 +370,7 @@ final class Groups {
    */
   void pendingChanged(Group group, List<CommittedOffset> committed) {
     put(group, committed);
-    log.accept(() -> group.pendingRecord(epoch));
+    log.append(() -> group.pendingRecord(epoch));
     settle(group);
   }
 
@@ -399,6 +409,7 @@ final class Groups {
   void topicsChanged(Map<String, TopicPartitions> newer, boolean loaded) {
     Map<String, TopicPartitions> before = topics;
     topics = newer;
+    partitionsOfAllTopics = newer.values().stream().mapToInt(TopicPartitions::count).sum();
     if (!loaded) {
       return;
     }
@@ -445,7 +456,7 @@ final class Groups {
     if (group.idleSinceMs < 0) {
       GroupIdle idle = new GroupIdle(epoch, group.id, timeMs);
       group.idleSinceMs = timeMs;
-      log.accept(() -> idle);
+      log.append(() -> idle);
     }
     long retentionMs =
         group.offsets.isEmpty()
@@ -455,7 +466,7 @@ final class Groups {
     boolean expired =
         expires && timeMs - group.idleSinceMs >= retentionMs && !queued.contains(group.id);
     if (expired) {
-      log.accept(() -> new GroupExpired(epoch, group.id));
+      deleted(group);
     }
     return expired;
   }
@@ -488,10 +499,10 @@ final class Groups {
 
   void changed(Group group) {
     if (queued.add(group.id)) {
-      log.accept(
+      log.appendAll(
           () -> {
             queued.remove(group.id);
-            return groups.getOrDefault(group.id, group).record(epoch);
+            return members.recordsOf(groups.getOrDefault(group.id, group).record(epoch));
           });
     }
   }
@@ -519,7 +530,8 @@ final class Groups {
     }
     // A crash may cut this list. No member may then hold a partition without its offsets.
     if (group.hadMembers()) {
-      all.add(group.record(epoch));
+      members.forget(groupId);
+      all.addAll(members.recordsOf(group.record(epoch)));
     }
     if (group.idleSinceMs >= 0) {
       all.add(new GroupIdle(epoch, groupId, group.idleSinceMs));

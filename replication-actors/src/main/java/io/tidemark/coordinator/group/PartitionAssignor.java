@@ -3,6 +3,8 @@ package io.tidemark.coordinator.group;
 import io.tidemark.coordinator.TopicPartitions;
 import io.tidemark.protocol.PartitionId;
 import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -23,15 +25,37 @@ import java.util.UUID;
  * can be joined by key.
  */
 final class PartitionAssignor {
+  /** The members that subscribe to a topic, as indexes of {@link #ids}. Topics share equal ones. */
+  private final class Subscribers {
+    private final BitSet members;
+    private int least;
+    private long leastAt = -1;
+
+    Subscribers(BitSet members) {
+      this.members = members;
+    }
+
+    int leastLoaded() {
+      if (leastAt != moves) {
+        leastAt = moves;
+        least = members.nextSetBit(0);
+        for (int i = least; i >= 0; i = members.nextSetBit(i + 1)) {
+          least = load[i] < load[least] ? i : least;
+        }
+      }
+      return least;
+    }
+  }
+
   /** Partitions that go to the same member. */
   private static final class Unit {
     private final List<PartitionId> partitions;
-    private final List<String> members;
-    private String owner;
+    private final Subscribers subscribers;
+    private int owner = -1;
 
-    Unit(List<PartitionId> partitions, List<String> members) {
+    Unit(List<PartitionId> partitions, Subscribers subscribers) {
       this.partitions = partitions;
-      this.members = members;
+      this.subscribers = subscribers;
     }
   }
 
@@ -40,40 +64,49 @@ final class PartitionAssignor {
    *
    * @param topic null when the topic may be together with others
    */
-  private record Key(List<String> members, int partitions, String topic) {}
+  private record Key(Subscribers members, int partitions, String topic) {}
 
-  private final Map<String, Integer> load = new HashMap<>();
+  private final List<String> ids;
+  private final int[] load;
+  private long moves;
   private final List<Unit> units = new ArrayList<>();
 
   private PartitionAssignor(
       Map<String, List<String>> subscriptions,
       Map<String, TopicPartitions> topics,
       boolean together) {
-    Map<String, List<String>> subscribers = new TreeMap<>();
-    new TreeMap<>(subscriptions)
-        .forEach(
-            (member, subscribedTopics) -> {
-              load.put(member, 0);
-              for (String topic : new HashSet<>(subscribedTopics)) {
-                subscribers.computeIfAbsent(topic, key -> new ArrayList<>()).add(member);
-              }
-            });
+    ids = subscriptions.keySet().stream().sorted().toList();
+    load = new int[ids.size()];
+    Map<List<String>, BitSet> bySubscription = new HashMap<>();
+    for (int i = 0; i < ids.size(); i++) {
+      bySubscription.computeIfAbsent(subscriptions.get(ids.get(i)), key -> new BitSet()).set(i);
+    }
+    Map<String, BitSet> subscribers = new TreeMap<>();
+    bySubscription.forEach(
+        (names, members) ->
+            names.forEach(it -> subscribers.computeIfAbsent(it, key -> new BitSet()).or(members)));
+    Map<BitSet, Subscribers> shared = new HashMap<>();
     Map<Key, List<UUID>> alike = new LinkedHashMap<>();
     subscribers.forEach(
         (name, members) -> {
           TopicPartitions topic = topics.get(name);
           if (topic != null) {
-            Key key = new Key(members, topic.count(), together ? null : name);
+            Key key =
+                new Key(
+                    shared.computeIfAbsent(members, Subscribers::new),
+                    topic.count(),
+                    together ? null : name);
             alike.computeIfAbsent(key, absent -> new ArrayList<>()).add(topic.id());
           }
         });
     alike.forEach(
-        (key, ids) -> {
+        (key, topicIds) -> {
           for (int i = 0; i < key.partitions(); i++) {
             int number = i;
             units.add(
                 new Unit(
-                    ids.stream().map(id -> new PartitionId(id, number)).toList(), key.members()));
+                    topicIds.stream().map(id -> new PartitionId(id, number)).toList(),
+                    key.members()));
           }
         });
     // The small ones come last, and fill the gaps.
@@ -98,19 +131,20 @@ final class PartitionAssignor {
     for (Unit unit : units) {
       unit.partitions.stream()
           .map(held::get)
-          .filter(holder -> holder != null && unit.members.contains(holder))
+          .map(holder -> holder == null ? -1 : Collections.binarySearch(ids, holder))
+          .filter(holder -> holder >= 0 && unit.subscribers.members.get(holder))
           .findFirst()
           .ifPresent(holder -> give(unit, holder));
     }
     for (Unit unit : units) {
-      if (unit.owner == null) {
-        give(unit, leastLoaded(unit));
+      if (unit.owner < 0) {
+        give(unit, unit.subscribers.leastLoaded());
       }
     }
     while (balanceLoads()) {}
     Map<String, Set<PartitionId>> assignment = new HashMap<>();
-    load.keySet().forEach(member -> assignment.put(member, new HashSet<>()));
-    units.forEach(unit -> assignment.get(unit.owner).addAll(unit.partitions));
+    ids.forEach(member -> assignment.put(member, new HashSet<>()));
+    units.forEach(unit -> assignment.get(ids.get(unit.owner)).addAll(unit.partitions));
     return assignment;
   }
 
@@ -118,9 +152,9 @@ final class PartitionAssignor {
   private boolean balanceLoads() {
     boolean moved = false;
     for (Unit unit : units) {
-      String least = leastLoaded(unit);
-      if (load.get(unit.owner) > load.get(least) + unit.partitions.size()) {
-        load.merge(unit.owner, -unit.partitions.size(), Integer::sum);
+      int least = unit.subscribers.leastLoaded();
+      if (load[unit.owner] > load[least] + unit.partitions.size()) {
+        load[unit.owner] -= unit.partitions.size();
         give(unit, least);
         moved = true;
       }
@@ -128,18 +162,9 @@ final class PartitionAssignor {
     return moved;
   }
 
-  private void give(Unit unit, String member) {
+  private void give(Unit unit, int member) {
     unit.owner = member;
-    load.merge(member, unit.partitions.size(), Integer::sum);
-  }
-
-  private String leastLoaded(Unit unit) {
-    String least = null;
-    for (String member : unit.members) {
-      if (least == null || load.get(member) < load.get(least)) {
-        least = member;
-      }
-    }
-    return least;
+    load[member] += unit.partitions.size();
+    moves++;
   }
 }

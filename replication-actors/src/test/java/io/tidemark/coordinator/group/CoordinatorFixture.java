@@ -82,7 +82,11 @@ final class CoordinatorFixture {
   }
 
   void topic(int partitions) {
-    perform(core.topicsChanged(Map.of("orders", new TopicPartitions(TOPIC, partitions))));
+    topics(Map.of("orders", new TopicPartitions(TOPIC, partitions)));
+  }
+
+  void topics(Map<String, TopicPartitions> all) {
+    perform(core.topicsChanged(all));
   }
 
   /** From now on what is written is not committed, until {@link #commit}. */

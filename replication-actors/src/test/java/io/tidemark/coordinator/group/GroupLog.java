@@ -13,6 +13,7 @@ import java.util.List;
 final class GroupLog {
   private final GroupSimulation sim;
   private final List<StoredRecord<GroupRecord>> records = new ArrayList<>();
+  private final MembersReader members = new MembersReader();
   private long start;
   private long committed;
 
@@ -82,10 +83,22 @@ final class GroupLog {
       committed++;
       // Records of coordinators that had lost their leadership do not count.
       if (next.record().epoch() == next.batchEpoch()) {
-        sim.committed.accept(next.record());
+        observe(next.record());
       } else {
         sim.count("record-of-older-epoch");
       }
+    }
+  }
+
+  /** The oracles see whole groups. */
+  private void observe(GroupRecord record) {
+    members.read(record);
+    if (!(record instanceof GroupRecord.MembersChanged part)) {
+      sim.committed.accept(record);
+    } else if (part.index() == part.parts() - 1) {
+      members.largeGroups().stream()
+          .filter(it -> it.groupId().equals(part.group().groupId()))
+          .forEach(sim.committed);
     }
   }
 

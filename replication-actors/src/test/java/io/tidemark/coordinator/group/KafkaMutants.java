@@ -31,6 +31,16 @@ final class KafkaMutants {
 
   /** A record as a new coordinator reads it. */
   GroupRecord loaded(GroupRecord record) {
+    if (record instanceof GroupRecord.MembersChanged it) {
+      return new GroupRecord.MembersChanged(
+          it.epoch(),
+          it.index(),
+          it.parts(),
+          it.whole(),
+          (GroupChanged) loaded(it.group()),
+          it.removed(),
+          it.removedClassic());
+    }
     return sim.mutant == Mutant.MOVE_FORGETS_KAFKA_MEMBERS && record instanceof GroupChanged it
         ? new GroupChanged(
             it.epoch(),

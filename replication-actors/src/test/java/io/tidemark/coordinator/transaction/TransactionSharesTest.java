@@ -23,8 +23,8 @@ class TransactionSharesTest implements CoordinatorLog<TransactionRecord> {
   private long nextId;
 
   @Override
-  public void append(Supplier<TransactionRecord> record) {
-    records.add(record.get());
+  public void appendAll(Supplier<List<TransactionRecord>> more) {
+    records.addAll(more.get());
   }
 
   @Override
