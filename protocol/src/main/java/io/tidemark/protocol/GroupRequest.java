@@ -86,6 +86,8 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
    * @param version the assignment's version that the member applies. A version from before a
    *     fail-over may be outdated and is rejected
    * @param sequence increases with each commit of a member; an outdated commit is ignored
+   * @param instanceId the group.instance.id of one of Kafka's clients; empty for none
+   * @param legacy whether the version of Kafka's request lacks the errors of KIP-848
    */
   record CommitOffsets(
       String groupId,
@@ -93,9 +95,26 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
       int generation,
       long version,
       long sequence,
-      List<CommittedOffset> offsets)
+      List<CommittedOffset> offsets,
+      @OptionalField String instanceId,
+      @OptionalField boolean legacy)
       implements GroupRequest {
     private static final long NO_VERSION = -1;
+
+    public CommitOffsets {
+      instanceId = Objects.requireNonNullElse(instanceId, "");
+    }
+
+    /** A commit of a native client. */
+    public CommitOffsets(
+        String groupId,
+        String memberId,
+        int generation,
+        long version,
+        long sequence,
+        List<CommittedOffset> offsets) {
+      this(groupId, memberId, generation, version, sequence, offsets, "", false);
+    }
 
     /**
      * A commit of one of Kafka's clients. Those have no versions, and their connection orders their
@@ -114,7 +133,13 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
     }
 
     public CommitOffsets with(List<CommittedOffset> others) {
-      return new CommitOffsets(groupId, memberId, generation, version, sequence, others);
+      return new CommitOffsets(
+          groupId, memberId, generation, version, sequence, others, instanceId, legacy);
+    }
+
+    public CommitOffsets sentBy(String instance, boolean legacyVersion) {
+      return new CommitOffsets(
+          groupId, memberId, generation, version, sequence, offsets, instance, legacyVersion);
     }
   }
 

@@ -44,4 +44,17 @@ public final class TransactionCalls {
             ? ErrorCode.INVALID_PRODUCER_EPOCH
             : error);
   }
+
+  /**
+   * The error for records or offsets that a transaction cannot take.
+   *
+   * @param knowsAbortable whether the request's version has TRANSACTION_ABORTABLE (KIP-890)
+   */
+  public static short codeOfWrite(ErrorCode error, boolean knowsAbortable) {
+    if (error == ErrorCode.INVALID_TXN_STATE || error == ErrorCode.TRANSACTION_ABORTABLE) {
+      return (knowsAbortable ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.INVALID_TXN_STATE)
+          .code();
+    }
+    return codeOf(error, false);
+  }
 }

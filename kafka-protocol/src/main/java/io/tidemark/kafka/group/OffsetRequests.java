@@ -43,6 +43,9 @@ public final class OffsetRequests {
   /** As in Kafka's {@code offset.metadata.max.bytes}. */
   static final int MAX_METADATA_LENGTH = 4_096;
 
+  /** From this version on, a commit has the errors of KIP-848. */
+  private static final int MEMBER_EPOCH_VERSION = 9;
+
   private final BrokerApi broker;
   private final GroupCalls groups;
 
@@ -88,7 +91,8 @@ public final class OffsetRequests {
     groups.ask(
         caller,
         CommitOffsets.ofKafka(
-            data.groupId(), data.memberId(), data.generationIdOrMemberEpoch(), offsets),
+                data.groupId(), data.memberId(), data.generationIdOrMemberEpoch(), offsets)
+            .sentBy(data.groupInstanceId(), request.version() < MEMBER_EPOCH_VERSION),
         done -> {
           known.forEach(partition -> partition.setErrorCode(GroupCalls.codeOf(done)));
           answer.accept(new OffsetCommitResponse(response));

@@ -7,7 +7,6 @@ import io.tidemark.kafka.common.TransactionCalls;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.GroupRequest.CommitInTransaction;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
-import io.tidemark.protocol.MemberIds;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.security.Caller;
@@ -27,8 +26,13 @@ import org.apache.kafka.common.requests.TxnOffsetCommitResponse;
 
 /** Commits a group's offsets as part of a transaction (KIP-447). */
 public final class TxnOffsetCommits {
+  private static final int ABORTABLE_VERSION = 4;
+
   /** From this version on, the broker adds the group's partition to the transaction (KIP-890). */
   private static final int BROKER_ADDS_VERSION = 5;
+
+  /** From this version on, a commit has the errors of KIP-848. */
+  private static final int MEMBER_EPOCH_VERSION = 6;
 
   private final BrokerApi broker;
   private final GroupCalls groups;
@@ -87,8 +91,10 @@ public final class TxnOffsetCommits {
       reply.accept(Errors.NONE.code());
       return;
     }
-    String memberId = MemberIds.orInstance(data.memberId(), data.groupInstanceId());
-    var commit = CommitOffsets.ofKafka(data.groupId(), memberId, generation, offsets);
+
+    var commit =
+        CommitOffsets.ofKafka(data.groupId(), data.memberId(), generation, offsets)
+            .sentBy(data.groupInstanceId(), request.version() < MEMBER_EPOCH_VERSION);
     var producer =
         new TransactionalProducer(
             data.transactionalId(),
@@ -98,6 +104,9 @@ public final class TxnOffsetCommits {
     groups.ask(
         caller,
         new CommitInTransaction(commit, producer),
-        done -> reply.accept(TransactionCalls.codeOf(done.error(), false)));
+        done ->
+            reply.accept(
+                TransactionCalls.codeOfWrite(
+                    done.error(), request.version() >= ABORTABLE_VERSION)));
   }
 }

@@ -5,7 +5,6 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.kafka.common.Countdown;
 import io.tidemark.kafka.common.Exchange;
-import io.tidemark.kafka.common.KafkaErrors;
 import io.tidemark.kafka.common.Topics;
 import io.tidemark.kafka.common.TransactionCalls;
 import io.tidemark.metadata.Broker;
@@ -43,6 +42,8 @@ public final class ProduceRequests {
 
   /** From this one on, clients learn of the leader (KIP-951). */
   private static final int LEADER_VERSION = 10;
+
+  private static final int ABORTABLE_VERSION = 11;
 
   /** From this one on, the leader adds its partition to the transaction (KIP-890). */
   private static final int BROKER_ADDS_VERSION = 12;
@@ -213,7 +214,7 @@ public final class ProduceRequests {
   private static void put(
       ProduceResponse written, short version, PartitionProduceResponse response) {
     response
-        .setErrorCode(KafkaErrors.codeOf(written.error()))
+        .setErrorCode(TransactionCalls.codeOfWrite(written.error(), version >= ABORTABLE_VERSION))
         .setBaseOffset(written.baseOffset())
         .setLogAppendTimeMs(written.logAppendTimeMs())
         .setLogStartOffset(written.logStartOffset());

@@ -21,30 +21,15 @@ final class CommitFencing {
    */
   static Failed refuse(
       Group group, CommitOffsets commit, boolean inTransaction, long versionsFrom) {
-    // Some clients forget their ID when their session ends, but keep their generation.
-    boolean claimsMembership = commit.fromKafka() && commit.generation() >= 0;
-    if (commit.memberId().isEmpty()) {
-      boolean mayCommit = !claimsMembership && (inTransaction || !group.hasMembers());
-      return mayCommit ? null : unknown(group.id, "");
+    if (commit.fromKafka()) {
+      return refuseAsKafka(group, commit, inTransaction);
     }
-    if (commit.fromKafka()
-        && !claimsMembership
-        && !group.hasMembers()
-        && MemberIds.isInstance(commit.memberId())) {
-      return null; // It has an instance ID, but chooses its partitions itself.
+    if (commit.memberId().isEmpty()) {
+      return inTransaction || !group.hasMembers() ? null : unknown(group.id, "");
     }
     Group.Member member = group.members.get(commit.memberId());
-    if (member != null && member.consumer != null) {
-      return refuseStale(member, commit, inTransaction);
-    }
-    if (member == null && group.classic != null) {
-      Failed outdated = group.classic.refuseOutdated(commit.memberId(), commit.generation());
-      boolean lacksAssignment =
-          !inTransaction && group.classic.state() == GroupState.COMPLETING_REBALANCE;
-      return outdated == null && lacksAssignment ? ClassicMember.REJOIN : outdated;
-    }
     if (member == null
-        || member.isProxy()
+        || !member.isNative()
         || (inTransaction && commit.version() <= member.joined)) {
       return unknown(group.id, commit.memberId());
     }
@@ -54,13 +39,47 @@ final class CommitFencing {
         : refuseOutdated(group, member, commit, versionsFrom);
   }
 
+  private static Failed refuseAsKafka(Group group, CommitOffsets commit, boolean inTransaction) {
+    // Without a generation, the client chooses its partitions itself, whatever IDs it has.
+    boolean isAnonymous = commit.memberId().isEmpty() && commit.instanceId().isEmpty();
+    if (commit.generation() < 0 && (!group.hasMembers() || (inTransaction && isAnonymous))) {
+      return null;
+    }
+    if (!group.exists()) {
+      return new Failed(
+          commit.legacy() ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.GROUP_ID_NOT_FOUND,
+          "group '%s' does not exist; join again".formatted(group.id));
+    }
+    Group.Member member = group.members.get(commit.memberId());
+    if (member != null && member.consumer != null) {
+      return refuseStale(member, commit, inTransaction);
+    }
+    if (group.classic == null) {
+      return unknown(group.id, commit.memberId());
+    }
+    boolean namesOtherInstance =
+        !commit.instanceId().isEmpty()
+            && !commit.instanceId().equals(MemberIds.instanceOf(commit.memberId()));
+    Failed outdated =
+        group.classic.refuseOutdated(
+            namesOtherInstance ? MemberIds.ofInstance(commit.instanceId()) : commit.memberId(),
+            commit.generation());
+    boolean lacksAssignment =
+        !inTransaction && group.classic.state() == GroupState.COMPLETING_REBALANCE;
+    return outdated == null && lacksAssignment ? ClassicMember.REJOIN : outdated;
+  }
+
   private static Failed refuseStale(
       Group.Member member, CommitOffsets commit, boolean inTransaction) {
+    if (commit.legacy() && !inTransaction) {
+      return new Failed(
+          ErrorCode.UNSUPPORTED_VERSION,
+          "group.protocol=consumer needs OffsetCommit of version 9 or later");
+    }
     return member.consumer.mayCommit(commit.generation(), commit.offsets())
         ? null
         : new Failed(
-            // Producers know only the classic protocol's error.
-            inTransaction ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.STALE_MEMBER_EPOCH,
+            commit.legacy() ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.STALE_MEMBER_EPOCH,
             "member '%s' has not had these partitions ever since epoch %d; nothing was committed"
                 .formatted(member.id, commit.generation()));
   }

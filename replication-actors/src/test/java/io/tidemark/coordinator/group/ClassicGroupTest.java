@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ClassicMembership;
+import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequest.ClassicHeartbeat;
 import io.tidemark.protocol.GroupRequest.JoinGroup;
 import io.tidemark.protocol.GroupRequest.RemoveMember;
@@ -16,6 +17,7 @@ import io.tidemark.protocol.GroupResponse.Synced;
 import io.tidemark.protocol.MemberIds;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -60,7 +62,9 @@ class ClassicGroupTest {
   }
 
   private ErrorCode commit(String id, int generation) {
-    return coordinator.commit(id, generation, 0, 7).error();
+    return coordinator
+        .ask(GroupRequest.CommitOffsets.ofKafka(GROUP, id, generation, List.of()))
+        .error();
   }
 
   private Joined joinBoth() {

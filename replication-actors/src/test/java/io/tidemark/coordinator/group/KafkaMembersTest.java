@@ -125,11 +125,13 @@ class KafkaMembersTest {
   void a_client_that_has_lost_its_id_does_not_commit_with_its_generation_or_instance() {
     Group group = new Group(GROUP);
     String instance = MemberIds.ofInstance("pod");
+    assertEquals(ErrorCode.GROUP_ID_NOT_FOUND, fencingOfTransaction(group, "", 5));
+    assertEquals(ErrorCode.NONE, commit("made-up", -1, 0));
     assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, commit("", 5, 0));
-    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, fencingOfTransaction(group, "", 5));
     assertEquals(ErrorCode.NONE, fencingOfTransaction(group, instance, -1));
 
     group.add("other", 0, List.of("orders"), SESSION_MS);
+    group.generation++;
 
     assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, fencingOfTransaction(group, instance, -1));
     assertEquals(ErrorCode.NONE, fencingOfTransaction(group, "", -1));
