@@ -71,6 +71,10 @@ class DispatchTest {
                   + " HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced"
                   + " SnapshotTaken VoteRecorded VotersRecorded LocalStartAdvanced RemotePartInstalled"),
           new Exemption(
+              "MembersReader GroupRecord",
+              "they change no members; GroupCoordinator loads them",
+              "CoordinatorStarted GroupIdle GroupOwned OffsetsCommitted OffsetsDeleted OffsetsPending"),
+          new Exemption(
               "GroupCoordinator GroupRequest",
               "Groups gets the others",
               "CommitOffsets FetchOffsets Heartbeat Leave ListGroups"),

@@ -58,8 +58,6 @@ public sealed interface GroupRecord extends CoordinatorRecord {
           classic.stream().map(it -> it.with(List.copyOf(classicOthers))).toList());
     }
 
-    
-
     @Override
     public int estimatedBytes() {
       return 128
