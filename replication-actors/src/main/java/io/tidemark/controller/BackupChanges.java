@@ -258,29 +258,15 @@ public final class BackupChanges {
       }
       changes.add(new MetadataRecord.TopicRestored(topic.id(), false));
       for (PartitionId id : partitions) {
+        if (LeaderElection.awaitsRecovery(image.partition(id))) {
+          // The lost quorum may have opened it already. An unclean election finds the longest log.
+          continue;
+        }
         Set<Integer> isr = Set.copyOf(liveReplicas(id, image));
-        changes.reelect(
-            id, (election, state) -> Optional.of(election.alter(trusted(state), isr, false)));
+        changes.reelect(id, (election, state) -> Optional.of(election.alter(state, isr, false)));
       }
       return DONE;
     };
-  }
-
-  /** A forced recovery during the restore has ordered an unclean election, which is not needed. */
-  private static PartitionState trusted(PartitionState it) {
-    return new PartitionState(
-        it.replicas(),
-        it.isr(),
-        it.elr(),
-        it.leader(),
-        it.leaderEpoch(),
-        it.partitionEpoch(),
-        false,
-        it.adding(),
-        it.removing(),
-        it.offline(),
-        0,
-        it.pinned());
   }
 
   /** Ends a restore whose topics all have leaders, or were deleted. */

@@ -185,6 +185,7 @@ final class UncleanElections {
     return seen == null
         || seen.brokers() != image.brokers()
         || seen.topicsById() != image.topicsById()
+        || seen.backups().topics() != image.backups().topics()
         || seen.nodes().survivor() != image.nodes().survivor();
   }
 

@@ -17,6 +17,7 @@ import io.tidemark.protocol.ControllerRequest.AlterSettings;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
 import io.tidemark.protocol.ControllerRequest.DrainBroker;
 import io.tidemark.protocol.ControllerRequest.ReportDisk;
+import io.tidemark.protocol.MetadataRecord.TopicRestored;
 import io.tidemark.protocol.NodeState;
 import io.tidemark.protocol.PartitionId;
 import java.lang.management.ManagementFactory;
@@ -549,6 +550,32 @@ class HealingTest {
 
     assertEquals(2, cluster.state(orders).leader());
     assertTrue(cluster.state(orders).leaderEpoch() > ForcedRecovery.EPOCH_LEAP);
+  }
+
+  @Test
+  void the_longest_log_leads_if_the_survivor_has_missed_the_end_of_a_restore() {
+    succeeds(
+        new CreateTopic(
+            cluster.topicId(), "orders", 1, 2, Map.of(), List.of(List.of(1, 2)), false));
+    PartitionId orders = cluster.image.partitionsOf("orders").get(0);
+    cluster.vote(1, 2, 3);
+    MetadataImage filling =
+        cluster.image.apply(cluster.image.nextOffset(), new TopicRestored(orders.topicId(), true));
+    cluster.image = ForcedRecovery.recover(filling, cluster.voters, 1);
+    cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
+    cluster.restart(1, 2, true);
+    cluster.restart(2, 2, true);
+    cluster.logEnds(1, 0, 10);
+    cluster.logEnds(2, 1, 20);
+    cluster.tick();
+
+    cluster.send(
+        new ControllerInput.Decide(
+            -1, BackupChanges.open(cluster.image.topicsByName().get("orders"), cluster.image)));
+    cluster.tick();
+    cluster.tick();
+
+    assertEquals(2, cluster.state(orders).leader());
   }
 
   /** The scenario passes with the real planner, because it is a test of its own. */
