@@ -48,10 +48,15 @@ final class LogStart {
 
   private final List<Waiting> waiting = new ArrayList<>();
 
-  /** The highest start offset that is written or being written. */
+  /** The highest start offset that is written or waits for its write. */
   private long requestedStart;
 
   private long requestedLocalStart;
+
+  /** The two offsets as they were last given to the writer. */
+  private long writtenStart;
+
+  private long writtenLocalStart;
 
   /** The highest offset of a delete request. It may wait for an upload. */
   private long deletedTo;
@@ -114,7 +119,7 @@ final class LogStart {
         && log.startOffset()
             >= Math.max(log.cleaning().highWatermark(), uploads.cover().cleanedHighWatermark())) {
       requestedLocalStart = local;
-      writer.write(new LogEvent.LocalStartAdvanced(local), step);
+      write(step);
     }
   }
 
@@ -175,12 +180,32 @@ final class LogStart {
         step.add(new ReplicaEffect.Report(true, message.formatted(start)));
       }
       requestedStart = start;
-      writer.write(new LogStartAdvanced(start), step);
+      write(step);
+    }
+  }
+
+  /**
+   * Deletions wait for the earlier ones, and then share a write. Each upload can bring one, and a
+   * queue of them would hold up all appends.
+   */
+  private void write(Step step) {
+    LogState log = writer.log();
+    if (log.startOffset() < writtenStart || log.localStartOffset() < writtenLocalStart) {
+      return;
+    }
+    if (requestedStart > log.startOffset()) {
+      writtenStart = requestedStart;
+      writer.write(new LogStartAdvanced(requestedStart), step);
+    }
+    if (requestedLocalStart > Math.max(requestedStart, log.localStartOffset())) {
+      writtenLocalStart = requestedLocalStart;
+      writer.write(new LogEvent.LocalStartAdvanced(requestedLocalStart), step);
     }
   }
 
   /** The log has grown, or its start has moved. */
   void persisted(Step step) {
+    write(step);
     if (writer.log().bytes() - checkedAtBytes >= CHECK_BYTES) {
       checkedAtBytes = writer.log().bytes();
       step.add(new ReplicaEffect.CheckRetention());

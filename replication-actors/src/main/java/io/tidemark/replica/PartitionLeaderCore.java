@@ -256,9 +256,10 @@ final class PartitionLeaderCore implements Role.Active {
     ownDisk.persisted(event);
     diskReported = false;
     pendingProduces.persisted(event);
-    logStart.persisted(step);
     parked.persisted(step);
     pendingProduces.flush(step);
+    // After the append, which a stream of deletions would otherwise starve.
+    logStart.persisted(step);
     advance(step);
   }
 

@@ -476,4 +476,24 @@ class ArchiveScenariosTest {
 
     assertEquals(List.of(0L), startsForLateReplicas);
   }
+
+  @Test
+  void deletions_that_come_faster_than_the_disk_writes_share_one_write() {
+    given(rules(ALL, null, null), 1);
+    lead(1, 1, 1);
+    writeAndUpload("a", "b", "c", "d", "e");
+    long writesBefore = partition.log(1).sequenceNr();
+
+    for (int offset = 1; offset <= 5; offset++) {
+      scenario.deleteBefore(1, offset);
+    }
+    scenario.produce(1, Acks.ALL, "f");
+    scenario.persisted(1);
+    scenario.persisted(1);
+    assertEquals(6, partition.log(1).endOffset(), "the append has waited for a second deletion");
+    scenario.pump();
+
+    assertEquals(5, partition.log(1).startOffset());
+    assertEquals(3, partition.log(1).sequenceNr() - writesBefore);
+  }
 }

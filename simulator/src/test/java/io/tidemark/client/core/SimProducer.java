@@ -55,7 +55,9 @@ public final class SimProducer {
             Duration.ZERO,
             Compression.NONE,
             deliveryTimeout,
-            Duration.ofMillis(250),
+
+            // As the defaults have it: 3 s of 2 minutes.
+            Duration.ofMillis(Math.max(250, deliveryTimeout.toMillis() / 40)),
             Duration.ofMillis(40));
     this.topic = topic;
     this.core = new ProducerCore(topic, settings, 0);
