@@ -152,7 +152,7 @@ class SlowFollowers {
         changed |= compare(replica, progress, holdsUp, majorityEnd, step.now());
       }
     }
-    if (maySpare(isr.size() - punctualMembers(), step)) {
+    if (maySpare(isr.size() - punctualMembers())) {
       isr.remove(
           isr.view().state().isr().stream().filter(this::isLate).toList(),
           "for at least %d ms (slow-follower-time-max), they have held up records that the others had; they return when they keep up"
@@ -169,14 +169,14 @@ class SlowFollowers {
    */
   void maybeRemoveSilent(Collection<Integer> silent, LeaderCore leader, Step step) {
     List<Integer> members = silent.stream().filter(isr::contains).toList();
-    if (maySpare(members.size(), step)) {
+    if (maySpare(members.size())) {
       silent.forEach(replica -> wasSilent(replica, step.now()));
       isr.remove(
           members, "they do not answer, and hold up reads of the latest offset", leader, step);
     }
   }
 
-  private boolean maySpare(int members, Step step) {
+  private boolean maySpare(int members) {
     return members > 0 && isr.size() - members >= enough() && !isr.isPending();
   }
 

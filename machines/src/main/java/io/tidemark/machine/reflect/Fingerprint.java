@@ -58,6 +58,10 @@ public final class Fingerprint {
     return hash;
   }
 
+  private static int instant(Instant time) {
+    return mix(time.getEpochSecond()) + time.getNano();
+  }
+
   private int hashOf(Object value) {
     Shape shape = Shape.of(value.getClass());
     return switch (shape.kind()) {
@@ -66,7 +70,7 @@ public final class Fingerprint {
       case NUMBER -> number((Number) value);
       case BOOLEAN -> (Boolean) value ? 1 : 0;
       case ENUM -> ((Enum<?>) value).name().hashCode();
-      case INSTANT -> mix(((Instant) value).getEpochSecond()) + ((Instant) value).getNano();
+      case INSTANT -> instant((Instant) value);
       case DATE -> date(value);
       case OPTIONAL -> visit(((Optional<?>) value).orElse(null));
       case REFERENCE -> visit(((AtomicReference<?>) value).get());
