@@ -60,6 +60,8 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
   private record IdleTimeout() implements Command {}
 
+  private record Refresh() implements Command {}
+
   /** A batch has waited for the full linger time. Dead letters of this message are not logged. */
   private record Lingered() implements Command, DeadLetterSuppression {}
 
@@ -131,6 +133,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     this.descriptions = context.messageAdapter(TopicDescribed.class, Described::new);
     this.ids = context.messageAdapter(ControllerAnswered.class, IdAnswered::new);
     this.answers = context.messageAdapter(ReplicaMessage.Reply.class, Produced::new);
+    timers.startSingleTimer(new Refresh(), core.metadataMaxAge());
   }
 
   /**
@@ -156,6 +159,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
         .onMessage(TakeSends.class, this::onTakeSends)
         .onMessage(Produced.class, this::onProduced)
         .onMessage(Tick.class, this::onTick)
+        .onMessage(Refresh.class, this::onRefresh)
         .onMessage(IdleTimeout.class, this::onIdleTimeout)
         .onMessage(Lingered.class, this::onLingered)
         .onMessage(Described.class, this::onDescribed)
@@ -233,6 +237,12 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
   private Behavior<Command> onIdleTimeout(IdleTimeout rested) {
     core.releaseBuffers();
+    return this;
+  }
+
+  private Behavior<Command> onRefresh(Refresh refresh) {
+    nodes.describe(topic, descriptions);
+    timers.startSingleTimer(refresh, core.metadataMaxAge());
     return this;
   }
 

@@ -212,11 +212,7 @@ class CompactionExamplesTest {
     try (var table = Table.of(reading, "stock")) {
       assertEquals(Map.of("cups", "1"), contentOf(table));
       await(tidemark.admin().createPartitions("stock", 2, List.of()));
-      // The node that the producer asks may not know the new partition yet.
-      Awaitility.await()
-          .atMost(Duration.ofMinutes(1))
-          .ignoreExceptions()
-          .untilAsserted(() -> await(producer.send(new ProducerRecord<>("stock", 1, "cups", "2"))));
+      await(producer.send(new ProducerRecord<>("stock", 1, "cups", "2")));
       Awaitility.await()
           .atMost(Duration.ofMinutes(1))
           .until(() -> table.snapshot().equals(Map.of("cups", "2")));

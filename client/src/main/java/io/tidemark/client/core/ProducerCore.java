@@ -3,7 +3,6 @@ package io.tidemark.client.core;
 import io.tidemark.client.core.ProducerEffect.AskProducerId;
 import io.tidemark.client.core.ProducerEffect.AskTopic;
 import io.tidemark.client.core.ProducerEffect.Failed;
-import io.tidemark.client.core.ProducerEffect.Flushed;
 import io.tidemark.client.core.ProducerEffect.Settled;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
@@ -13,6 +12,7 @@ import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.retry.RequestIds;
 import io.tidemark.retry.RequestState;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -32,13 +32,17 @@ public final class ProducerCore {
   private static final long LOOK_UP_NANOS = 200_000_000;
 
   private static final long ID_ANSWER_NANOS = 1_000_000_000;
+  private static final long MIN_AGE_MS = 5_000;
+
+  /** The description of a wide topic costs more. */
+  private static final long AGE_PER_PARTITION_MS = 10;
 
   /** A request ID contains its partition, so that abandoned requests need no memory. */
   private static final long REQUEST_STRIDE = 1 << 16;
 
   /**
-   * Records and flushes that arrive before the topic is known. It may have been created a moment
-   * ago.
+   * A record whose topic or partition is unknown, or a flush behind it. They may have been created
+   * a moment ago. Records for known partitions do not wait for these.
    */
   private sealed interface Early {}
 
@@ -83,7 +87,7 @@ public final class ProducerCore {
   }
 
   public List<ProducerEffect> send(OutgoingRecord record, long now) {
-    if (topicId == null) {
+    if (topicId == null || record.partition >= partitionCount) {
       early.add(new EarlyRecord(record, now));
       List<ProducerEffect> out = new ArrayList<>();
       lookUp(now, out);
@@ -94,14 +98,6 @@ public final class ProducerCore {
 
   private List<ProducerEffect> accept(OutgoingRecord record, long now) {
     int partition = partitioner.choose(record, partitionCount, withLeader);
-    if (partition >= partitionCount) {
-      String reason = "topic '" + topic + "' only has partitions 0 to " + (partitionCount - 1);
-      List<ProducerEffect> out = new ArrayList<>();
-      out.add(refusal(record, partition, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, reason));
-      // The topic may have been extended.
-      lookUp(now, out);
-      return out;
-    }
     if (record.bytes > maxBatchBytes) {
       String reason =
           ("the record needs %d bytes, but the limit is %d; it follows from the topic's max-message-bytes, and from"
@@ -209,17 +205,47 @@ public final class ProducerCore {
     for (int i = 0; i < partitions.size(); i++) {
       queues.get(i).leaderIs(partitions.get(i).leader(), partitions.get(i).leaderEpoch(), now);
     }
-    while (!early.isEmpty()) {
-      Early next = early.poll();
-      if (next instanceof EarlyRecord sent) {
-        out.addAll(accept(sent.record(), now));
-      } else {
-        flushes.add(((EarlyFlush) next).token(), unsettled());
-      }
-    }
+    acceptEarly(now, out);
     pumpAll(now, out);
     flushes.settle(out);
     return out;
+  }
+
+  /** One description cannot show that a partition is missing, because its broker may lag. */
+  private void acceptEarly(long now, List<ProducerEffect> out) {
+    List<Early> waiting = List.copyOf(early);
+    early.clear();
+    for (Early next : waiting) {
+      if (next instanceof EarlyRecord sent && sent.record().partition < partitionCount) {
+        out.addAll(accept(sent.record(), now));
+      } else if (next instanceof EarlyFlush flush && early.isEmpty()) {
+        flushes.add(flush.token(), unsettled());
+      } else {
+        early.add(next);
+      }
+    }
+    if (!early.isEmpty()) {
+      failEarly(
+          now - settings.requestTimeout().toNanos(),
+          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+          notFound(),
+          out);
+    }
+  }
+
+  private String notFound() {
+    return topicId == null
+        ? "topic '%s' was not found within the delivery timeout of %s; create it, or check the name"
+            .formatted(topic, settings.deliveryTimeout())
+        : "topic '%s' only has partitions 0 to %d".formatted(topic, partitionCount - 1);
+  }
+
+  /**
+   * How often to describe the topic, even while idle, so that producers agree on the partition of a
+   * key after partitions were added.
+   */
+  public Duration metadataMaxAge() {
+    return Duration.ofMillis(Math.max(MIN_AGE_MS, AGE_PER_PARTITION_MS * partitionCount));
   }
 
   public List<ProducerEffect> answered(long requestId, ProduceResponse response, long now) {
@@ -258,8 +284,7 @@ public final class ProducerCore {
       failEarly(
           now - settings.deliveryTimeout().toNanos(),
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-          "topic '%s' was not found within the delivery timeout of %s; create it, or check the name"
-              .formatted(topic, settings.deliveryTimeout()),
+          notFound(),
           out);
     }
     if (waits && now >= lookUpAt) {
@@ -281,13 +306,14 @@ public final class ProducerCore {
     return queues.stream().flatMap(PartitionQueue::unsettled).toList();
   }
 
-  /** No batches exist yet, so a flush completes when no record is before it. */
+  /** A flush behind the failed records still waits for the batches. */
   private void failEarly(long oldest, ErrorCode error, String reason, List<ProducerEffect> out) {
     for (Early next = early.peek(); next != null; next = early.peek()) {
       if (next instanceof EarlyFlush flush) {
-        out.add(new Flushed(flush.token()));
+        flushes.add(flush.token(), unsettled());
       } else if (next instanceof EarlyRecord sent && sent.at() <= oldest) {
-        out.add(refusal(sent.record(), -1, error, reason));
+        out.add(
+            refusal(sent.record(), topicId == null ? -1 : sent.record().partition, error, reason));
       } else {
         return;
       }
@@ -310,7 +336,8 @@ public final class ProducerCore {
     List<ProducerEffect> out = new ArrayList<>();
     String notFound =
         "%s before topic '%s' was found; check that it exists".formatted(reason, topic);
-    failEarly(Long.MAX_VALUE, ErrorCode.REQUEST_TIMED_OUT, notFound, out);
+    failEarly(
+        Long.MAX_VALUE, ErrorCode.REQUEST_TIMED_OUT, topicId == null ? notFound : reason, out);
     queues.forEach(queue -> queue.failPending(reason, out));
     flushes.settle(out);
     return out;

@@ -473,4 +473,43 @@ class ProducerCoreTest {
 
     assertEquals(78, batchOf(fresh.sent().get(0)).producerId());
   }
+
+  @Test
+  void records_for_an_added_partition_outlast_old_metadata_and_keep_their_order() {
+    ProducerFixture it = ProducerFixture.ready(ProducerFixture.SETTINGS);
+    it.send(1, "first");
+    it.pass(1_000);
+    it.partitions(1);
+    it.send(1, "second");
+
+    it.partitions(2);
+    it.effects.addAll(it.core.producerIdGiven(78, it.now));
+    for (var sent = it.sent(); !sent.isEmpty(); sent = it.sent()) {
+      sent.forEach(batch -> it.ok(batch, 0));
+    }
+
+    assertEquals(
+        List.of(0L, 1L),
+        it.take(ProducerEffect.Succeeded.class).stream()
+            .flatMap(done -> ProducerFixture.numbers(done.records()).stream())
+            .toList());
+  }
+
+  @Test
+  void a_record_for_a_missing_partition_fails_alone_and_a_flush_waits_for_the_others() {
+    ProducerFixture it = ProducerFixture.ready(ProducerFixture.SETTINGS);
+    it.send(1, "missing");
+    it.pass(5_000);
+    it.send(0, "known");
+    it.effects.addAll(it.core.flush(1, it.now));
+    var known = it.sent().get(0);
+    assertEquals(List.of(), it.take(ProducerEffect.Failed.class));
+
+    it.partitions(1);
+
+    assertEquals(1, it.take(ProducerEffect.Failed.class).get(0).partition());
+    assertEquals(List.of(), it.take(ProducerEffect.Flushed.class));
+    it.ok(known, 1);
+    assertEquals(1, it.take(ProducerEffect.Flushed.class).size());
+  }
 }

@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 
@@ -88,10 +89,19 @@ public final class ProducerFixture {
     topicId = new UUID(7, topicId.getLeastSignificantBits() + 1);
   }
 
+  void partitions(int count) {
+    PartitionState state = new PartitionState(List.of(1), List.of(1), List.of(), 1, 1, 1, false);
+    effects.addAll(core.topicDescribed(topicId, 1 << 20, Collections.nCopies(count, state), now));
+  }
+
   long send(String value) {
+    return send(0, value);
+  }
+
+  long send(int partition, String value) {
     long token = nextToken++;
     ProducerRecord<ByteBuffer, ByteBuffer> record =
-        new ProducerRecord<>("topic", 0, null, StandardCharsets.UTF_8.encode(value));
+        new ProducerRecord<>("topic", partition, null, StandardCharsets.UTF_8.encode(value));
     effects.addAll(core.send(outgoing(record, token), now));
     return token;
   }
