@@ -33,6 +33,7 @@ import picocli.CommandLine.Command;
       DamageCommand.class,
       AttackCommand.class,
       EntitiesCommand.class,
+      GroupsCommand.class,
       CatchUpCommand.class,
       CompactionCommand.class,
       BackupCommand.class,

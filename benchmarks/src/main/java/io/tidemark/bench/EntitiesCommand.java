@@ -122,7 +122,7 @@ final class EntitiesCommand implements Callable<Integer> {
     };
   }
 
-  private List<String> settings(String means) {
+  static List<String> settings(String means) {
     List<String> all = new ArrayList<>();
     // The nodes are seconds old: their optimizing compilers would take the cores during the fault.
     all.add("-XX:TieredStopAtLevel=1");
@@ -244,8 +244,7 @@ final class EntitiesCommand implements Callable<Integer> {
     return times;
   }
 
-  private static void await(BenchCluster bench, String what, BooleanSupplier condition)
-      throws Exception {
+  static void await(BenchCluster bench, String what, BooleanSupplier condition) throws Exception {
     long until = System.nanoTime() + TIMEOUT_NANOS;
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() > until) {

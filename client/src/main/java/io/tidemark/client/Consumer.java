@@ -27,7 +27,10 @@ public final class Consumer {
 
   private Consumer() {}
 
-  /** Stops a running consumer. */
+  /**
+   * Stops a running consumer. The coordinated shutdown also shuts down a consumer that uses a
+   * group, and waits at most 2 s for its commits.
+   */
   public interface Control {
 
     /** Completes the source. Offsets of emitted records can still be committed. */
@@ -174,6 +177,14 @@ public final class Consumer {
     streamEnd.whenComplete(
         (done, failure) ->
             actor.thenAccept(ref -> ref.tell(new ConsumerActor.StreamEnded(failure))));
+    if (commits != Commits.NONE || subscription instanceof Subscription.Topics) {
+      actor.thenAccept(
+          ref ->
+              settings
+                  .client()
+                  .atShutdown()
+                  .addConsumer(() -> ref.tell(new ConsumerActor.SystemStops()), ended));
+    }
     return new RunningConsumer(actor, ended);
   }
 

@@ -66,6 +66,9 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   /** Stop, return all partitions to the group, and end. */
   record Shutdown() implements Command {}
 
+  /** Like {@link Shutdown}, within the time that the coordinated shutdown has. */
+  record SystemStops() implements Command {}
+
   /**
    * The stream has ended.
    *
@@ -165,7 +168,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     MemberSettings own =
         new MemberSettings(
             groupId,
-            topics.isEmpty() ? "" : UUID.randomUUID().toString(),
+            topics.isEmpty() ? "" : settings.client().newInstance().toString(),
             topics,
             settings.heartbeatIntervalMs(),
             settings.sessionTimeoutMs(),
@@ -202,6 +205,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
         .onMessage(FeedEnded.class, this::onFeedEnded)
         .onMessage(Stop.class, this::onStop)
         .onMessage(Shutdown.class, this::onShutdown)
+        .onMessage(SystemStops.class, this::onSystemStops)
         .onMessage(StreamEnded.class, this::onStreamEnded)
         .onSignal(PostStop.class, this::onPostStop)
         .build();
@@ -283,6 +287,11 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     stopFeeds();
     stop.done().complete(Done.getInstance());
     return this;
+  }
+
+  private Behavior<Command> onSystemStops(SystemStops stops) {
+    member.endDrainsAt(now() + Duration.ofMillis(ClientShutdown.DRAIN_MS).toNanos());
+    return onShutdown(new Shutdown());
   }
 
   private Behavior<Command> onShutdown(Shutdown shutdown) {

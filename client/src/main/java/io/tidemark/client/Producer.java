@@ -48,7 +48,7 @@ public final class Producer<K, V> {
    */
   public static <K, V> Producer<K, V> create(ProducerSettings<K, V> settings) {
     Producer<K, V> producer = new Producer<>(settings);
-    settings.client().opened(producer.closeAtShutdown);
+    settings.client().atShutdown().addProducer(producer.closeAtShutdown);
     return producer;
   }
 
@@ -203,7 +203,7 @@ public final class Producer<K, V> {
         .close()
         .thenApply(
             done -> {
-              settings.client().closed(closeAtShutdown);
+              settings.client().atShutdown().removeProducer(closeAtShutdown);
               return done;
             });
   }

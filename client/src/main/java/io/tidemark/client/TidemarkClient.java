@@ -1,6 +1,6 @@
 package io.tidemark.client;
 
-import akka.Done;
+import akka.actor.Address;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
@@ -20,6 +20,7 @@ import io.tidemark.client.internal.Spawner;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
+import io.tidemark.protocol.NodeTag;
 import io.tidemark.security.SecuritySettings;
 import io.tidemark.settings.SettingNames;
 import io.tidemark.settings.SettingsReader;
@@ -28,13 +29,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,9 +51,7 @@ public final class TidemarkClient {
   private final Spawner spawner;
   private final MetadataClient metadata;
   private final PartitionReaders readers;
-
-  /** Closes each open producer. */
-  private final Set<Supplier<CompletionStage<Done>>> producers = ConcurrentHashMap.newKeySet();
+  private final ClientShutdown shutdown = new ClientShutdown();
 
   private TidemarkClient(ActorSystem<?> system, ClusterNodes nodes) {
     Config config = Objects.requireNonNull(system, "system").settings().config();
@@ -71,8 +67,7 @@ public final class TidemarkClient {
     this.metadata = new MetadataClient(retrier);
     this.readers = new PartitionReaders(nodes, spawner, apiTimeout);
     CoordinatedShutdown.get(system)
-        .addTask(
-            CoordinatedShutdown.PhaseServiceStop(), "tidemark-producers", this::closeProducers);
+        .addTask(CoordinatedShutdown.PhaseServiceStop(), CLIENTS, shutdown::run);
   }
 
   /**
@@ -118,25 +113,21 @@ public final class TidemarkClient {
         new SettingsReader(config).millis(API_TIMEOUT, Duration.ofMillis(10), Duration.ofHours(1)));
   }
 
-  /** Closes producers before the node leaves the cluster, so that no waiting record is lost. */
-  private CompletionStage<Done> closeProducers() {
-    return CompletableFuture.allOf(
-            producers.stream()
-                .map(close -> close.get().toCompletableFuture())
-                .toArray(CompletableFuture[]::new))
-        .thenApply(closed -> Done.getInstance());
+  /** A new ID for a group member or a transactional producer, see {@link NodeTag}. */
+  UUID newInstance() {
+    Address self = system.address();
+    UUID random = UUID.randomUUID();
+    return self.hasGlobalScope()
+        ? NodeTag.of(self.host().get() + ":" + self.port().get()).mark(random)
+        : random;
   }
 
   Config config() {
     return system.settings().config();
   }
 
-  void opened(Supplier<CompletionStage<Done>> closeProducer) {
-    producers.add(closeProducer);
-  }
-
-  void closed(Supplier<CompletionStage<Done>> closeProducer) {
-    producers.remove(closeProducer);
+  ClientShutdown atShutdown() {
+    return shutdown;
   }
 
   ActorRef<ProducerActor.Command> startProducer(

@@ -25,7 +25,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
@@ -80,7 +79,7 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
     this.core =
         new TransactionCore(
             new TransactionRequest.InitProducer(
-                unknown, settings.transactionTimeoutMs(), UUID.randomUUID(), owner),
+                unknown, settings.transactionTimeoutMs(), settings.client().newInstance(), owner),
             settings.core());
 
     this.descriptions = context.messageAdapter(TopicDescribed.class, Described::new);

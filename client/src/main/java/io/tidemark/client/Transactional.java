@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * committed transaction.
  */
 public final class Transactional {
-  /** A dead member's open transaction blocks its partitions for this long. */
+  /** Outside of the nodes, a dead member's open transaction blocks its partitions for this long. */
   private static final int MAX_TIMEOUT_MS = 10_000;
 
   /** A flow gathers further transactions while it writes one, so each gets a part of the memory. */

@@ -6,6 +6,7 @@ import io.tidemark.coordinator.CoordinatorEffect.DeleteBefore;
 import io.tidemark.coordinator.CoordinatorEffect.Read;
 import io.tidemark.coordinator.CoordinatorEffect.Reply;
 import io.tidemark.metadata.TopicRestore;
+import io.tidemark.protocol.NodeTag;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;
 import java.util.ArrayDeque;
@@ -94,6 +95,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private List<CoordinatorEffect<A, R>> effects = new ArrayList<>();
   private final Map<Long, Consumer<Response>> asked = new HashMap<>();
   private long nextRequestId;
+  private final Deque<NodeTag> fenced = new ArrayDeque<>();
   private Phase phase = Phase.STARTING;
   private long firstOffset = -1;
   private List<R> inFlight = List.of();
@@ -228,6 +230,13 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     machine.restoreChanged(restore);
   }
 
+  /** See {@link CoordinatorShard#nodeFenced}. While the log is loaded, the nodes are kept. */
+  public List<CoordinatorEffect<A, R>> nodesFenced(List<NodeTag> nodes) {
+    fenced.removeAll(nodes);
+    fenced.addAll(nodes);
+    return finish();
+  }
+
   /** Sets all existing topics by name. */
   public List<CoordinatorEffect<A, R>> topicsChanged(Map<String, TopicPartitions> topics) {
     machine.topicsChanged(topics);
@@ -262,6 +271,9 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   /** Ends the handling of an input, and returns its effects. */
   private List<CoordinatorEffect<A, R>> finish() {
     if (phase == Phase.ACTIVE) {
+      while (!fenced.isEmpty()) {
+        machine.nodeFenced(fenced.poll());
+      }
       while (!deferred.isEmpty() && deferred.peek().after() <= committed) {
         deferred.poll().action().run();
       }

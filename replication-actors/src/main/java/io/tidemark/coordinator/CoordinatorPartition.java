@@ -9,6 +9,7 @@ import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsRequest;
 import io.tidemark.protocol.ListOffsetsResponse;
+import io.tidemark.protocol.NodeTag;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
@@ -73,6 +74,12 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
 
   void restoreChanged() {
     core.restoreChanged(calls.image.backups().of(id.topicId()));
+  }
+
+  void nodesFenced(List<NodeTag> nodes) {
+    if (!nodes.isEmpty()) {
+      perform(core.nodesFenced(nodes));
+    }
   }
 
   void start() {

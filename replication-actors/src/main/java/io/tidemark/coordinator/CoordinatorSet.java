@@ -2,15 +2,20 @@ package io.tidemark.coordinator;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.NodeTag;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * A broker's coordinators of one kind. There is one for each partition of its topic that the broker
@@ -44,6 +49,10 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
       }
     }
     led.values().forEach(CoordinatorPartition::restoreChanged);
+    if (!led.isEmpty() && before.brokers() != calls.image.brokers()) {
+      List<NodeTag> fenced = tagsOf(before, it -> !it.fenced() && hasEnded(it));
+      led.values().forEach(replica -> replica.nodesFenced(fenced));
+    }
     if (!led.isEmpty() && before.topicsByName() != calls.image.topicsByName()) {
       Map<String, TopicPartitions> topics = topics();
       led.values().forEach(replica -> replica.topicsChanged(topics));
@@ -55,6 +64,23 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
     led.put(id.partition(), replica);
     replica.topicsChanged(topics());
     replica.start();
+    replica.nodesFenced(tagsOf(calls.image, Broker::fenced));
+  }
+
+  /** One new image may contain both the fencing of a broker and its restart. */
+  private boolean hasEnded(Broker earlier) {
+    Broker current = calls.image.brokers().get(earlier.id());
+    return current == null || current.fenced() || current.epoch() != earlier.epoch();
+  }
+
+  /** A replaced broker stays fenced, while its successor may run at the same address. */
+  private static List<NodeTag> tagsOf(MetadataImage image, Predicate<Broker> isGone) {
+    Set<String> addresses = new TreeSet<>();
+    image.brokers().values().stream().filter(isGone).forEach(it -> addresses.add(it.address()));
+    image.brokers().values().stream()
+        .filter(it -> !it.fenced() && !isGone.test(it))
+        .forEach(it -> addresses.remove(it.address()));
+    return addresses.stream().map(NodeTag::of).toList();
   }
 
   private Map<String, TopicPartitions> topics() {

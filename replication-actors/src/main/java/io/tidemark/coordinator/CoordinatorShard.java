@@ -2,6 +2,7 @@ package io.tidemark.coordinator;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.metadata.TopicRestore;
+import io.tidemark.protocol.NodeTag;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +42,12 @@ public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
 
   /** Sets the effects of restores. It is called before {@link #load}, and after each change. */
   default void restoreChanged(TopicRestore restore) {}
+
+  /**
+   * The controller has fenced a node. Called after {@link #lead}, once for each fencing. The node
+   * may still run, so only do what a time-out of its clients would do.
+   */
+  default void nodeFenced(NodeTag node) {}
 
   /**
    * @param wallClockMs the agreed time in ms since the epoch; −1 while it is unknown

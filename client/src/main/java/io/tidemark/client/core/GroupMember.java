@@ -86,6 +86,10 @@ public final class GroupMember {
   private boolean leaving;
   private long leaveAt = Long.MAX_VALUE;
   private boolean left;
+  private long drainsEndAt = Long.MAX_VALUE;
+
+  /** Since when a request has waited without any answer from the coordinator. */
+  private long waitsSince = Long.MAX_VALUE;
 
   public GroupMember(MemberSettings settings) {
     this.settings = settings;
@@ -190,6 +194,11 @@ public final class GroupMember {
     return step(now, out);
   }
 
+  /** From this time on, no revoked partition waits for commits, whatever the drain timeout is. */
+  public void endDrainsAt(long time) {
+    drainsEndAt = time;
+  }
+
   /** Revokes all partitions and then leaves the group. */
   public List<MemberEffect> leave(long now) {
     List<MemberEffect> out = new ArrayList<>();
@@ -214,6 +223,7 @@ public final class GroupMember {
     if (left) {
       return out;
     }
+    waitsSince = Long.MAX_VALUE;
     if (heartbeat.awaits(requestId)) {
       heartbeat.end(now);
       heartbeatAnswered(response, now, out);
@@ -362,7 +372,17 @@ public final class GroupMember {
     sendCommit(now, out);
     sendHeartbeat(now, out);
     sendLeave(now, out);
+    watchCoordinator(now, out);
     return out;
+  }
+
+  /** A dead coordinator has a successor long before a request to it times out. */
+  private void watchCoordinator(long now, List<MemberEffect> out) {
+    boolean waits = !left && (heartbeat.isOpen() || committing.isOpen() || goodbye.isOpen());
+    waitsSince = waits ? Math.min(waitsSince, now) : Long.MAX_VALUE;
+    if (waits && now - waitsSince >= LOOK_UP_NANOS) {
+      lookUp(now, out);
+    }
   }
 
   private String lastFailure() {
@@ -393,7 +413,8 @@ public final class GroupMember {
     Set<PartitionId> free = new HashSet<>();
     held.forEach(
         (partition, reading) -> {
-          if (reading.stopped && (isDrained(reading) || now >= reading.releaseAt)) {
+          if (reading.stopped
+              && (isDrained(reading) || now >= Math.min(reading.releaseAt, drainsEndAt))) {
             free.add(partition);
           }
         });
@@ -477,7 +498,9 @@ public final class GroupMember {
   private void sendLeave(long now, List<MemberEffect> out) {
     if (goodbye.isOpen()) {
       repeatLeave(now, out);
-    } else if (leaving && held.isEmpty() && (commits.isIdle() || now >= leaveAt)) {
+    } else if (leaving
+        && held.isEmpty()
+        && (commits.isIdle() || now >= Math.min(leaveAt, drainsEndAt))) {
       if (settings.isAlone() || coordinatorEpoch < 0) {
         left(out);
       } else {

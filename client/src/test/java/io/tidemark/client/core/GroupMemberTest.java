@@ -414,4 +414,30 @@ class GroupMemberTest {
     did(member.answered(commit, new Done(ErrorCode.NONE), now));
     assertTrue(effects.contains(new MemberEffect.Committed(7)));
   }
+
+  @Test
+  void a_member_looks_for_a_new_coordinator_long_before_its_heartbeat_times_out() {
+    joined(P0);
+    effects.clear();
+    pass(150);
+    assertEquals(List.of(), effects);
+
+    pass(50);
+
+    assertEquals(List.of(new MemberEffect.FindCoordinator()), effects);
+  }
+
+  @Test
+  void a_member_whose_system_stops_leaves_before_its_drain_timeout() {
+    joined(P0);
+    member.endDrainsAt(2_000 * MS);
+    did(member.leave(now));
+    did(member.stopped(P0, new CommittedOffset(P0, 9, 2), now));
+    pass(1_999);
+    assertEquals(null, sent(Leave.class));
+
+    pass(1);
+
+    assertEquals(new Leave("billing", "a"), sent(Leave.class).request());
+  }
 }

@@ -9,6 +9,7 @@ import io.tidemark.metadata.TopicRestore;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequests;
 import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.NodeTag;
 import io.tidemark.protocol.PartitionId;
 import java.util.Collection;
 import java.util.List;
@@ -139,6 +140,18 @@ public final class GroupCoordinator
   @Override
   public void topicsChanged(Map<String, TopicPartitions> topics) {
     groups.topicsChanged(topics, leads);
+  }
+
+  @Override
+  public void nodeFenced(NodeTag node) {
+    for (String id : groups.ids()) {
+      Group group = groups.get(id);
+      List<Group.Member> gone =
+          group.members.values().stream().filter(it -> it.isNative() && node.marks(it.id)).toList();
+      if (!gone.isEmpty()) {
+        groups.remove(group, gone);
+      }
+    }
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.tidemark.coordinator.TopicPartitions;
 import io.tidemark.metadata.TopicRestore;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.NodeTag;
 import io.tidemark.protocol.TransactionRequest;
 import io.tidemark.protocol.TransactionRequest.DescribeTransaction;
 import io.tidemark.protocol.TransactionRequest.ListTransactions;
@@ -29,6 +30,9 @@ import java.util.function.Consumer;
 public final class TransactionCoordinator
     implements CoordinatorShard<TransactionRequest, TransactionResponse, TransactionRecord> {
   private static final long MAX_WAIT_NANOS = 500_000_000;
+
+  /** So long after a fencing, a write that was under way may still open a transaction. */
+  private static final long LATE_WRITE_NANOS = 2_000_000_000;
 
   private record Call(
       TransactionRequest request, Consumer<TransactionResponse> answer, long deadline) {}
@@ -91,6 +95,7 @@ public final class TransactionCoordinator
 
   @Override
   public void lead(long firstOffset, long at) {
+    now = at;
     store
         .all()
         .values()
@@ -183,6 +188,14 @@ public final class TransactionCoordinator
     List.copyOf(waiting.keySet()).forEach(this::resume);
   }
 
+  /** An open transaction would block its group and all readers of committed records. */
+  @Override
+  public void nodeFenced(NodeTag node) {
+    store.all().values().stream()
+        .filter(it -> NodeTag.in(it.owner.instance()).equals(node))
+        .forEach(it -> it.abandon(now + LATE_WRITE_NANOS));
+  }
+
   @Override
   public void topicsChanged(Map<String, TopicPartitions> topics) {
     markers.topicsChanged(topics.values());
@@ -194,7 +207,7 @@ public final class TransactionCoordinator
     wallClockMs = atMs;
     markers.retry();
     for (TransactionMetadata each : store.busy()) {
-      if (each.isOverdue(wallClockMs) && hasNextEpoch(each)) {
+      if ((each.isOverdue(wallClockMs) || each.isAbandoned(now)) && hasNextEpoch(each)) {
         rules.prepare(each, false, false, wallClockMs);
       }
     }

@@ -48,6 +48,14 @@ final class TransactionMetadata {
   /** Whether the current identity is from a backup. Its producer may have later epochs. */
   boolean predatesRestore;
 
+  /**
+   * The identity when the owner's node was fenced. So an owner that lives loses one transaction at
+   * most.
+   */
+  private Identity abandoned = Identity.NONE;
+
+  private long abandonedUntil;
+
   TransactionMetadata(String id) {
     this.id = id;
   }
@@ -106,6 +114,16 @@ final class TransactionMetadata {
     return last.producerId() >= 0 && last.equals(Identity.of(producer));
   }
 
+  /** Gives up the open transaction, or else one that begins before this time. */
+  void abandon(long until) {
+    abandoned = current;
+    abandonedUntil = state == TransactionState.ONGOING ? Long.MAX_VALUE : until;
+  }
+
+  boolean isAbandoned(long now) {
+    return state == TransactionState.ONGOING && current.equals(abandoned) && now < abandonedUntil;
+  }
+
   boolean isOverdue(long wallClockMs) {
     return state == TransactionState.ONGOING
         && (predatesRestore || wallClockMs - startedMs >= owner.timeoutMs());
@@ -116,7 +134,7 @@ final class TransactionMetadata {
     return new TransactionResponse.Failed(
         ErrorCode.PRODUCER_FENCED,
         isLast(producer)
-            ? "the transaction of '%s' has already ended, perhaps by its time-out of %d ms"
+            ? "the transaction of '%s' has already ended, perhaps by its time-out of %d ms, or because its node was fenced"
                 .formatted(id, owner.timeoutMs())
             : "%s took over the transactional id '%s' at %s; give each running producer an id of its own"
                 .formatted(owner.name(), id, Instant.ofEpochMilli(owner.sinceMs())));

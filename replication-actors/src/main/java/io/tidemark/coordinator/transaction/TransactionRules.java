@@ -201,7 +201,7 @@ final class TransactionRules {
     return state.isDecided(false)
         ? failed(
             ErrorCode.TRANSACTION_ABORTABLE,
-            "the transaction of '%s' was open for longer than its time-out of %d ms",
+            "the transaction of '%s' was open for longer than its time-out of %d ms, or its node was fenced",
             transaction.id,
             transaction.owner.timeoutMs())
         : transaction.fenced(end.producer());

@@ -1,0 +1,103 @@
+package io.tidemark.testkit;
+
+import static io.tidemark.testkit.TestNodes.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import akka.actor.CoordinatedShutdown;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Behaviors;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerSettings;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.Subscriptions;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.Serializer;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+@Tag("long")
+class ClientLifetimeTest {
+  @RegisterExtension
+  static final TidemarkTestKit TIDEMARK =
+      TidemarkTestKit.threeNodes().withSettings("tidemark.consumer.session-timeout = 5 minutes");
+
+  private final Producer<String, String> producer =
+      Producer.create(
+          ProducerSettings.create(TIDEMARK.client(), Serializer.string(), Serializer.string()));
+
+  /** Starts a member that commits nothing, and returns its first value. */
+  private static String read(TidemarkClient client, ActorSystem<?> system, String topic) {
+    var first = new CompletableFuture<String>();
+    Consumer.plainSource(
+            ConsumerSettings.create(client, Deserializer.string(), Deserializer.string())
+                .withGroupId(topic),
+            Subscriptions.topics(topic))
+        .runForeach(it -> first.complete(it.value()), system);
+    return await(first);
+  }
+
+  private void create(String topic) {
+    TIDEMARK.createTopic(topic, 1);
+    await(producer.send(new ProducerRecord<>(topic, "key", "tea")));
+  }
+
+  @Test
+  void a_member_outside_of_the_nodes_leaves_in_the_coordinated_shutdown() {
+    create("stopped");
+    var config =
+        ConfigFactory.parseString(
+            "akka.actor.provider = local, tidemark.consumer.session-timeout = 5 minutes");
+    ActorSystem<Void> system =
+        ActorSystem.create(Behaviors.empty(), "outside", ConfigFactory.load(config));
+    try {
+      read(TidemarkClient.connect(system, TIDEMARK.addresses()), system, "stopped");
+    } finally {
+      await(CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.unknownReason()));
+    }
+
+    assertEquals("tea", read(TIDEMARK.client(), TIDEMARK.system(), "stopped"));
+  }
+
+  @Test
+  void the_member_of_a_killed_node_is_removed_before_its_session_ends() {
+    create("killed");
+    read(Tidemark.get(TIDEMARK.node(2)).client(), TIDEMARK.node(2), "killed");
+
+    TIDEMARK.kill(2);
+
+    assertEquals("tea", read(TIDEMARK.client(), TIDEMARK.system(), "killed"));
+    TIDEMARK.restart(2);
+    TIDEMARK.awaitReady(2);
+  }
+
+  @Test
+  void a_running_producer_uses_added_partitions() {
+    create("grown");
+    await(TIDEMARK.client().admin().createPartitions("grown", 2, List.of()));
+    assertEquals(
+        1, await(producer.send(new ProducerRecord<>("grown", 1, "key", "tea"))).partition());
+
+    await(TIDEMARK.client().admin().createPartitions("grown", 4, List.of()));
+
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () ->
+                await(
+                            producer.send(
+                                new ProducerRecord<>("grown", UUID.randomUUID().toString(), "tea")))
+                        .partition()
+                    >= 2);
+  }
+}
