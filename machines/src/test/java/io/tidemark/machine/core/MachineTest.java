@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.Compression;
 import io.tidemark.common.Header;
 import io.tidemark.machine.reflect.Fingerprint;
+import io.tidemark.protocol.Hosting;
 import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.ReadStreamRequest;
 import io.tidemark.protocol.ReadStreamResponse;
@@ -102,6 +103,7 @@ class MachineTest {
                 switch (method.getName()) {
                   case "now" -> 0L;
                   case "version" -> 1;
+                  case "hosting" -> Hosting.NONE;
                   case "peers" -> List.of();
                   case "isCaughtUp" -> true;
                   case "maxBytes" -> 1 << 20;
