@@ -72,6 +72,7 @@ final class ExpectedCoverage {
           "outputs-compared",
           "quorum-recovered",
           "fault-die-for-good",
+          "fault-wrong-clock",
           "machines-restored",
           "journal-restored",
           "machines-after-forced-recovery",

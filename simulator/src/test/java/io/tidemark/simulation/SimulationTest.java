@@ -31,13 +31,11 @@ class SimulationTest {
       isWell(run(seed, Profile.HOSTILE, Mutant.NONE, coverage));
     }
 
-    for (Fault.Kind fault : Fault.Kind.values()) {
-      assertTrue(
-          fault.needsCompaction()
-              || fault.needsHealing()
-              || coverage.counts().get(fault.counter()) > 0,
-          "never came: " + fault);
-    }
+    coverage
+        .counts()
+        .forEach(
+            (name, count) ->
+                assertTrue(count > 0 || !name.startsWith("fault-"), "never came: " + name));
   }
 
   @Test
