@@ -185,4 +185,16 @@ class BoundClassesTest {
         new Search(null),
         logic(0L).decodeCall(payload("Search#7002:other:" + Search.class.getName(), "{}")));
   }
+
+  record Folder(List<Report> reports) implements ByClass {}
+
+  @Test
+  void a_conversion_inside_of_a_bound_class_is_refused() {
+    MachineType<?, Folder> type =
+        MachineType.of("bound", new Folder(List.of()))
+            .withMigration(
+                Migration.toVersion(2).convert(Report.class, Report.class, it -> it, it -> it));
+
+    assertRefused(() -> type.logic(new PayloadCodec(SYSTEM)), "Folder", "conversion of Report");
+  }
 }

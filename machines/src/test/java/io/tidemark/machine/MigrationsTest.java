@@ -5,6 +5,8 @@ import static io.tidemark.machine.Release.assertUnreadable;
 import static io.tidemark.machine.Release.payload;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonValue;
 import io.tidemark.machine.core.Payload;
 import java.util.List;
 import java.util.Map;
@@ -163,5 +165,57 @@ class MigrationsTest {
     assertRefused(
         () -> Release.withState(0L, three, two.renameClass("A", Sum.class)), "oldest first");
     assertRefused(() -> MachineType.of("a", 0L).withMigration(three).withVersion(2), "from 3");
+  }
+
+  record Bill(@JsonValue List<Sum> sums) {
+    @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+    Bill {}
+  }
+
+  @Test
+  void a_conversion_that_would_be_skipped_is_refused_at_the_start() {
+    Migration sums = Migration.toVersion(2).convert(Sum.class, Sum.class, it -> it, it -> it);
+    Migration entries =
+        Migration.toVersion(2).convert(One.Entry.class, One.Entry.class, it -> it, it -> it);
+
+    assertRefused(() -> StrictJson.of(Bill.class, sums), "Bill", "conversion of Sum");
+    assertRefused(() -> StrictJson.of(One.Entry.class, entries), "Paid", "convert each");
+    StrictJson.of(Bill.class, sums.convert(Bill.class, Bill.class, it -> it, it -> it));
+    StrictJson.of(One.Account.class, entries);
+  }
+
+  interface Flagged {
+    record Sum(long value, boolean valid) {}
+  }
+
+  @Test
+  void the_release_that_added_a_removed_field_reads_its_substitute() {
+    Release<Object> two =
+        Release.withState(
+            new Flagged.Sum(0, false),
+            Migration.toVersion(2).addField(Flagged.Sum.class, "valid", false));
+    Release<Object> three =
+        Release.withState(
+            new Sum(0),
+            Migration.toVersion(2).addField(Sum.class, "valid", false),
+            Migration.toVersion(3).removeField(Sum.class, "valid", boolean.class, true));
+
+    assertEquals(new Flagged.Sum(5, true), two.read(three.write(new Sum(5))));
+    assertEquals(new Sum(5), three.read(two.write(new Flagged.Sum(5, false))));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "de_DE, java.util.Locale",
+    "2027-01-01T00:30:01+01:00, java.time.Instant",
+    "2027-01-01T00:30:01.123456Z, java.util.Date",
+    "1-2-3-4-5, java.util.UUID",
+    "Ada, byte[]"
+  })
+  void a_changed_type_that_would_keep_only_a_part_of_a_text_is_refused(String text, Class<?> type) {
+    assertUnreadable(
+        () ->
+            StrictJson.of(type).deserialize("t", StrictJson.of(String.class).serialize("t", text)),
+        "convert");
   }
 }

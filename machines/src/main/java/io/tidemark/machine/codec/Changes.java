@@ -1,8 +1,11 @@
 package io.tidemark.machine.codec;
 
+import com.fasterxml.jackson.databind.JavaType;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** The steps of migrations, oldest first. */
@@ -63,5 +66,47 @@ public record Changes(List<Change> all) {
     return ofKind(Change.RenamedClass.class).stream()
         .filter(it -> it.type() == type)
         .map(Change.RenamedClass::from);
+  }
+
+  /** For a class with a serializer of its own, which would read the former values as today's. */
+  void requireNoConversionIn(JavaType opaque) {
+    List<Change.Converted> conversions = ofKind(Change.Converted.class);
+    for (Change.Converted it : conversions) {
+      boolean isReplaced =
+          conversions.stream()
+              .anyMatch(own -> opaque.hasRawClass(own.type()) && own.version() == it.version());
+      if (!isReplaced && contains(opaque, it.type(), new HashSet<>())) {
+        throw new Refusal(
+            "%s has a serializer of its own, which skips the conversion of %s; give it a copy of that class, or migrate it as a whole",
+            opaque.getRawClass().getSimpleName(), it.type().getSimpleName());
+      }
+    }
+  }
+
+  private static boolean contains(JavaType type, Class<?> part, Set<Class<?>> seen) {
+    Class<?> raw = type.getRawClass();
+    List<JavaType> inner =
+        new ArrayList<>(
+            raw.isArray()
+                ? List.of(type.getContentType())
+                : type.getBindings().getTypeParameters());
+    if (!Types.isOfLibrary(raw) && !type.isContainerType() && !raw.isEnum() && seen.add(raw)) {
+      Types.fieldsOf(raw).forEach(it -> inner.add(Types.typeOf(it, type)));
+      Types.casesOf(raw).forEach(it -> inner.add(Types.of(it)));
+    }
+    return raw == part || inner.stream().anyMatch(it -> contains(it, part, seen));
+  }
+
+  /** For a class that is a whole payload. It is stored without its sealed type. */
+  void requireNoConversionAbove(Class<?> type) {
+    for (Change.Converted it : ofKind(Change.Converted.class)) {
+      if (it.type() != type
+          && it.type().isAssignableFrom(type)
+          && !Types.casesOf(it.from()).equals(List.of(it.from()))) {
+        throw new Refusal(
+            "%s is stored by itself, which skips the conversion of %s; convert each of its classes",
+            type.getSimpleName(), it.type().getSimpleName());
+      }
+    }
   }
 }

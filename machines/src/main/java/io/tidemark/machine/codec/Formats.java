@@ -101,6 +101,7 @@ final class Formats {
     } else if (!Containers.within(raw).isEmpty() && raw != Object.class) {
       return new ContainerFormat(type, this::of);
     } else if (!Types.isOfLibrary(raw) && AnnotatedFormat.isChosenBy(raw)) {
+      later.requireNoConversionIn(type);
       return new AnnotatedFormat(type);
     } else if (!isCase && !Types.casesOf(raw).equals(List.of(raw))) {
       Cases cases = cases(type, Cases.Others.NONE);

@@ -32,6 +32,11 @@ final class ObjectFormat implements Format {
   private final List<Field> derived;
 
   /**
+   * Whether a release between that version and today would not get a removed field's substitute.
+   */
+  private boolean lacksSubstitute;
+
+  /**
    * @param later the changes of its fields since that version, newest first
    */
   ObjectFormat(
@@ -67,6 +72,8 @@ final class ObjectFormat implements Format {
       if (slot.index() != REMOVED) {
         requireFits(it.name(), creator.fields().get(slot.index()).getType(), it.value());
         addedLater.add(new Slot(it.name(), slot.index(), slot.format(), it.value()));
+      } else {
+        lacksSubstitute |= !Values.same(slot.fixed(), it.value());
       }
     } else {
       Change.RemovedField it = (Change.RemovedField) change;
@@ -120,6 +127,9 @@ final class ObjectFormat implements Format {
 
   @Override
   public void write(Object value, JsonGenerator out) throws IOException {
+    if (lacksSubstitute) {
+      throw new NeedsNewerVersion();
+    }
     Object[] values = valuesOf(value);
     for (Slot slot : addedLater) {
       if (!Values.CLASSES.match(values[slot.index()], slot.fixed())) {

@@ -83,7 +83,9 @@ record Scalar(Class<?> type, Token token, Function<Object, String> print, Functi
               text(LocalDateTime.class, LocalDateTime::parse),
               text(OffsetTime.class, OffsetTime::parse),
               text(OffsetDateTime.class, OffsetDateTime::parse),
-              text(ZonedDateTime.class, ZonedDateTime::parse).checked(),
+              // Its text changes with the rules of its zone, and it must stay readable then.
+              new Scalar(ZonedDateTime.class, Token.STRING, Object::toString, ZonedDateTime::parse)
+                  .checked(),
               text(ZoneId.class, ZoneId::of),
               text(ZoneOffset.class, ZoneOffset::of),
               text(Year.class, it -> Year.of(Integer.parseInt(it))),
@@ -109,12 +111,12 @@ record Scalar(Class<?> type, Token token, Function<Object, String> print, Functi
           .collect(Collectors.toUnmodifiableMap(Scalar::type, it -> it));
 
   private static <T> Scalar text(Class<T> type, Function<String, T> parse) {
-    return new Scalar(type, Token.STRING, Object::toString, parse);
+    return text(type, Object::toString, parse);
   }
 
   private static <T> Scalar text(
       Class<T> type, Function<T, String> print, Function<String, T> parse) {
-    return new Scalar(type, Token.STRING, it -> print.apply(type.cast(it)), parse);
+    return canonical(type, Token.STRING, it -> print.apply(type.cast(it)), parse);
   }
 
   private static <T> Scalar binary(
@@ -125,15 +127,20 @@ record Scalar(Class<?> type, Token token, Function<Object, String> print, Functi
         it -> create.apply(Base64.getDecoder().decode(it)));
   }
 
-  /** For a parser that also accepts texts that it does not fully use. */
   private static Scalar canonical(Class<?> type, Token token, Function<String, ?> parse) {
+    return canonical(type, token, Object::toString, parse);
+  }
+
+  /** Most parsers also accept texts that they do not fully use, such as those of another type. */
+  private static Scalar canonical(
+      Class<?> type, Token token, Function<Object, String> print, Function<String, ?> parse) {
     return new Scalar(
         type,
         token,
-        Object::toString,
+        print,
         text -> {
           Object value = parse.apply(text);
-          return value.toString().equals(text) ? value : null;
+          return print.apply(value).equals(text) ? value : null;
         });
   }
 

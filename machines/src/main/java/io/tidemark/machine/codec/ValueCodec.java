@@ -165,8 +165,11 @@ public final class ValueCodec {
                   Cases cases = formats.cases(declared, others);
                   for (Class<?> each : classes) {
                     JavaType type = cases.declare(each).type();
+                    changes.requireNoConversionAbove(each);
                     if (bindings.of(each) == null) {
                       formats.ofCase(type);
+                    } else {
+                      changes.requireNoConversionIn(type);
                     }
                   }
                   versions.add(
