@@ -8,6 +8,7 @@ import io.tidemark.machine.core.MachineSettings;
 import io.tidemark.machine.core.Payload;
 import io.tidemark.machine.internal.PayloadCodec;
 import io.tidemark.machine.internal.TypeLogic;
+import io.tidemark.machine.reflect.Fingerprint;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -167,7 +168,9 @@ final class TypedLogic<E, S> implements TypeLogic<S> {
   @Override
   public Payload snapshot(S state) {
     Payload snapshot = states.encode(state);
-    if (!matches(state, snapshot)) {
+    S copy = restore(snapshot);
+    // With another fingerprint, no replica could apply the events that follow the snapshot.
+    if (!Values.same(state, copy) || Fingerprint.of(state, 0) != Fingerprint.of(copy, 0)) {
       throw new IllegalArgumentException(
           "a state of machine type '%s' changes when it is stored and read again; make %s a record of plain values"
               .formatted(name, state.getClass().getName()));

@@ -13,8 +13,10 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import io.tidemark.machine.codec.Values;
 import io.tidemark.machine.core.Payload;
 import io.tidemark.machine.internal.TypeLogic;
+import io.tidemark.machine.reflect.Fingerprint;
 import java.math.BigDecimal;
 import java.time.ZonedDateTime;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -224,5 +226,15 @@ class ValuesTest {
         Values.same(
             HashTreePSet.from(List.of("Aa", "BB")), HashTreePSet.from(List.of("BB", "Aa"))));
     assertFalse(Values.same(Map.of("Aa", 1, "BB", 2), Map.of("Aa", 2, "BB", 1)));
+  }
+
+  record Team(Collection<String> names) {}
+
+  @Test
+  void the_values_of_a_map_keep_their_fingerprint_in_a_snapshot() {
+    Team team = new Team(new TreeMap<>(Map.of(1, "a", 2, "b")).values());
+    Release<Object> release = Release.withState(team);
+
+    assertEquals(Fingerprint.of(team, 1), Fingerprint.of(release.read(release.write(team)), 1));
   }
 }

@@ -75,6 +75,10 @@ final class Containers {
                       NavigableMap.class,
                       SORTED,
                       it -> Collections.unmodifiableNavigableMap(treeMap(it))),
+                  new Container(
+                      Collection.class,
+                      INSERTED,
+                      it -> Collections.unmodifiableCollection(it.elements())),
                   new Container(ArrayList.class, INSERTED, it -> new ArrayList<>(it.elements())),
                   new Container(ArrayDeque.class, INSERTED, it -> new ArrayDeque<>(it.elements())),
                   new Container(LinkedList.class, INSERTED, it -> new LinkedList<>(it.elements())),
@@ -156,8 +160,10 @@ final class Containers {
             return SortedSet.class.isAssignableFrom(type) ? NavigableSet.class : Set.class;
           } else if (Map.class.isAssignableFrom(type)) {
             return SortedMap.class.isAssignableFrom(type) ? NavigableMap.class : Map.class;
+          } else if (List.class.isAssignableFrom(type)) {
+            return List.class;
           }
-          return Collection.class.isAssignableFrom(type) ? List.class : type;
+          return Collection.class.isAssignableFrom(type) ? Collection.class : type;
         }
       };
 
