@@ -181,7 +181,7 @@ public final class MachineHost<S> implements ReplicatedState {
    * @param key of the command's idempotency key; or null
    */
   private ByteBuffer run(MachineState<S> tip, Payload command, TimerRecord fired, ByteBuffer key) {
-    Outcome<S> outcome = store.handle(tip, command, () -> decide(tip, command));
+    Outcome<S> outcome = store.handle(tip, command, it -> decide(it, command));
     List<TimerRecord> changes = outcome.timers();
     if (fired != null) {
       changes.add(0, fired);
@@ -297,7 +297,7 @@ public final class MachineHost<S> implements ReplicatedState {
 
   private ByteBuffer answer(MachineState<S> tip, Payload query) {
     ByteBuffer reply =
-        MachineReply.of(store.handle(tip, query, () -> logic.query(tip.state(), query)));
+        MachineReply.of(store.handle(tip, query, it -> logic.query(it.state(), query)));
     CallFailure.requireFits(reply.remaining(), host.maxBytes(), "its answer");
     return reply;
   }

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
 /**
  * The committed machines of one replica (M12).
@@ -31,6 +31,7 @@ final class MachineStore<S> implements MachineLoads.Receiver {
   private final StateHost host;
   private final MachineProblems problems;
   private final MachineLoads loads;
+  private final DryRuns<S> dryRuns;
 
   /** The least recently used one first. */
   private final Map<String, Machine<S>> heap = new LinkedHashMap<>(16, 0.75f, true);
@@ -56,6 +57,7 @@ final class MachineStore<S> implements MachineLoads.Receiver {
     this.host = host;
     this.empty = new EmptyStates<>(logic);
     this.problems = problems;
+    this.dryRuns = new DryRuns<>(logic);
     this.index = new StreamIndex(salt);
     this.loads = new MachineLoads(host, this::headOf, this);
   }
@@ -91,7 +93,7 @@ final class MachineStore<S> implements MachineLoads.Receiver {
   }
 
   /** Runs the handlers of a call. It fails if they change the state in place (M14). */
-  <T> T handle(MachineState<S> tip, Payload call, Supplier<T> handlers) {
+  <T> T handle(MachineState<S> tip, Payload call, Function<MachineState<S>, T> handlers) {
     if (tip.state() == null) {
       throw unavailable(tip.id());
     }
@@ -100,9 +102,12 @@ final class MachineStore<S> implements MachineLoads.Receiver {
       problems.note(tip.id(), refusal.getMessage());
       throw refusal;
     }
+    if (dryRuns.findsChange(tip, call, handlers)) {
+      throw changedInPlace(tip);
+    }
     T result;
     try {
-      result = CallFailure.guarded(handlers);
+      result = CallFailure.guarded(() -> handlers.apply(tip));
     } catch (CallFailure e) {
       requireIntact(tip);
       throw e.of(call, logic);
@@ -114,12 +119,16 @@ final class MachineStore<S> implements MachineLoads.Receiver {
   void requireIntact(MachineState<S> tip) {
     if (!tip.isIntact()) {
       hasMutableStates = true;
-      String reason =
-          "a handler has changed its state %s in place, which is undone. States must be immutable: return a new one, and make fields that only cache a value transient"
-              .formatted(tip.state().getClass().getSimpleName());
-      problems.note(tip.id(), reason);
-      throw new CallFailure(ErrorCode.HANDLER_FAILED, reason);
+      throw changedInPlace(tip);
     }
+  }
+
+  private CallFailure changedInPlace(MachineState<S> tip) {
+    String reason =
+        "a handler has changed its state %s in place, which is undone. States must be immutable: return a new one, and make fields that only cache a value transient"
+            .formatted(tip.state().getClass().getSimpleName());
+    problems.note(tip.id(), reason);
+    return new CallFailure(ErrorCode.HANDLER_FAILED, reason);
   }
 
   /**

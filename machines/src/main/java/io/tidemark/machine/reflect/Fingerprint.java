@@ -35,6 +35,11 @@ public final class Fingerprint {
 
   private int depth;
 
+  /** Whether a class's name is stored in this place. Elsewhere, it can change without a version. */
+  private boolean isNamed = true;
+
+  private boolean hasSkipped;
+
   private Fingerprint(int values) {
     left = values;
   }
@@ -47,9 +52,21 @@ public final class Fingerprint {
     return new Fingerprint(isThorough ? THOROUGH_VALUES : USUAL_VALUES).visit(state);
   }
 
+  /** Returns whether even the thorough fingerprint leaves out a part of the state. */
+  public static boolean isPartial(Object state) {
+    Fingerprint thorough = new Fingerprint(THOROUGH_VALUES);
+    thorough.visit(state);
+    return thorough.hasSkipped;
+  }
+
+  private int skipped(int size) {
+    hasSkipped = true;
+    return size;
+  }
+
   private int visit(Object value) {
     if (left <= 0 || depth == MAX_DEPTH) {
-      return 0;
+      return skipped(0);
     }
     left--;
     depth++;
@@ -101,7 +118,7 @@ public final class Fingerprint {
       return Arrays.hashCode(bytes) - 1;
     }
     return length > left
-        ? length
+        ? skipped(length)
         : elements(
             IntStream.range(0, length).mapToObj(i -> Array.get(array, i)).iterator(), length, true);
   }
@@ -109,12 +126,14 @@ public final class Fingerprint {
   private int collection(Collection<?> all) {
     int size = all.size();
     return size > left
-        ? size
+        ? skipped(size)
         : elements(all.iterator(), size, all instanceof List || all instanceof Deque);
   }
 
   private int map(Map<?, ?> map) {
-    return map.size() > left ? map.size() : elements(map.entrySet().iterator(), map.size(), false);
+    return map.size() > left
+        ? skipped(map.size())
+        : elements(map.entrySet().iterator(), map.size(), false);
   }
 
   private int entry(Map.Entry<?, ?> entry) {
@@ -124,7 +143,7 @@ public final class Fingerprint {
   private int scalaCollection(scala.collection.Iterable<?> all) {
     if (all.sizeCompare(left) > 0) {
       // A linked list would have to count its elements.
-      return all instanceof scala.collection.immutable.Seq ? 1 : all.size();
+      return skipped(all instanceof scala.collection.immutable.Seq ? 1 : all.size());
     }
     return elements(
         CollectionConverters.asJava(all.iterator()),
@@ -148,26 +167,31 @@ public final class Fingerprint {
 
   /** The parameters of a case class leave out its lazy values. */
   private int product(scala.Product value) {
-    int hash = value.productArity() == 0 ? value.productPrefix().hashCode() : 0;
+    int hash = isNamed || value.productArity() == 0 ? value.productPrefix().hashCode() : 0;
     for (int i = 0; i < value.productArity(); i++) {
-      hash += field(value.productElementName(i), value.productElement(i));
+      hash += field(value.productElementName(i), value.productElement(i), false);
     }
     return hash;
   }
 
   private int fields(Object value, List<Shape.Part> parts) {
     int hash =
-        parts.isEmpty() && value instanceof Record
+        (isNamed || parts.isEmpty()) && value instanceof Record
             ? value.getClass().getSimpleName().hashCode()
             : 0;
     for (int i = 0; i < parts.size(); i++) {
-      hash += field(parts.get(i).field().getName(), parts.get(i).in(value));
+      Shape.Part part = parts.get(i);
+      hash += field(part.field().getName(), part.in(value), part.holdsCases());
     }
     return hash;
   }
 
-  private int field(String name, Object value) {
-    return mix(visit(value) * (2L * name.hashCode() + 1));
+  private int field(String name, Object value, boolean holdsCases) {
+    boolean outer = isNamed;
+    isNamed = holdsCases;
+    int hash = visit(value);
+    isNamed = outer;
+    return mix(hash * (2L * name.hashCode() + 1));
   }
 
   /** Keeps zero. */

@@ -2,6 +2,8 @@ package io.tidemark.machine.reflect;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.lang.reflect.Field;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Collection;
@@ -47,7 +49,10 @@ record Shape(Kind kind, List<Part> parts) {
     }
   }
 
-  record Part(Field field) {
+  /**
+   * @param holdsCases whether its declaration names a sealed type of the application
+   */
+  record Part(Field field, boolean holdsCases) {
     Object in(Object owner) {
       try {
         return field.get(owner);
@@ -109,7 +114,18 @@ record Shape(Kind kind, List<Part> parts) {
         .filter(it -> !it.isSynthetic() && !it.isAnnotationPresent(JsonIgnore.class))
         .filter(Field::trySetAccessible)
         .sorted(Comparator.comparing(Field::getName))
-        .map(Part::new)
+        .map(it -> new Part(it, holdsCases(it.getGenericType())))
         .toList();
+  }
+
+  private static boolean holdsCases(Type type) {
+    if (type instanceof ParameterizedType it) {
+      return holdsCases(it.getRawType())
+          || Stream.of(it.getActualTypeArguments()).anyMatch(Shape::holdsCases);
+    }
+    return type instanceof Class<?> it
+        && (it.isArray()
+            ? holdsCases(it.componentType())
+            : it.isSealed() && !it.isEnum() && !IS_OF_LIBRARY.matcher(it.getName()).matches());
   }
 }

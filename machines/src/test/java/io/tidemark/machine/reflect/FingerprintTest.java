@@ -30,7 +30,7 @@ class FingerprintTest {
   @Test
   void the_stored_hash_never_changes() {
     assertEquals(
-        923239725,
+        925719591,
         of(
             new Pair(
                 Map.of("a", List.of(1L, 2.5, true, Thread.State.NEW)),
@@ -74,5 +74,30 @@ class FingerprintTest {
     assertNotEquals(
         of(new Pair(cycle, Collections.nCopies(1 << 30, cycle))),
         of(new Pair(cycle, Collections.nCopies(1 << 29, cycle))));
+  }
+
+  sealed interface Verdict {}
+
+  record Approved(int id) implements Verdict {}
+
+  record Denied(int id) implements Verdict {}
+
+  record Docket(List<Verdict> all) {}
+
+  interface Before {
+    record Last(Approved verdict) {}
+  }
+
+  interface Renamed {
+    record Last(Denied verdict) {}
+  }
+
+  @Test
+  void the_name_of_a_class_counts_only_where_it_is_stored() {
+    assertNotEquals(of(new Approved(1)), of(new Denied(1)));
+    assertNotEquals(
+        of(new Docket(List.of(new Denied(1), new Approved(2)))),
+        of(new Docket(List.of(new Denied(1), new Denied(2)))));
+    assertEquals(of(new Before.Last(new Approved(1))), of(new Renamed.Last(new Denied(1))));
   }
 }

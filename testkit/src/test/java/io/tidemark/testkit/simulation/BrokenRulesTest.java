@@ -204,4 +204,31 @@ class BrokenRulesTest {
     assertHas("NoSuchElementException", root.getMessage());
     assertEquals("priceOfTea", root.getStackTrace()[1].getMethodName());
   }
+
+  record Hall(boolean[] sold) {
+    @Override
+    public String toString() {
+      return "sold: " + sold[7];
+    }
+  }
+
+  @Test
+  void a_change_in_place_fails_also_in_a_state_that_is_too_large_for_a_fingerprint() {
+    deploy(
+        node ->
+            type(
+                new Hall(new boolean[5_000]),
+                (hall, how) -> {
+                  boolean[] sold = how.equals("in a copy") ? hall.sold().clone() : hall.sold();
+                  sold[7] = true;
+                  return new Hall(sold);
+                }));
+
+    for (int i = 0; i < 10; i++) {
+      assertHas("must be immutable", ask("monday", new Put("in place")));
+    }
+
+    assertEquals("sold: true", ask("monday", new Put("in a copy")));
+    assertEquals("sold: false", ask("tuesday", new Show()));
+  }
 }
