@@ -38,6 +38,10 @@ final class ClaimStage<T> extends CompletableFuture<T> {
   }
 
   private boolean deliver(@Nullable T value, @Nullable Throwable failure) {
+    if (getNumberOfDependents() > 0) {
+      // Another wait for the same claim may have timed out.
+      claim.isAbandoned().set(false);
+    }
     return failure == null ? super.complete(value) : super.completeExceptionally(failure);
   }
 
@@ -72,6 +76,14 @@ final class ClaimStage<T> extends CompletableFuture<T> {
       claim.release().run();
     }
     return hasStopped;
+  }
+
+  @Override
+  public T getNow(T otherwise) {
+    if (!isDone()) {
+      return otherwise;
+    }
+    return join();
   }
 
   @Override
