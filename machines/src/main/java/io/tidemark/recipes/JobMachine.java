@@ -21,13 +21,16 @@ final class JobMachine {
    * @param since all earlier runs are done; the schedule has computed {@code due} from it
    * @param attemptAt later than {@code due} after a failure
    * @param backoff the pause after the last failure; zero without one
+   * @param plannerStart when the job was started on the node whose schedule has made this plan
    */
-  record Plan(Instant since, Instant due, Instant attemptAt, Duration backoff) {
-    static final Plan NONE = new Plan(Instant.EPOCH, Instant.EPOCH, Instant.EPOCH, Duration.ZERO);
+  record Plan(
+      Instant since, Instant due, Instant attemptAt, Duration backoff, Instant plannerStart) {
+    static final Plan NONE =
+        new Plan(Instant.EPOCH, Instant.EPOCH, Instant.EPOCH, Duration.ZERO, Instant.EPOCH);
 
-    static Plan after(Instant since, Schedule schedule) {
+    static Plan after(Instant since, Schedule schedule, Instant start) {
       Instant due = schedule.nextAfter(since);
-      return new Plan(since, due, due, Duration.ZERO);
+      return new Plan(since, due, due, Duration.ZERO, start);
     }
 
     boolean hasFailed() {
@@ -37,22 +40,24 @@ final class JobMachine {
     Plan failedAt(Instant now) {
       Duration doubled = hasFailed() ? backoff.multipliedBy(2) : FIRST_RETRY;
       Duration pause = doubled.compareTo(LAST_RETRY) < 0 ? doubled : LAST_RETRY;
-      return new Plan(since, due, now.plus(pause), pause);
+      return new Plan(since, due, now.plus(pause), pause, plannerStart);
     }
 
     /**
      * Plans again after the schedule has changed, or the time was set back. A new schedule counts
      * from now on, so it never repeats the last period. A run that is due is never dropped.
      *
-     * @param isStart only a node that starts applies its schedule, so two releases take no turns
+     * @param start of the job on this node. The schedule of the later start wins, also if the
+     *     release before has planned again since then
      */
-    Plan checked(Schedule schedule, Instant now, boolean isStart) {
+    Plan checked(Schedule schedule, Instant now, Instant start) {
       if (hasFailed()) {
         return attemptAt.isAfter(now.plus(LAST_RETRY)) ? failedAt(now) : this;
       }
-      boolean isChanged = isStart && due.isAfter(now) && !due.equals(schedule.nextAfter(since));
+      boolean isNewer = start.isAfter(plannerStart) || start.equals(now);
+      boolean isChanged = isNewer && due.isAfter(now) && !due.equals(schedule.nextAfter(since));
       boolean isAhead = since.isAfter(now.plus(LAST_RETRY));
-      return equals(NONE) || isChanged || isAhead ? after(now, schedule) : this;
+      return equals(NONE) || isChanged || isAhead ? after(now, schedule, start) : this;
     }
   }
 

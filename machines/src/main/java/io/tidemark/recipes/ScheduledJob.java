@@ -63,7 +63,9 @@ public final class ScheduledJob {
   /** The claim of a round whose run has not begun. Either that run or {@link #stop} takes it. */
   private final AtomicReference<@Nullable FencedLock> queued = new AtomicReference<>();
 
-  private volatile boolean hasAppliedSchedule;
+  /** The agreed time of the first round. */
+  private volatile Instant start = Instant.MAX;
+
   private volatile boolean stopped;
   private volatile CompletionStage<?> round = completedFuture(Done.done());
 
@@ -148,16 +150,13 @@ public final class ScheduledJob {
   /** Returns the time until the next check. */
   private CompletionStage<Duration> runIfDue(Seen seen) {
     Plan plan = seen.plan();
-    Plan checked = plan.checked(schedule, seen.now(), !hasAppliedSchedule);
-    if (!checked.equals(plan)) {
-      return replace(plan, checked)
-          .thenApply(
-              delay -> {
-                hasAppliedSchedule = true;
-                return delay;
-              });
+    if (seen.now().isBefore(start)) {
+      start = seen.now();
     }
-    hasAppliedSchedule = true;
+    Plan checked = plan.checked(schedule, seen.now(), start);
+    if (!checked.equals(plan)) {
+      return replace(plan, checked);
+    }
     if (seen.now().isBefore(plan.attemptAt())) {
       Duration left = Duration.between(seen.now(), plan.attemptAt());
       return completedFuture(left.compareTo(LONGEST_WAIT) < 0 ? left : LONGEST_WAIT);
@@ -186,7 +185,8 @@ public final class ScheduledJob {
     return parked
         .retry(name, JobMachine.TIMER)
         .thenComposeAsync(
-            isKept -> isKept ? run(seen, lock) : replace(plan, Plan.after(plan.due(), schedule)),
+            isKept ->
+                isKept ? run(seen, lock) : replace(plan, Plan.after(plan.due(), schedule, start)),
             executor);
   }
 
@@ -197,9 +197,11 @@ public final class ScheduledJob {
       return completedFuture(RETRY);
     }
     // Before the run, so that a schedule that throws does not repeat it.
-    Plan next = Plan.after(seen.now(), schedule);
+    Plan next = Plan.after(seen.now(), schedule, start);
+    // A run that hangs must not keep this node from later runs, once it has lost its lock.
     return completedFuture(new Run(plan.due(), lock))
         .thenCompose(it -> job.apply(it).thenApply(result -> Done.done()))
+        .applyToEither(lock.ended(), Function.identity())
         .handle(
             (done, failure) -> {
               if (failure != null) {

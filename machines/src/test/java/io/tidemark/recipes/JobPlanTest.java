@@ -9,7 +9,7 @@ import java.time.ZoneOffset;
 import org.junit.jupiter.api.Test;
 
 class JobPlanTest {
-  private final Plan ranOnDay5 = Plan.after(at(5, 3), daily(3));
+  private final Plan ranOnDay5 = Plan.after(at(5, 3), daily(3), at(0, 0));
 
   private static Instant at(int day, int hour) {
     return Instant.ofEpochSecond((day * 24L + hour) * 3_600);
@@ -21,29 +21,34 @@ class JobPlanTest {
 
   @Test
   void a_changed_schedule_counts_from_its_deployment() {
-    Plan changed = ranOnDay5.checked(daily(5), at(5, 12), true);
+    Plan changed = ranOnDay5.checked(daily(5), at(5, 12), at(5, 12));
 
     assertEquals(at(6, 5), changed.due());
-    assertEquals(changed, changed.checked(daily(3), at(5, 13), false));
+    assertEquals(changed, changed.checked(daily(3), at(5, 13), at(0, 0)));
   }
 
   @Test
   void a_changed_schedule_keeps_a_run_that_was_missed() {
-    assertEquals(ranOnDay5, ranOnDay5.checked(daily(5), at(6, 4), true));
+    assertEquals(ranOnDay5, ranOnDay5.checked(daily(5), at(6, 4), at(6, 4)));
   }
 
   @Test
   void a_last_run_in_the_future_does_not_pause_the_job() {
-    assertEquals(at(2, 3), ranOnDay5.checked(daily(3), at(1, 12), false).due());
+    assertEquals(at(2, 3), ranOnDay5.checked(daily(3), at(1, 12), at(0, 0)).due());
   }
 
   @Test
   void a_failed_run_keeps_its_due_time_and_waits_at_most_a_minute() {
     Plan plan = ranOnDay5;
     for (int seconds : new int[] {1, 2, 4, 8, 16, 32, 60, 60}) {
-      plan = plan.failedAt(at(9, 0)).checked(daily(5), at(9, 0), true);
+      plan = plan.failedAt(at(9, 0)).checked(daily(5), at(9, 0), at(9, 0));
       assertEquals(at(6, 3), plan.due());
       assertEquals(at(9, 0).plusSeconds(seconds), plan.attemptAt());
     }
+  }
+
+  @Test
+  void a_changed_schedule_also_replaces_a_plan_that_the_old_release_has_made_later() {
+    assertEquals(at(6, 1), ranOnDay5.checked(daily(1), at(5, 4), at(5, 2)).due());
   }
 }

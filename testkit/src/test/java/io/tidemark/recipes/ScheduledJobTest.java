@@ -17,6 +17,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ScheduledJobTest {
   @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode();
@@ -24,17 +26,20 @@ class ScheduledJobTest {
   private final Locks locks = Locks.get(TIDEMARK.node(1));
   private final CompletableFuture<Instant> firstRun = new CompletableFuture<>();
 
-  @Test
-  void a_run_that_has_lost_its_lock_is_repeated() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_run_that_has_lost_its_lock_is_repeated(boolean hangs) throws Exception {
     CompletableFuture<Instant> secondRun = new CompletableFuture<>();
     ScheduledJob job =
         ScheduledJob.start(
             locks,
-            "lost",
+            "lost-" + hangs,
             Schedule.every(Duration.ofMillis(10)),
             run -> {
               if (firstRun.complete(run.due())) {
-                return run.lock().release();
+                return run.lock()
+                    .release()
+                    .thenCompose(done -> hangs ? new CompletableFuture<>() : completedFuture(done));
               }
               return completedFuture(secondRun.complete(run.due()));
             });
