@@ -107,7 +107,7 @@ record EmptyCheck(
                       instanceof GroupRecord.OffsetsCommitted);
     }
     return TopicName.hasStandbys(topic)
-        && !batch.records().stream().allMatch(RuntimeRecords::isOwn);
+        && !batch.records().stream().allMatch(RuntimeRecords::isBookkeeping);
   }
 
   private String topicOf(PartitionId id) {

@@ -40,8 +40,18 @@ public final class RuntimeRecords {
     return key(SESSION, Long.BYTES).putLong(PREFIX_BYTES, id);
   }
 
+  /**
+   * Whether a leader writes such a record without any call: the runtime's own, and those of the
+   * state whose key is a zero, a kind and a zero, because they belong to no machine.
+   */
+  public static boolean isBookkeeping(Record record) {
+    ByteBuffer key = record.key();
+    int start = key.position();
+    return isOwn(record) || key.remaining() > 2 && key.get(start) == 0 && key.get(start + 2) == 0;
+  }
+
   /** Returns false for a record of the state. */
-  public static boolean isOwn(Record record) {
+  private static boolean isOwn(Record record) {
     ByteBuffer key = record.key();
     return key.remaining() >= PREFIX_BYTES && key.getShort(key.position()) == 0;
   }
