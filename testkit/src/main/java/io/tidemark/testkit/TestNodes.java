@@ -268,7 +268,8 @@ final class TestNodes {
 
   void stop(int id) {
     ActorSystem<Void> system = remove(id);
-    await(CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.jvmExitReason()));
+    // The phases never finish if the node has failed, and ends by itself meanwhile.
+    CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.jvmExitReason());
     await(system.getWhenTerminated());
   }
 

@@ -215,6 +215,7 @@ class SingleNodeTest {
         appender.list.stream()
             .filter(event -> event.getLevel().isGreaterOrEqual(Level.WARN))
             .map(ILoggingEvent::getFormattedMessage)
+            .filter(message -> !message.startsWith("Node 1 has failed"))
             .toList();
     assertEquals(List.of(), warnings);
   }

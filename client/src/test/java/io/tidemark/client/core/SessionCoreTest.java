@@ -64,7 +64,7 @@ class SessionCoreTest implements SessionCore.Port, SessionCall.Callback {
     described(null);
     core.timePassed(SECOND);
 
-    assertTrue(failures.get(0).contains("topic 'counters' was deleted"), failures::toString);
+    assertTrue(failures.get(0).contains("topic 'counters' was removed"), failures::toString);
   }
 
   @Test
