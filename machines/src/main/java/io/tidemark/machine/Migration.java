@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
  * it without loss. So older code still reads it, in a rolling deployment and after a roll-back. For
  * the same reason, a migration stays in the code for good.
  *
- * <p>{@code Machines.init} refuses a step that does not fit its class.
+ * <p>{@code Machines.init} refuses a step that does not fit its class. It also refuses steps
+ * without which older data would be read as other values. So a field with a new unit or meaning
+ * needs a new name.
  */
 public final class Migration {
   final int version;

@@ -11,9 +11,12 @@ import io.tidemark.machine.core.Payload;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Two releases read each other's values exactly, or not at all. */
 class MigrationsTest {
@@ -119,25 +122,117 @@ class MigrationsTest {
 
   record Sum(long value) {}
 
+  record Cents(long cents) {}
+
+  private static final Migration TO_CENTS =
+      Migration.toVersion(3)
+          .convert(
+              Sum.class,
+              Cents.class,
+              it -> new Cents(it.value() * 100),
+              it -> new Sum(it.cents() / 100));
+
   @Test
   void conversions_follow_each_other_and_never_round() {
     Release<Object> euros = Release.withState(0L);
     Release<Object> cents =
         Release.withState(
-            new Sum(0),
+            new Cents(0),
             Migration.toVersion(2)
-                .renameClass("Long", Sum.class)
+                .renameClass("Long", Cents.class)
                 .convert(Long.class, Sum.class, Sum::new, Sum::value),
-            Migration.toVersion(3)
-                .convert(
-                    Sum.class,
-                    Sum.class,
-                    it -> new Sum(it.value() * 100),
-                    it -> new Sum(it.value() / 100)));
+            TO_CENTS);
 
-    assertEquals(new Sum(500), cents.read(euros.write(5L)));
-    assertEquals(5L, euros.read(cents.write(new Sum(500))));
-    assertEquals("Sum@3 {\"value\":550}", Release.text(cents.write(new Sum(550))));
+    assertEquals(new Cents(500), cents.read(euros.write(5L)));
+    assertEquals(5L, euros.read(cents.write(new Cents(500))));
+    assertEquals("Cents@3 {\"cents\":550}", Release.text(cents.write(new Cents(550))));
+  }
+
+  record Route(List<String> from, List<String> to) {}
+
+  record Transfer(String from, String to) {
+    Transfer {
+      if (!from.startsWith("DE")) {
+        throw new IllegalArgumentException(from);
+      }
+    }
+  }
+
+  record Total(long value) {}
+
+  sealed interface Verdict {}
+
+  record Yes() implements Verdict {}
+
+  record No() implements Verdict {}
+
+  private static Migration swap(Class<?> type, String one, String other) {
+    return Migration.toVersion(2)
+        .renameField(type, one, "x")
+        .renameField(type, other, one)
+        .renameField(type, "x", other);
+  }
+
+  static Stream<List<Migration>> silent() {
+    Migration two = Migration.toVersion(2);
+    Migration four = Migration.toVersion(4);
+    return Stream.of(
+        List.of(
+            two.convert(
+                Sum.class,
+                Total.class,
+                it -> new Total(it.value() * 100),
+                it -> new Sum(it.value() / 100))),
+        List.of(
+            TO_CENTS,
+            four.convert(
+                Cents.class,
+                Total.class,
+                it -> new Total(it.cents()),
+                it -> new Cents(it.value()))),
+        List.of(
+            two.convert(
+                Transfer.class, Transfer.class, it -> new Transfer(it.from(), ""), it -> it)),
+        List.of(two.convert(One.Tier.class, Tier.class, it -> Tier.BASIC, it -> One.Tier.FREE)),
+        List.of(two.convert(Bill.class, Bill.class, it -> new Bill(List.of()), it -> it)),
+        List.of(swap(Route.class, "from", "to")),
+        List.of(swap(Transfer.class, "from", "to")),
+        List.of(swap(Tier.class, "BASIC", "GOLD")),
+        List.of(two.renameClass("Yes", No.class).renameClass("No", Yes.class)),
+        List.of(
+            two.removeField(Route.class, "to", List.class, List.of()),
+            four.addField(Route.class, "to", List.of())),
+        List.of(
+            two.removeField(Sum.class, "value", long.class, 0L),
+            four.addField(Sum.class, "value", 0L)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("silent")
+  void steps_whose_deletion_would_change_values_are_refused(List<Migration> all) {
+    assertRefused(() -> Release.withState(new Yes(), all.toArray(Migration[]::new)), "a new name");
+  }
+
+  @Test
+  void a_name_can_return_with_its_meaning_or_with_another_type() {
+    Migration two = Migration.toVersion(2);
+
+    Release.withState(
+        0L, two.renameField(Transfer.class, "to", "x").renameField(Transfer.class, "x", "to"));
+    Release.withState(
+        0L, two.removeField(Sum.class, "value", String.class, "").addField(Sum.class, "value", 0L));
+  }
+
+  @Test
+  void a_rare_value_that_only_the_conversion_would_restore_gets_the_new_version() {
+    UnaryOperator<Sum> flip = it -> Math.abs(it.value()) == 4711 ? new Sum(-it.value()) : it;
+    Release<Object> two =
+        Release.withState(
+            new Sum(0), Migration.toVersion(2).convert(Sum.class, Sum.class, flip, flip));
+    Release<Object> cleaned = Release.withState(new Sum(0));
+
+    assertEquals(new Sum(5), cleaned.read(two.write(new Sum(5))));
+    assertUnreadable(() -> cleaned.read(two.write(new Sum(4711))), "version 2");
   }
 
   @Test

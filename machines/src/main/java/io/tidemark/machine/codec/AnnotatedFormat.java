@@ -57,6 +57,11 @@ record AnnotatedFormat(JavaType type) implements Format {
   }
 
   @Override
+  public String sample(Samples samples) {
+    return samples.guess(type);
+  }
+
+  @Override
   public void write(Object value, JsonGenerator out) throws IOException {
     byte[] json = bytesOf(value);
     Values.requireCopy(value, valueOf(json), "check its annotations for Jackson");

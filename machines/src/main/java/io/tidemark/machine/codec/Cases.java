@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -32,6 +33,8 @@ final class Cases implements Format {
   private static final Map<String, Class<?>> STANDARD =
       Stream.concat(Scalar.ALL.keySet().stream(), Containers.ALL.stream().map(Container::type))
           .collect(Collectors.toMap(Cases::standardName, it -> it));
+
+  private static final Pattern AROUND_NAME = Pattern.compile("\\$$|^.*[.$](?=.)");
 
   private final JavaType declared;
   private final Others others;
@@ -58,14 +61,13 @@ final class Cases implements Format {
     return (type.getName().startsWith("scala.") ? "scala." : "") + type.getSimpleName();
   }
 
+  private static String simple(String name) {
+    return AROUND_NAME.matcher(name).replaceAll("");
+  }
+
   /** Call it before the first use. */
   Case declare(Class<?> type) {
-    String name =
-        later
-            .namesOf(type)
-            .findFirst()
-            .orElse(type.getSimpleName())
-            .replaceAll("\\$$|^.*[.$](?=.)", "");
+    String name = simple(later.namesOf(type).findFirst().orElse(type.getSimpleName()));
     Case added = new Case(name, Types.narrow(declared, type));
     Case other = byName.put(name, added);
     if (other != null) {
@@ -73,6 +75,15 @@ final class Cases implements Format {
           "%s and %s have the same stored name '%s'; rename one",
           other.type().getRawClass().getName(), type.getName(), name);
     }
+    byClass.forEach(
+        (each, known) -> {
+          if (name.equals(simple(each.getSimpleName()))
+              || known.name().equals(simple(type.getSimpleName()))) {
+            throw new Refusal(
+                "code without the migration would mix up %s and %s; give a renamed class a new name",
+                each.getName(), type.getName());
+          }
+        });
     byClass.put(type, added);
     return added;
   }
@@ -128,6 +139,14 @@ final class Cases implements Format {
     } catch (ClassNotFoundException e) {
       return null;
     }
+  }
+
+  @Override
+  public String sample(Samples samples) {
+    return samples.rotated(byName.keySet().stream().sorted().toList()).stream()
+        .findFirst()
+        .map(it -> "{\"%s\":%s}".formatted(it, samples.of(formats.apply(named(it).type()))))
+        .orElse("null");
   }
 
   @Override

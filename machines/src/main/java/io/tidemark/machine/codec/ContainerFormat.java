@@ -47,6 +47,13 @@ final class ContainerFormat implements Format {
   }
 
   @Override
+  public String sample(Samples samples) {
+    return values == null
+        ? "[%s]".formatted(samples.of(keys))
+        : "[[%s,%s]]".formatted(samples.of(keys), samples.of(values));
+  }
+
+  @Override
   public void write(Object value, JsonGenerator out) throws IOException {
     Container container = containerOf(value);
     String order = container.order() == Container.Order.SORTED ? orderOf(value) : "";

@@ -17,6 +17,11 @@ interface Format {
   /** Begins at the value's first token, and ends at its last one. */
   Object read(JsonParser in) throws IOException;
 
+  /** JSON that it probably reads. */
+  default String sample(Samples samples) {
+    return "null";
+  }
+
   default void writeNullable(Object value, JsonGenerator out) throws IOException {
     if (value == null) {
       out.writeNull();

@@ -45,6 +45,10 @@ final class Formats {
     return find(new Key(type, true));
   }
 
+  Format ofClass(Class<?> type) {
+    return find(new Key(Types.of(type), !Types.isAbstract(type)));
+  }
+
   Cases cases(JavaType declared, Cases.Others others) {
     return new Cases(declared, others, later, loader, this::ofCase);
   }
@@ -84,7 +88,9 @@ final class Formats {
       Change.Converted it = changes.get(i);
       if (key.type().hasRawClass(it.type())) {
         return ConvertedFormat.of(
-            it, converted(new Key(Types.of(it.from()), false), changes.subList(0, i)));
+            it,
+            converted(new Key(Types.of(it.from()), false), changes.subList(0, i)),
+            create(key.type(), key.isCase()));
       }
     }
     return create(key.type(), key.isCase());

@@ -9,7 +9,9 @@ import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** A record, a case class or a plain class: an object with exactly the fields of one version. */
 final class ObjectFormat implements Format {
@@ -123,6 +125,34 @@ final class ObjectFormat implements Format {
       }
     }
     return -1;
+  }
+
+  @Override
+  public String sample(Samples samples) {
+    return stored.stream()
+        .map(it -> '"' + it.name() + "\":" + samples.of(it.format()))
+        .collect(Collectors.joining(",", "{", "}"));
+  }
+
+  Set<String> names() {
+    return stored.stream().map(Slot::name).collect(Collectors.toSet());
+  }
+
+  /** Whether a later form with the same names would put a stored value into another field. */
+  boolean isMistakenFor(ObjectFormat later) {
+    boolean hasMoved = false;
+    for (Slot slot : stored) {
+      Slot other = later.stored.get(later.existing(slot.name()));
+      if (other.index() != slot.index()) {
+        if (slot.format() instanceof Scalar one
+            && other.format() instanceof Scalar two
+            && one.token() != two.token()) {
+          return false;
+        }
+        hasMoved = true;
+      }
+    }
+    return hasMoved;
   }
 
   @Override

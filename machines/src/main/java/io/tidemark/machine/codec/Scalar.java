@@ -223,6 +223,11 @@ record Scalar(Class<?> type, Token token, Function<Object, String> print, Functi
   }
 
   @Override
+  public String sample(Samples samples) {
+    return samples.scalar(this);
+  }
+
+  @Override
   public void write(Object value, JsonGenerator out) throws IOException {
     if (type == Long.class && value instanceof Long number) {
       out.writeNumber(number);

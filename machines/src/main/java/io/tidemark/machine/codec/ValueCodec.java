@@ -36,7 +36,7 @@ public final class ValueCodec {
   private static final Payload DONE = new Payload("+", Parts.NONE);
 
   /** All that was written must be readable, and the keys of maps are the application's data. */
-  private static final JsonFactory JSON =
+  static final JsonFactory JSON =
       JsonFactory.builder()
           .disable(JsonFactory.Feature.FAIL_ON_SYMBOL_HASH_OVERFLOW)
           .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
@@ -71,6 +71,7 @@ public final class ValueCodec {
       changes.all().forEach(it -> add(it.version()));
       try {
         changes.all().forEach(this::check);
+        SilentChanges.refuse(changes, bindings.loader());
       } catch (Refusal e) {
         throw new Refusal("%s has a wrong migration: %s", owner, e.getMessage());
       }
@@ -238,7 +239,7 @@ public final class ValueCodec {
     return bound;
   }
 
-  private static Payload json(String name, Object value, Format format) throws IOException {
+  static Payload json(String name, Object value, Format format) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream(0);
     try (JsonGenerator out = JSON.createGenerator(bytes)) {
       format.write(value, out);
