@@ -75,7 +75,7 @@ public final class Migration {
 
   /**
    * Renames a class. A move needs this step only for a class that no type declares, such as one in
-   * a field of type {@code Object}.
+   * a field of type {@code Object}, or an element of a state that is itself a collection.
    *
    * @param from its former simple name; for an undeclared class, its former {@link Class#getName}
    */

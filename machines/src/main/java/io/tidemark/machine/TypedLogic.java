@@ -1,5 +1,7 @@
 package io.tidemark.machine;
 
+import io.tidemark.machine.codec.StateCodec;
+
 import io.tidemark.machine.codec.Change;
 import io.tidemark.machine.codec.Types;
 import io.tidemark.machine.codec.ValueCodec;
@@ -26,7 +28,7 @@ final class TypedLogic<E, S> implements TypeLogic<S> {
   private final List<Change.EmptyState> formerEmpty;
   private final ValueCodec calls;
   private final ValueCodec events;
-  private final ValueCodec states;
+  private final StateCodec states;
 
   /** By the class of the command or the query. */
   private final Map<Class<?>, ValueCodec> replies = new HashMap<>();

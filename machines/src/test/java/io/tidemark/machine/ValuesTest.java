@@ -1,5 +1,9 @@
 package io.tidemark.machine;
 
+import java.util.Set;
+import java.util.HashSet;
+import java.util.stream.IntStream;
+
 import static io.tidemark.machine.Release.assertRefused;
 import static io.tidemark.machine.Release.assertUnreadable;
 import static io.tidemark.machine.Release.payload;
@@ -72,6 +76,18 @@ class ValuesTest {
   @SuppressWarnings("unchecked")
   private static <T> T restored(T value) {
     return (T) Release.withState(value).read(Release.withState(value).write(value));
+  }
+
+  @Test
+  void a_hash_table_that_has_shrunk_keeps_its_class_and_its_order() {
+    Release<Object> release = Release.withState(Set.of());
+    Set<Integer> left = new HashSet<>(IntStream.range(0, 100).boxed().toList());
+    left.retainAll(Set.of(7, 65, 96));
+
+    Object copy = release.read(release.write(left));
+
+    assertEquals(HashSet.class, copy.getClass());
+    assertEquals(left.toString(), copy.toString());
   }
 
   @Test

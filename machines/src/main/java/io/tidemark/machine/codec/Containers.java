@@ -225,8 +225,14 @@ final class Containers {
    */
   private static Object hashed(
       Content content, IntFunction<Object> withCapacity, Supplier<Object> linked) {
-    for (int capacity :
-        new int[] {16, 1, 2 * content.elements().size(), 4 * content.elements().size()}) {
+    Object usual = withCapacity.apply(16);
+    if (Container.hasOrder(usual, content.elements())) {
+      return usual;
+    }
+    // The bound keeps few bytes from taking much memory.
+    int size = content.elements().size();
+    int limit = Math.max(8 * size, (int) Math.min(64L * size, 1 << 16));
+    for (int capacity = Integer.highestOneBit(size); capacity <= limit; capacity *= 2) {
       Object table = withCapacity.apply(capacity);
       if (Container.hasOrder(table, content.elements())) {
         return table;

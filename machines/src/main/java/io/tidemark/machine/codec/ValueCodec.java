@@ -112,15 +112,15 @@ public final class ValueCodec {
       return create("an event", false, Types.of(Object.class), classes, Cases.Others.NONE);
     }
 
-    public ValueCodec states(Object empty) {
-      return create(
+    public StateCodec states(Object empty) {
+      return new StateCodec(owner, empty, create(
           "a state",
           false,
           Types.of(Object.class),
           Types.familyOf(Types.classOf(empty))
               .filter(it -> Containers.within(it).isEmpty())
               .toList(),
-          Cases.Others.ALL);
+          Cases.Others.ALL));
     }
 
     public ValueCodec replies(Class<?> call, JavaType declared) {
