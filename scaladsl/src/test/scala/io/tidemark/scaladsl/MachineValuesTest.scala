@@ -2,6 +2,7 @@ package io.tidemark.scaladsl
 
 import io.tidemark.machine.core.UnreadableException
 import io.tidemark.machine.internal.{MachineTypes, PayloadCodec, TypeLogic}
+import io.tidemark.machine.reflect.Fingerprint
 import org.junit.jupiter.api.Assertions._
 import org.junit.jupiter.api.Test
 import scala.collection.immutable._
@@ -34,6 +35,11 @@ object MachineValuesTest {
   case object Ping extends Query[Any, Unit]
   case object Count extends Query[Any, Answer[Long]]
 
+  sealed trait Verdict
+  final case class Approved(id: Int) extends Verdict
+  final case class Denied(id: Int) extends Verdict
+  final case class Docket(last: Verdict, all: Map[String, Option[Verdict]])
+
   final case class Account(amount: Long, note: Option[String])
   final case class Wallet(cents: Long, points: Option[Long] = None)
 }
@@ -49,6 +55,13 @@ class MachineValuesTest {
   private def restored[T](state: T): T = {
     val logic = logicOf(typeOf(state))
     logic.restore(logic.snapshot(state)).asInstanceOf[T]
+  }
+
+  @Test def nested_cases_with_equal_fields_have_different_fingerprints(): Unit = {
+    val both = List[Verdict](Approved(1), Denied(1))
+    val all = both.flatMap(last => both.map(it => Docket(last, Map("a" -> Some(it)))))
+
+    assertEquals(4, all.map(Fingerprint.of(_, 1L)).distinct.size)
   }
 
   @Test def a_state_comes_back_with_its_classes_and_orders(): Unit = {

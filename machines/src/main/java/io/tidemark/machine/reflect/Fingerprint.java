@@ -97,7 +97,7 @@ public final class Fingerprint {
       case MAP -> map((Map<?, ?>) value);
       case ENTRY -> entry((Map.Entry<?, ?>) value);
       case SCALA_COLLECTION -> scalaCollection((scala.collection.Iterable<?>) value);
-      case PRODUCT -> product((scala.Product) value);
+      case PRODUCT -> product((scala.Product) value, shape);
       case FIELDS -> fields(value, shape.parts());
     };
   }
@@ -166,10 +166,16 @@ public final class Fingerprint {
   }
 
   /** The parameters of a case class leave out its lazy values. */
-  private int product(scala.Product value) {
-    int hash = isNamed || value.productArity() == 0 ? value.productPrefix().hashCode() : 0;
+  private int product(scala.Product value, Shape shape) {
+    // Options and tuples have their elements' declarations from the field around them.
+    boolean wrapsCases = isNamed && value.getClass().getName().startsWith("scala.");
+    int hash =
+        isNamed || value instanceof scala.util.Either || value.productArity() == 0
+            ? value.productPrefix().hashCode()
+            : 0;
     for (int i = 0; i < value.productArity(); i++) {
-      hash += field(value.productElementName(i), value.productElement(i), false);
+      String name = value.productElementName(i);
+      hash += field(name, value.productElement(i), wrapsCases || shape.hasCasesIn(name));
     }
     return hash;
   }

@@ -1,6 +1,7 @@
 package io.tidemark.machine.reflect;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import io.tidemark.serialization.internal.ScalaSupport;
 import java.lang.reflect.Field;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
@@ -19,7 +20,7 @@ import java.util.stream.Stream;
 /**
  * Where the objects of a class have their contents, for a fingerprint.
  *
- * @param parts for FIELDS, sorted by name
+ * @param parts for FIELDS and PRODUCT, sorted by name
  */
 record Shape(Kind kind, List<Part> parts) {
   /** The first kind whose type fits is that of a class. */
@@ -76,12 +77,22 @@ record Shape(Kind kind, List<Part> parts) {
         @Override
         protected Shape computeValue(Class<?> type) {
           Kind kind = kindOf(type);
-          return new Shape(kind, kind == Kind.FIELDS ? partsOf(type) : List.of());
+          return new Shape(
+              kind, kind == Kind.FIELDS || kind == Kind.PRODUCT ? partsOf(type) : List.of());
         }
       };
 
   static Shape of(Class<?> type) {
     return SHAPES.get(type);
+  }
+
+  boolean hasCasesIn(String field) {
+    for (Part part : parts) {
+      if (part.holdsCases() && part.field().getName().equals(field)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static Kind kindOf(Class<?> type) {
@@ -126,6 +137,11 @@ record Shape(Kind kind, List<Part> parts) {
     return type instanceof Class<?> it
         && (it.isArray()
             ? holdsCases(it.componentType())
-            : it.isSealed() && !it.isEnum() && !IS_OF_LIBRARY.matcher(it.getName()).matches());
+            : !it.isEnum() && !IS_OF_LIBRARY.matcher(it.getName()).matches() && isSealed(it));
+  }
+
+  private static boolean isSealed(Class<?> type) {
+    return type.isSealed()
+        || ScalaSupport.FOUND.filter(it -> !it.casesOf(type).equals(List.of(type))).isPresent();
   }
 }

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import scala.Option;
 
 class FingerprintTest {
   record Pair(Object left, Object right) {}
@@ -83,6 +84,37 @@ class FingerprintTest {
   record Denied(int id) implements Verdict {}
 
   record Docket(List<Verdict> all) {}
+
+  /** As Scala compiles a case class. */
+  record Appeal(Option<Verdict> last) implements scala.Product {
+    @Override
+    public int productArity() {
+      return 1;
+    }
+
+    @Override
+    public Object productElement(int index) {
+      return last;
+    }
+
+    @Override
+    public String productElementName(int index) {
+      return "last";
+    }
+
+    @Override
+    public boolean canEqual(Object other) {
+      return other instanceof Appeal;
+    }
+  }
+
+  @Test
+  void a_case_counts_inside_of_the_classes_of_scala() {
+    assertNotEquals(
+        of(new Appeal(Option.apply(new Approved(1)))), of(new Appeal(Option.apply(new Denied(1)))));
+    assertNotEquals(
+        of(new Pair(new scala.util.Left<>(1), 0)), of(new Pair(new scala.util.Right<>(1), 0)));
+  }
 
   interface Before {
     record Last(Approved verdict) {}
