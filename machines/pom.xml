@@ -28,5 +28,10 @@
       <artifactId>logback-classic</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>com.typesafe.akka</groupId>
+      <artifactId>akka-serialization-jackson_${scala.binary}</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -1,8 +1,7 @@
 package io.tidemark.machine;
 
-import io.tidemark.machine.codec.StateCodec;
-
 import io.tidemark.machine.codec.Change;
+import io.tidemark.machine.codec.StateCodec;
 import io.tidemark.machine.codec.Types;
 import io.tidemark.machine.codec.ValueCodec;
 import io.tidemark.machine.codec.Values;

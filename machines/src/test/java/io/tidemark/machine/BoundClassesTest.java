@@ -11,7 +11,10 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.serialization.JSerializer;
 import akka.serialization.SerializerWithStringManifest;
+import akka.serialization.jackson.JacksonMigration;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.machine.core.Payload;
 import io.tidemark.machine.internal.PayloadCodec;
@@ -27,6 +30,9 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
@@ -61,6 +67,31 @@ class BoundClassesTest {
 
   interface Two {
     record Account(int balance, long points) implements ByClass {}
+  }
+
+  interface ByJackson extends Query<Object, Long> {}
+
+  record Pay(String to, long amount) implements ByJackson {}
+
+  interface Renamed {
+    record Pay(String to, long cents) implements ByJackson {}
+  }
+
+  interface Migrated {
+    record Pay(String to, long cents) implements ByJackson {}
+  }
+
+  public static final class AmountToCents extends JacksonMigration {
+    @Override
+    public int currentVersion() {
+      return 2;
+    }
+
+    @Override
+    public JsonNode transform(int version, JsonNode json) {
+      ObjectNode fields = (ObjectNode) json;
+      return fields.set("cents", fields.remove("amount"));
+    }
   }
 
   public static final class ClassManifests extends JSerializer {
@@ -121,13 +152,17 @@ class BoundClassesTest {
           ConfigFactory.parseString(
               """
       akka.actor.serializers { classes = "%s", texts = "%s" }
-      akka.actor.serialization-bindings { "%s" = classes, "%s" = texts }
+      akka.actor.serialization-bindings { "%s" = classes, "%s" = texts, "%s" = jackson-json }
+      akka.serialization.jackson.migrations { "%s" = "%s" }
       """
                   .formatted(
                       ClassManifests.class.getName(),
                       TextManifests.class.getName(),
                       ByClass.class.getName(),
-                      ByText.class.getName())));
+                      ByText.class.getName(),
+                      ByJackson.class.getName(),
+                      Migrated.Pay.class.getName(),
+                      AmountToCents.class.getName())));
 
   @AfterAll
   static void stop() {
@@ -184,6 +219,38 @@ class BoundClassesTest {
     assertEquals(
         new Search(null),
         logic(0L).decodeCall(payload("Search#7002:other:" + Search.class.getName(), "{}")));
+  }
+
+  /** Sends it as a state and as a call. In real releases, both classes have the same name. */
+  private static Stream<Supplier<Object>> pass(ByJackson value, ByJackson readersEmpty) {
+    TypeLogic<Object> writer = withQuery(value);
+    TypeLogic<Object> reader = withQuery(readersEmpty);
+    UnaryOperator<Payload> moved =
+        it ->
+            new Payload(
+                it.type().replace(value.getClass().getName(), readersEmpty.getClass().getName()),
+                it.bytes());
+    return Stream.of(
+        () -> reader.restore(moved.apply(writer.snapshot(value))),
+        () -> reader.decodeCall(moved.apply(writer.encodeCall(value))));
+  }
+
+  private static TypeLogic<Object> withQuery(ByJackson empty) {
+    return MachineType.<Object, Object>of("bound", empty)
+        .onQuery(empty.getClass(), (state, it) -> 1L)
+        .logic(new PayloadCodec(SYSTEM));
+  }
+
+  @Test
+  void a_renamed_field_needs_a_jackson_migration() {
+    Pay old = new Pay("ann", 500);
+    Migrated.Pay migrated = new Migrated.Pay("ann", 500);
+
+    pass(old, new Renamed.Pay("", 0))
+        .forEach(it -> assertUnreadable(it::get, "cents", "JacksonMigration"));
+    pass(old, new Migrated.Pay("", 0)).forEach(it -> assertEquals(migrated, it.get()));
+    pass(migrated, new Migrated.Pay("", 0)).forEach(it -> assertEquals(migrated, it.get()));
+    pass(migrated, old).forEach(it -> assertUnreadable(it::get, "version 2"));
   }
 
   record Folder(List<Report> reports) implements ByClass {}

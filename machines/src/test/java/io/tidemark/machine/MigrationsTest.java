@@ -238,13 +238,19 @@ class MigrationsTest {
   @Test
   void a_bare_state_of_another_class_is_unreadable_until_it_is_converted() {
     Release<Object> one = Release.withState(0);
-    Release<Object> two = Release.withState(new Sum(0), Migration.toVersion(2).renameClass("Integer", Sum.class)
-        .convert(Integer.class, Sum.class, it -> new Sum(it), it -> (int) it.value()));
+    Release<Object> two =
+        Release.withState(
+            new Sum(0),
+            Migration.toVersion(2)
+                .renameClass("Integer", Sum.class)
+                .convert(Integer.class, Sum.class, it -> new Sum(it), it -> (int) it.value()));
 
     for (Object empty : List.of(0L, new Sum(0), List.of())) {
-      assertUnreadable(() -> Release.withState(empty).read(one.write(5)), "renameClass(\"Integer\"", "convert");
+      assertUnreadable(
+          () -> Release.withState(empty).read(one.write(5)), "renameClass(\"Integer\"", "convert");
     }
-    assertUnreadable(() -> Release.withState(Set.of()).read(Release.withState(List.of()).write(List.of(1))));
+    assertUnreadable(
+        () -> Release.withState(Set.of()).read(Release.withState(List.of()).write(List.of(1))));
     assertEquals(new Sum(5), two.read(one.write(5)));
     assertEquals(5, one.read(two.write(new Sum(5))));
     assertEquals("of a vague type", one.read(one.write("of a vague type")));

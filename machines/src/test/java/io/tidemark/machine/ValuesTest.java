@@ -1,9 +1,5 @@
 package io.tidemark.machine;
 
-import java.util.Set;
-import java.util.HashSet;
-import java.util.stream.IntStream;
-
 import static io.tidemark.machine.Release.assertRefused;
 import static io.tidemark.machine.Release.assertUnreadable;
 import static io.tidemark.machine.Release.payload;
@@ -24,12 +20,15 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.pcollections.HashTreePMap;
 import org.pcollections.HashTreePSet;

@@ -20,7 +20,8 @@ import java.util.function.Function;
  * <ul>
  *   <li>a rule is false, or a handler throws, also that of a query
  *   <li>a handler changes the state that it was given
- *   <li>an event gives two different results for the same state, also with another order of {@code Set.of} and {@code Map.of}. For that, the kit attaches an agent to this JVM
+ *   <li>an event gives two different results for the same state, also with another order of {@code
+ *       Set.of} and {@code Map.of}. For that, the kit attaches an agent to this JVM
  *   <li>a command, an event, a reply or a state differs after it was serialized and read again
  * </ul>
  *

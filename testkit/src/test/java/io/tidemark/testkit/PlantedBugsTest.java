@@ -1,8 +1,5 @@
 package io.tidemark.testkit;
 
-import java.util.Set;
-import java.util.HashMap;
-
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -18,9 +15,11 @@ import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
@@ -194,9 +193,18 @@ class PlantedBugsTest {
             differs,
             of(0L, (s, n) -> Instant.now().getEpochSecond()).withSeeds(100_000)),
         bug("today's date", differs, of("", (s, n) -> LocalDate.now().toString())),
-        bug("the order of Set.of", "Set.of", of("", (s, n) -> Set.of("a", "b", "c" + n).iterator().next()).withSeeds(5)),
-        bug("the order of a pair", "Set.of", of("", (s, n) -> Set.of(1, 2).toString()).withSeeds(5)),
-        bug("the order of Map.of", "Set.of", of("", (s, n) -> Map.of(0, 0, 2, 2).toString()).withSeeds(5)),
+        bug(
+            "the order of Set.of",
+            "Set.of",
+            of("", (s, n) -> Set.of("a", "b", "c" + n).iterator().next()).withSeeds(5)),
+        bug(
+            "the order of a pair",
+            "Set.of",
+            of("", (s, n) -> Set.of(1, 2).toString()).withSeeds(5)),
+        bug(
+            "the order of Map.of",
+            "Set.of",
+            of("", (s, n) -> Map.of(0, 0, 2, 2).toString()).withSeeds(5)),
         bug("a static counter", differs, of(0L, (s, n) -> s + shared++)),
         bug(
             "a comparator that cannot be stored",
@@ -273,10 +281,22 @@ class PlantedBugsTest {
             of(
                 new Waiting(OrderedPSet.empty()),
                 (s, n) -> new Waiting(s.names().plus("guest" + n)))),
-        sound("sets whose order does not count", of(new Loose(Map.of()), (s, n) -> {
-          Map<String, Integer> colliding = Map.copyOf(new HashMap<>(Map.of("Aa", n, "BB", 0)));
-          return new Loose(Map.of("all", colliding, "view", colliding.values(), "sorted", Set.of(0, n, 10).stream().sorted().toList()));
-        })),
+        sound(
+            "sets whose order does not count",
+            of(
+                new Loose(Map.of()),
+                (s, n) -> {
+                  Map<String, Integer> colliding =
+                      Map.copyOf(new HashMap<>(Map.of("Aa", n, "BB", 0)));
+                  return new Loose(
+                      Map.of(
+                          "all",
+                          colliding,
+                          "view",
+                          colliding.values(),
+                          "sorted",
+                          Set.of(0, n, 10).stream().sorted().toList()));
+                })),
         sound("two releases", secondRelease(PURSE, 1)));
   }
 }

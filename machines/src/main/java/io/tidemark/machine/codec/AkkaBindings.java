@@ -7,6 +7,7 @@ import akka.serialization.Serialization$;
 import akka.serialization.Serializer;
 import akka.serialization.SerializerWithStringManifest;
 import com.fasterxml.jackson.databind.JavaType;
+import com.typesafe.config.ConfigUtil;
 import io.tidemark.machine.core.Payload;
 import java.io.NotSerializableException;
 import java.nio.ByteBuffer;
@@ -161,14 +162,28 @@ public final class AkkaBindings {
     }
     Serializer serializer = akka.serializerByIdentity().apply(id);
     Object value = deserialize(serializer, bytes, parts[2], type);
+    String own = manifestOf(serializer, value);
+    // For a class without a migration, Akka's Jackson ignores the stored version.
+    if (parts[2].startsWith(own) && parts[2].startsWith("#", own.length()) && !hasMigration(own)) {
+      throw new Refusal(
+          "%s has no JacksonMigration for the stored version %.10s; run the release that wrote it",
+          type.getSimpleName(), parts[2].substring(own.length() + 1));
+    }
     if (!parts[1].equals(FIELDS.get(type))
-        && parts[2].equals(manifestOf(serializer, value))
+        && parts[2].equals(own)
         && !Arrays.equals(bytes, serialize(serializer, value))) {
       throw new Refusal(
           "%s had other fields than %.300s, and its serializer has not noticed that; run the release that wrote it, or give the new form another manifest, as a JacksonMigration does",
           type.getSimpleName(), describe(Types.of(type), new HashSet<>()));
     }
     return value;
+  }
+
+  private boolean hasMigration(String className) {
+    return akka.system()
+        .settings()
+        .config()
+        .hasPath("akka.serialization.jackson.migrations." + ConfigUtil.quoteString(className));
   }
 
   private static Refusal unknownSerializer(String id) {

@@ -28,11 +28,20 @@ public final class StateCodec {
 
   /** The application's classes are one kind, because their stored names tell them apart. */
   private static Class<?> kindOf(Object state) {
-    if (state == null || (Containers.of(state) == null && !Scalar.ALL.containsKey(Types.classOf(state)))) {
+    if (state == null
+        || (Containers.of(state) == null && !Scalar.ALL.containsKey(Types.classOf(state)))) {
       return Object.class;
     }
-    return Stream.<Class<?>>of(Map.class, Set.class, Collection.class, scala.collection.Map.class, scala.collection.Set.class, scala.collection.Iterable.class)
-        .filter(it -> it.isInstance(state)).findFirst().orElse(Types.classOf(state));
+    return Stream.<Class<?>>of(
+            Map.class,
+            Set.class,
+            Collection.class,
+            scala.collection.Map.class,
+            scala.collection.Set.class,
+            scala.collection.Iterable.class)
+        .filter(it -> it.isInstance(state))
+        .findFirst()
+        .orElse(Types.classOf(state));
   }
 
   public Payload encode(Object state) {

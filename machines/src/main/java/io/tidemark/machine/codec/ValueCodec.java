@@ -113,14 +113,17 @@ public final class ValueCodec {
     }
 
     public StateCodec states(Object empty) {
-      return new StateCodec(owner, empty, create(
-          "a state",
-          false,
-          Types.of(Object.class),
-          Types.familyOf(Types.classOf(empty))
-              .filter(it -> Containers.within(it).isEmpty())
-              .toList(),
-          Cases.Others.ALL));
+      return new StateCodec(
+          owner,
+          empty,
+          create(
+              "a state",
+              false,
+              Types.of(Object.class),
+              Types.familyOf(Types.classOf(empty))
+                  .filter(it -> Containers.within(it).isEmpty())
+                  .toList(),
+              Cases.Others.ALL));
     }
 
     public ValueCodec replies(Class<?> call, JavaType declared) {

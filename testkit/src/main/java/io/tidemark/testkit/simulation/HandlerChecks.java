@@ -1,13 +1,12 @@
 package io.tidemark.testkit.simulation;
 
-import io.tidemark.machine.reflect.Fingerprint;
-
 import io.tidemark.machine.core.MachineLogic;
 import io.tidemark.machine.core.MachineLogic.Context;
 import io.tidemark.machine.core.MachineLogic.Decision;
 import io.tidemark.machine.core.Payload;
 import io.tidemark.machine.core.UnreadableException;
 import io.tidemark.machine.internal.TypeLogic;
+import io.tidemark.machine.reflect.Fingerprint;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
@@ -165,18 +164,23 @@ final class HandlerChecks<S> {
 
   /** All simulated nodes share one JVM, and real ones do not. */
   void repeatInOtherOrders() {
-    applied.forEach((event, state) -> {
-      Supplier<String> handler = () -> "The handler of " + nameOf(event);
-      S usual = guarded(handler, () -> logic.apply(state, event));
-int expected = Fingerprint.of(usual, 0);
-      for (S other : guarded(handler, () -> OtherOrders.resultsOf(() -> logic.apply(state, event)))) {
-        // Replicas compare the same, so the order of a set or a view in the state may differ.
-        if (expected != Fingerprint.of(other, 0)) {
-          time.fail("%s is not deterministic. Does it use the order of Set.of, Map.of or their copyOf? That differs between JVMs, so sort first.%nState:  %s%nFirst:  %s%nSecond: %s"
-              .formatted(handler.get(), contentsOf(state), Contents.of(usual), Contents.of(other)), null);
-        }
-      }
-    });
+    applied.forEach(
+        (event, state) -> {
+          Supplier<String> handler = () -> "The handler of " + nameOf(event);
+          S usual = guarded(handler, () -> logic.apply(state, event));
+          int expected = Fingerprint.of(usual, 0);
+          for (S other :
+              guarded(handler, () -> OtherOrders.resultsOf(() -> logic.apply(state, event)))) {
+            // Replicas compare the same, so the order of a set or a view in the state may differ.
+            if (expected != Fingerprint.of(other, 0)) {
+              time.fail(
+                  "%s is not deterministic. Does it use the order of Set.of, Map.of or their copyOf? That differs between JVMs, so sort first.%nState:  %s%nFirst:  %s%nSecond: %s"
+                      .formatted(
+                          handler.get(), contentsOf(state), Contents.of(usual), Contents.of(other)),
+                  null);
+            }
+          }
+        });
   }
 
   private String nameOf(Payload event) {

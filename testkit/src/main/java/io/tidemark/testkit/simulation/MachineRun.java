@@ -93,7 +93,7 @@ final class MachineRun<S> {
     ModelPartition.NODES.forEach(it -> deploy(it, checks));
     awaitReplies();
     time.after(0, checks::repeatOnOtherDates);
-time.after(0, checks::repeatInOtherOrders);
+    time.after(0, checks::repeatInOtherOrders);
     callers.forEach(this::compareWithReplay);
     awaitReplies();
   }

@@ -16,10 +16,12 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Lets one thread iterate over {@code Set.of} and {@code Map.of} as another JVM would. The JDK draws
- * two constants for that order at its start. This agent replaces each use of them with a call.
+ * Lets one thread iterate over {@code Set.of} and {@code Map.of} as another JVM would. The JDK
+ * draws two constants for that order at its start. This agent replaces each use of them with a
+ * call.
  *
- * <p>Only the boot class loader may load it, so it uses no other class of ours, and has no nested one.
+ * <p>Only the boot class loader may load it, so it uses no other class of ours, and has no nested
+ * one.
  */
 public final class OrderAgent implements ClassFileTransformer {
   private static final String OWNER = "java.util.ImmutableCollections";
@@ -36,7 +38,9 @@ public final class OrderAgent implements ClassFileTransformer {
   private static final byte INVOKESTATIC = (byte) 0xB8;
 
   /** The sizes of a class file's constants by their tags (JVMS 4.4), without a text's bytes. */
-  private static final int[] SIZES = {0, 3, 0, 5, 5, 9, 9, 3, 3, 5, 5, 5, 5, 0, 0, 4, 3, 5, 5, 3, 3};
+  private static final int[] SIZES = {
+    0, 3, 0, 5, 5, 9, 9, 3, 3, 5, 5, 5, 5, 0, 0, 4, 3, 5, 5, 3, 3
+  };
 
   private static volatile long usualSalt;
   private static volatile boolean usualReverse;
@@ -58,10 +62,19 @@ public final class OrderAgent implements ClassFileTransformer {
     }
     Class<?> owner = Class.forName(OWNER);
     Module own = OrderAgent.class.getModule();
-    jvm.redefineModule(owner.getModule(), Set.of(own), Map.of(), Map.of("java.util", Set.of(own)), Set.of(), Map.of());
+    jvm.redefineModule(
+        owner.getModule(),
+        Set.of(own),
+        Map.of(),
+        Map.of("java.util", Set.of(own)),
+        Set.of(),
+        Map.of());
     usualSalt = (long) constant(owner, "SALT32L");
     usualReverse = (boolean) constant(owner, "REVERSE");
-    Class<?>[] users = Stream.of(owner.getNestMembers()).filter(it -> isUser(it.getName())).toArray(Class<?>[]::new);
+    Class<?>[] users =
+        Stream.of(owner.getNestMembers())
+            .filter(it -> isUser(it.getName()))
+            .toArray(Class<?>[]::new);
     OrderAgent agent = new OrderAgent();
     jvm.addTransformer(agent, true);
     jvm.retransformClasses(users);
@@ -99,18 +112,22 @@ public final class OrderAgent implements ClassFileTransformer {
   }
 
   @Override
-  public byte[] transform(ClassLoader loader, String name, Class<?> type, ProtectionDomain domain, byte[] bytes) {
+  public byte[] transform(
+      ClassLoader loader, String name, Class<?> type, ProtectionDomain domain, byte[] bytes) {
     try {
-      return type == null || !isUser(type.getName()) ? null : redirect(redirect(bytes, "SALT32L", "salt", "()J"), "REVERSE", "reverse", "()Z");
+      return type == null || !isUser(type.getName())
+          ? null
+          : redirect(redirect(bytes, "SALT32L", "salt", "()J"), "REVERSE", "reverse", "()Z");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
   /** Both instructions have the same length and the same effect on the stack, so nothing moves. */
-  private static byte[] redirect(byte[] bytes, String field, String method, String signature) throws IOException {
-byte[] copy = bytes.clone();
-ByteBuffer file = ByteBuffer.wrap(copy);
+  private static byte[] redirect(byte[] bytes, String field, String method, String signature)
+      throws IOException {
+    byte[] copy = bytes.clone();
+    ByteBuffer file = ByteBuffer.wrap(copy);
     int[] starts = constantsOf(file);
     int count = starts.length - 1;
     int end = starts[count];
@@ -123,7 +140,8 @@ ByteBuffer file = ByteBuffer.wrap(copy);
     ByteArrayOutputStream result = new ByteArrayOutputStream();
     DataOutputStream out = new DataOutputStream(result);
     out.write(copy, 0, end);
-    for (String text : new String[] {OrderAgent.class.getName().replace('.', '/'), method, signature}) {
+    for (String text :
+        new String[] {OrderAgent.class.getName().replace('.', '/'), method, signature}) {
       out.write(UTF8);
       out.writeUTF(text);
     }
@@ -134,7 +152,8 @@ ByteBuffer file = ByteBuffer.wrap(copy);
     return result.toByteArray();
   }
 
-  private static void writeConstant(DataOutputStream out, int tag, int... parts) throws IOException {
+  private static void writeConstant(DataOutputStream out, int tag, int... parts)
+      throws IOException {
     out.write(tag);
     for (int part : parts) {
       out.writeShort(part);

@@ -1,15 +1,14 @@
 package io.tidemark.testkit.simulation;
 
-import java.util.Set;
-import java.nio.charset.StandardCharsets;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Method;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.jar.Attributes;
@@ -45,7 +44,10 @@ final class OtherOrders {
       attach(writeJar());
       return Class.forName(AGENT, true, null).getMethod("inEachOrder", Runnable.class);
     } catch (IOException | ReflectiveOperationException e) {
-      LoggerFactory.getLogger(OtherOrders.class).warn("The kit cannot vary the order of Set.of and Map.of; use a JDK that allows agents: {}", e.toString());
+      LoggerFactory.getLogger(OtherOrders.class)
+          .warn(
+              "The kit cannot vary the order of Set.of and Map.of; use a JDK that allows agents: {}",
+              e.toString());
       return null;
     }
   }
@@ -71,7 +73,8 @@ final class OtherOrders {
   private static void attach(Path jar) throws IOException {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     String self = Long.toString(ProcessHandle.current().pid());
-    ProcessBuilder builder = new ProcessBuilder(java, "-cp", jar.toString(), AGENT, self, jar.toString());
+    ProcessBuilder builder =
+        new ProcessBuilder(java, "-cp", jar.toString(), AGENT, self, jar.toString());
     // They may name a debugger's port.
     builder.environment().keySet().removeAll(Set.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"));
     Process process = builder.redirectErrorStream(true).start();
@@ -80,7 +83,8 @@ final class OtherOrders {
         throw new IOException("attaching takes over a minute");
       }
       if (process.exitValue() != 0) {
-        throw new IOException(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
+        throw new IOException(
+            new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
       }
     } finally {
       process.destroy();
