@@ -50,7 +50,7 @@ final class TypedLogic<E, S> implements TypeLogic<S> {
     }
     this.calls = codecs.calls(replies.keySet());
     this.events = codecs.events(handlers.events().keySet());
-    this.states = codecs.states(empty);
+    this.states = new StateCodec(codecs, empty);
     this.formerEmpty = handlers.changes().ofKind(Change.EmptyState.class);
     snapshot(empty);
   }

@@ -57,7 +57,7 @@ record AnnotatedFormat(JavaType type) implements Format {
   }
 
   @Override
-  public String sample(Samples samples) {
+  public String sample(Sampler samples) {
     return samples.guess(type);
   }
 

@@ -142,9 +142,9 @@ final class Cases implements Format {
   }
 
   @Override
-  public String sample(Samples samples) {
-    return samples.rotated(byName.keySet().stream().sorted().toList()).stream()
-        .findFirst()
+  public String sample(Sampler samples) {
+    return samples
+        .oneOf(byName.keySet().stream().sorted())
         .map(it -> "{\"%s\":%s}".formatted(it, samples.of(formats.apply(named(it).type()))))
         .orElse("null");
   }

@@ -47,7 +47,7 @@ final class ContainerFormat implements Format {
   }
 
   @Override
-  public String sample(Samples samples) {
+  public String sample(Sampler samples) {
     return values == null
         ? "[%s]".formatted(samples.of(keys))
         : "[[%s,%s]]".formatted(samples.of(keys), samples.of(values));

@@ -19,7 +19,7 @@ record ConvertedFormat(Change.Converted change, Format former, Format unconverte
   static Format of(Change.Converted change, Format former, Format unconverted) {
     ConvertedFormat converted =
         new ConvertedFormat(
-            change, former, SilentChanges.haveOtherNames(former, unconverted) ? null : unconverted);
+            change, former, haveOtherNames(former, unconverted) ? null : unconverted);
     return former instanceof Scalar text
         ? new Scalar(
             change.type(),
@@ -27,6 +27,22 @@ record ConvertedFormat(Change.Converted change, Format former, Format unconverte
             it -> converted.textOf(it, text),
             it -> converted.up(text.valueOf(it)))
         : converted;
+  }
+
+  /** Then neither reads a value of the other. */
+  static boolean haveOtherNames(Format former, Format present) {
+    ObjectFormat one = fieldsOf(former);
+    ObjectFormat other = fieldsOf(present);
+    return one != null && other != null
+        ? !one.names().equals(other.names())
+        : (one != null && present instanceof Scalar) || (other != null && former instanceof Scalar);
+  }
+
+  static ObjectFormat fieldsOf(Format format) {
+    if (format instanceof ConvertedFormat it) {
+      return fieldsOf(it.former());
+    }
+    return format instanceof ObjectFormat it ? it : null;
   }
 
   private Object up(Object old) {
@@ -54,22 +70,22 @@ record ConvertedFormat(Change.Converted change, Format former, Format unconverte
     return text.textOf(old);
   }
 
-  /** Returns the former JSON. The samples of {@link SilentChanges} can miss a rare value. */
+  /** Returns the former JSON. The samples at the start can miss a rare value. */
   private String unmistakable(Object value, Object old) {
     String json;
     try {
-      json = UTF_8.decode(ValueCodec.json("", old, former).bytes()).toString();
+      json = new String(JsonText.write(former, old), UTF_8);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    if (SilentChanges.misreads(unconverted, json, value)) {
+    if (JsonText.misreads(unconverted, json, value)) {
       throw new NeedsNewerVersion();
     }
     return json;
   }
 
   @Override
-  public String sample(Samples samples) {
+  public String sample(Sampler samples) {
     return former.sample(samples);
   }
 

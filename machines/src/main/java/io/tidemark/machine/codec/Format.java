@@ -3,7 +3,10 @@ package io.tidemark.machine.codec;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.JavaType;
 import java.io.IOException;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The JSON of one declared type in one version. Thread-safe.
@@ -12,13 +15,26 @@ import java.io.IOException;
  * throws unless it has understood each token.
  */
 interface Format {
+  /** Invents the parts of a sample. */
+  interface Sampler {
+    String of(Format part);
+
+    /** For a class with a serializer of its own. */
+    String guess(JavaType type);
+
+    /** Some of them may be values of that class. */
+    Stream<String> textsFor(Class<?> type);
+
+    Optional<String> oneOf(Stream<String> choices);
+  }
+
   void write(Object value, JsonGenerator out) throws IOException;
 
   /** Begins at the value's first token, and ends at its last one. */
   Object read(JsonParser in) throws IOException;
 
   /** JSON that it probably reads. */
-  default String sample(Samples samples) {
+  default String sample(Sampler samples) {
     return "null";
   }
 

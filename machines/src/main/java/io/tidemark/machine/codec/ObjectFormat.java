@@ -128,7 +128,7 @@ final class ObjectFormat implements Format {
   }
 
   @Override
-  public String sample(Samples samples) {
+  public String sample(Sampler samples) {
     return stored.stream()
         .map(it -> '"' + it.name() + "\":" + samples.of(it.format()))
         .collect(Collectors.joining(",", "{", "}"));

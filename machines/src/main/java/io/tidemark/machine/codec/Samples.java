@@ -3,13 +3,13 @@ package io.tidemark.machine.codec;
 import com.fasterxml.jackson.databind.JavaType;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Invents the JSON of one stored value. The same number gives the same one. */
-final class Samples {
+final class Samples implements Format.Sampler {
   private static final int MAX_DEPTH = 6;
   private static final int MAX_VALUES = 500;
 
@@ -56,7 +56,8 @@ final class Samples {
         : Stream.empty();
   }
 
-  String of(Format format) {
+  @Override
+  public String of(Format format) {
     values++;
     depth++;
     boolean isTooLarge = depth > MAX_DEPTH || values > MAX_VALUES;
@@ -66,7 +67,8 @@ final class Samples {
   }
 
   /** A serializer of the application usually writes all fields, or the value of the only one. */
-  String guess(JavaType type) {
+  @Override
+  public String guess(JavaType type) {
     List<Field> fields = Types.fieldsOf(type.getRawClass());
     try {
       return fields.size() == 1 && number % 2 == 0
@@ -85,29 +87,14 @@ final class Samples {
   }
 
   /** Neighbours get different choices. */
-  <T> List<T> rotated(List<T> choices) {
-    List<T> copy = new ArrayList<>(choices);
-    Collections.rotate(copy, -(number + values));
-    return copy;
+  @Override
+  public Optional<String> oneOf(Stream<String> choices) {
+    List<String> all = choices.toList();
+    return all.isEmpty() ? Optional.empty() : Optional.of(all.get((number + values) % all.size()));
   }
 
-  String scalar(Scalar format) {
-    List<String> fitting =
-        Stream.concat(texts.stream(), constantsOf(format.type()))
-            .distinct()
-            .filter(it -> fits(format, it))
-            .toList();
-    return rotated(fitting).stream()
-        .map(it -> format.token() == Scalar.Token.STRING ? '"' + it + '"' : it)
-        .findFirst()
-        .orElse("null");
-  }
-
-  private static boolean fits(Scalar format, String text) {
-    try {
-      return format.parse().apply(text) != null;
-    } catch (RuntimeException e) {
-      return false;
-    }
+  @Override
+  public Stream<String> textsFor(Class<?> type) {
+    return Stream.concat(texts.stream(), constantsOf(type)).distinct();
   }
 }

@@ -223,8 +223,19 @@ record Scalar(Class<?> type, Token token, Function<Object, String> print, Functi
   }
 
   @Override
-  public String sample(Samples samples) {
-    return samples.scalar(this);
+  public String sample(Sampler samples) {
+    return samples
+        .oneOf(samples.textsFor(type).filter(this::accepts))
+        .map(it -> token == Token.STRING ? '"' + it + '"' : it)
+        .orElse("null");
+  }
+
+  private boolean accepts(String text) {
+    try {
+      return parse.apply(text) != null;
+    } catch (RuntimeException e) {
+      return false;
+    }
   }
 
   @Override

@@ -1,7 +1,5 @@
 package io.tidemark.machine.codec;
 
-import com.fasterxml.jackson.core.JsonParser;
-import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -53,7 +51,7 @@ final class SilentChanges {
       Class<?> type, Formats with, Formats without, List<Change> steps) {
     Format former = with.ofClass(type);
     Format present = without.ofClass(type);
-    if (haveOtherNames(former, present)) {
+    if (ConvertedFormat.haveOtherNames(former, present)) {
       return false;
     }
     if (former instanceof ObjectFormat one && present instanceof ObjectFormat other) {
@@ -63,14 +61,16 @@ final class SilentChanges {
     boolean isTried = false;
     for (int i = 0; i < SAMPLES + constants.size(); i++) {
       String json = new Samples(i, constants, with).of(former);
-      Object value = read(former, json);
-      if (value != null && misreads(present, json, value)) {
+      Object value = JsonText.tryRead(former, json);
+      if (value != null && JsonText.misreads(present, json, value)) {
         return true;
       }
       isTried |= value != null;
     }
     // The application's code has rejected each sample, so only the equal names are known.
-    return !isTried && fieldsOf(former) != null && fieldsOf(present) != null;
+    return !isTried
+        && ConvertedFormat.fieldsOf(former) != null
+        && ConvertedFormat.fieldsOf(present) != null;
   }
 
   private static Stream<String> constantsOf(Change step) {
@@ -78,36 +78,5 @@ final class SilentChanges {
       return Stream.concat(Stream.of(it.from()), Samples.constantsOf(it.type()));
     }
     return step instanceof Change.Converted it ? Samples.constantsOf(it.from()) : Stream.empty();
-  }
-
-  /** Then neither reads a value of the other. */
-  static boolean haveOtherNames(Format former, Format present) {
-    ObjectFormat one = fieldsOf(former);
-    ObjectFormat other = fieldsOf(present);
-    return one != null && other != null
-        ? !one.names().equals(other.names())
-        : (one != null && present instanceof Scalar) || (other != null && former instanceof Scalar);
-  }
-
-  private static ObjectFormat fieldsOf(Format format) {
-    if (format instanceof ConvertedFormat it) {
-      return fieldsOf(it.former());
-    }
-    return format instanceof ObjectFormat it ? it : null;
-  }
-
-  static boolean misreads(Format format, String json, Object value) {
-    Object read = read(format, json);
-    return read != null && !Values.same(value, read);
-  }
-
-  /** Returns null for JSON that the format refuses. */
-  private static Object read(Format format, String json) {
-    try (JsonParser in = ValueCodec.JSON.createParser(json)) {
-      in.nextToken();
-      return format.read(in);
-    } catch (IOException | RuntimeException e) {
-      return null;
-    }
   }
 }

@@ -20,9 +20,9 @@ public final class StateCodec {
   private final ValueCodec values;
   private final Class<?> kind;
 
-  StateCodec(String owner, Object empty, ValueCodec values) {
-    this.owner = owner;
-    this.values = values;
+  public StateCodec(ValueCodec.Factory codecs, Object empty) {
+    this.owner = codecs.owner;
+    this.values = codecs.states(empty);
     this.kind = kindOf(empty);
   }
 

@@ -1,16 +1,12 @@
 package io.tidemark.machine.codec;
 
 import akka.Done;
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JavaType;
 import io.tidemark.machine.core.Payload;
 import io.tidemark.machine.core.UnreadableException;
 import io.tidemark.protocol.Parts;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -35,18 +31,6 @@ public final class ValueCodec {
   /** The usual reply. No class has this name. */
   private static final Payload DONE = new Payload("+", Parts.NONE);
 
-  /** All that was written must be readable, and the keys of maps are the application's data. */
-  static final JsonFactory JSON =
-      JsonFactory.builder()
-          .disable(JsonFactory.Feature.FAIL_ON_SYMBOL_HASH_OVERFLOW)
-          .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
-          .streamReadConstraints(
-              StreamReadConstraints.builder()
-                  .maxStringLength(Integer.MAX_VALUE)
-                  .maxNameLength(Integer.MAX_VALUE)
-                  .build())
-          .build();
-
   /**
    * @param implied the format of a value without a name; null if each value has one
    */
@@ -54,7 +38,7 @@ public final class ValueCodec {
 
   /** Creates the codecs of one type. Each method refuses declarations that cannot be stored. */
   public static final class Factory {
-    private final String owner;
+    final String owner;
     private final Changes changes;
     private final AkkaBindings bindings;
     private final Map<Integer, Formats> ofCallers = new TreeMap<>();
@@ -112,18 +96,15 @@ public final class ValueCodec {
       return create("an event", false, Types.of(Object.class), classes, Cases.Others.NONE);
     }
 
-    public StateCodec states(Object empty) {
-      return new StateCodec(
-          owner,
-          empty,
-          create(
-              "a state",
-              false,
-              Types.of(Object.class),
-              Types.familyOf(Types.classOf(empty))
-                  .filter(it -> Containers.within(it).isEmpty())
-                  .toList(),
-              Cases.Others.ALL));
+    ValueCodec states(Object empty) {
+      return create(
+          "a state",
+          false,
+          Types.of(Object.class),
+          Types.familyOf(Types.classOf(empty))
+              .filter(it -> Containers.within(it).isEmpty())
+              .toList(),
+          Cases.Others.ALL);
     }
 
     public ValueCodec replies(Class<?> call, JavaType declared) {
@@ -242,12 +223,8 @@ public final class ValueCodec {
     return bound;
   }
 
-  static Payload json(String name, Object value, Format format) throws IOException {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream(0);
-    try (JsonGenerator out = JSON.createGenerator(bytes)) {
-      format.write(value, out);
-    }
-    return new Payload(name, ByteBuffer.wrap(bytes.toByteArray()));
+  private static Payload json(String name, Object value, Format format) throws IOException {
+    return new Payload(name, ByteBuffer.wrap(JsonText.write(format, value)));
   }
 
   /**
@@ -287,7 +264,7 @@ public final class ValueCodec {
         name.isEmpty() && version.implied() != null
             ? version.implied()
             : version.formats().ofCase(version.cases().named(name).type());
-    try (JsonParser in = JSON.createParser(bytes)) {
+    try (JsonParser in = JsonText.FACTORY.createParser(bytes)) {
       Object value = in.nextToken() == null ? null : format.read(in);
       if (value == null || in.nextToken() != null) {
         throw new Refusal("the bytes are not one value of JSON");
@@ -309,7 +286,7 @@ public final class ValueCodec {
 
   private static List<String> fieldsOf(byte[] json) throws IOException {
     List<String> names = new ArrayList<>();
-    try (JsonParser in = JSON.createParser(json)) {
+    try (JsonParser in = JsonText.FACTORY.createParser(json)) {
       in.nextToken();
       while (in.nextToken() == JsonToken.FIELD_NAME) {
         names.add(in.currentName());
