@@ -53,6 +53,7 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
   private final class Logic extends TimerGraphStageLogic {
     private CommittableOffsetBatch.Builder batch = new CommittableOffsetBatch.Builder();
     private boolean isDue;
+    private final CommitterRun stage = new CommitterRun();
 
     Logic() {
       super(CommitBatcher.this.shape());
@@ -89,6 +90,12 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
               batch.build().commit();
               failStage(failure);
             }
+
+            @Override
+            public void onDownstreamFinish(Throwable cause) {
+              batch.build().commit();
+              cancelStage(cause);
+            }
           });
     }
 
@@ -97,7 +104,13 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
       pull(in);
     }
 
+    @Override
+    public void postStop() {
+      stage.ended();
+    }
+
     private void add(CommittableOffset offset) {
+      stage.received(offset);
       batch.add(offset);
       int size = batch.size();
       if (size == 1) {

@@ -10,7 +10,8 @@ import java.util.concurrent.CompletionStage;
 /**
  * Commits offsets in batches. Each batch waits for the previous commit, and offsets that arrive
  * meanwhile go into the next batch. Delivery is at-least-once: after a failure, records without a
- * committed offset are read again. When the stream fails, the open batch is still committed.
+ * committed offset are read again. When the stream fails or is cancelled, the open batch is still
+ * committed.
  */
 public final class Committer {
   private Committer() {}

@@ -99,7 +99,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       CompletableFuture<Done> ended) {}
 
   /** Turns the calls of offsets into commands. */
-  record Mailbox(ActorRef<Command> actor) implements ConsumerHandle.Receiver {
+  record Mailbox(ActorRef<Command> actor, Committers committers)
+      implements ConsumerHandle.Receiver {
     @Override
     public void commit(List<CommittedOffset> offsets, CompletableFuture<Done> result) {
       actor.tell(new Commit(offsets, result));
@@ -113,7 +114,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private static final Duration TICK = Duration.ofMillis(50);
 
-  /** A failure reaches the stream's committer and its source in any order. */
+  /** The end of a stream reaches its committer and its source in any order. */
   private static final Duration LAST_COMMIT_DELAY = Duration.ofMillis(200);
 
   private final Setup setup;
@@ -149,6 +150,13 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private long failedAt = -1;
 
   private boolean leavesAfterLastCommit;
+
+  private final Committers committers = new Committers();
+
+  /** Whether the stream ended without a stop or a shutdown. */
+  private boolean cancelled;
+
+  private long committerSeenAt;
 
   private ConsumerActor(
       ActorContext<Command> context, TimerScheduler<Command> timers, Setup setup) {
@@ -246,8 +254,18 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
                 failStream(
                     new TopicException(
                         ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topic, TopicSearch.NO_SUCH_TOPIC)));
+    endHopelessDrains();
     Behavior<Command> next = perform(member.timePassed(now()));
     return leavesAfterLastCommit ? leave() : next;
+  }
+
+  /** Nobody will commit the records that a cancelled stream has dropped. */
+  private void endHopelessDrains() {
+    if (!cancelled || !committers.haveEnded() || !commits.isEmpty()) {
+      committerSeenAt = now();
+    } else if (now() - committerSeenAt >= LAST_COMMIT_DELAY.toNanos()) {
+      member.endDrainsAt(now());
+    }
   }
 
   private void ask(String topic) {
@@ -326,6 +344,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     if (ended.failure() != null && !systemEnds && setup.commits() == Commits.BY_APPLICATION) {
       failedAt = now();
     }
+    cancelled = !stopping;
     return stopping ? this : leave();
   }
 
@@ -412,7 +431,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     if (handle == null) {
       handle =
           new ConsumerHandle(
-              new Mailbox(getContext().getSelf()),
+              new Mailbox(getContext().getSelf(), committers),
               setup.ended(),
               setup.settings(),
               new ConsumerHandle.Membership(member.membership(), new AtomicBoolean()));

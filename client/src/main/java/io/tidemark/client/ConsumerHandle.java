@@ -24,6 +24,8 @@ record ConsumerHandle(
 
   /** The consumer that read the offsets. Any thread may call it. */
   interface Receiver {
+    Committers committers();
+
     void commit(List<CommittedOffset> offsets, CompletableFuture<Done> result);
 
     /**

@@ -93,8 +93,13 @@ public final class Transactional {
     return Flow.fromMaterializer(
             (materializer, attributes) -> {
               Producer<ByteBuffer, ByteBuffer> producer = Producer.create(own.forBytes());
+              CommitterRun stage = new CommitterRun();
               return Flow.<Envelope<K, V>>create()
-                  .map(envelope -> Serialized.of(envelope, own))
+                  .map(
+                      envelope -> {
+                        stage.received(envelope.partitionOffset().read);
+                        return Serialized.of(envelope, own);
+                      })
                   .groupedWeightedWithin(
                       Math.max(1, own.bufferMemory() / BUFFER_PARTS),
                       own.parallelism(),
@@ -107,7 +112,9 @@ public final class Transactional {
                   .addAttributes(
                       ActorAttributes.withSupervisionStrategy(Supervision.getStoppingDecider()))
                   .watchTermination(
-                      (notUsed, ended) -> ended.whenComplete((done, why) -> producer.close()));
+                      (notUsed, ended) ->
+                          ended.whenComplete(
+                              (done, why) -> producer.close().thenRun(stage::ended)));
             })
         .mapMaterializedValue(ended -> NotUsed.getInstance());
   }

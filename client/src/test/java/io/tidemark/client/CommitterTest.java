@@ -1,10 +1,13 @@
 package io.tidemark.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.Done;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;
+import akka.stream.KillSwitches;
 import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
@@ -25,6 +28,7 @@ import org.junit.jupiter.api.Test;
 class CommitterTest {
   private static final UUID TOPIC = new UUID(7, 7);
 
+  private final Committers committers = new Committers();
   private ActorTestKit kit;
   private TidemarkClient client;
   private TestProbe<ConsumerActor.Command> consumer;
@@ -37,7 +41,7 @@ class CommitterTest {
     consumer = kit.createTestProbe();
     handle =
         new ConsumerHandle(
-            new ConsumerActor.Mailbox(consumer.ref()),
+            new ConsumerActor.Mailbox(consumer.ref(), committers),
             new CompletableFuture<>(),
             ConsumerSettings.create(client, Deserializer.byteBuffer(), Deserializer.byteBuffer()),
             null);
@@ -129,5 +133,41 @@ class CommitterTest {
 
     assertEquals(
         List.of(behind(0, 7)), consumer.expectMessageClass(ConsumerActor.Commit.class).offsets());
+  }
+
+  @Test
+  void a_cancelled_committer_commits_its_open_batch() throws Exception {
+    CompletableFuture<Void> hasFirst = new CompletableFuture<>();
+    var stream =
+        Source.range(0, 1)
+            .filter(offset -> offset == 0 || !hasFirst.complete(null))
+            .map(offset -> read(0, offset))
+            .concat(Source.never())
+            .via(
+                Committer.flow(
+                    CommitterSettings.create(client).withMaxInterval(Duration.ofMinutes(1))))
+            .viaMat(KillSwitches.single(), Keep.right())
+            .to(Sink.ignore())
+            .run(kit.system());
+    get(hasFirst);
+
+    stream.shutdown();
+
+    assertEquals(
+        List.of(behind(0, 0)), consumer.expectMessageClass(ConsumerActor.Commit.class).offsets());
+  }
+
+  @Test
+  void committers_have_ended_only_when_there_were_some_and_none_runs() {
+    assertFalse(committers.haveEnded());
+    var stages = List.of(new CommitterRun(), new CommitterRun());
+    stages.forEach(it -> it.received(read(0, 0)));
+    stages.forEach(it -> it.received(read(1, 0)));
+    stages.get(0).ended();
+    assertFalse(committers.haveEnded());
+
+    stages.get(1).ended();
+
+    assertTrue(committers.haveEnded());
   }
 }

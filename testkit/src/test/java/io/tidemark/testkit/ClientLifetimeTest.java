@@ -6,7 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
+import akka.stream.javadsl.Sink;
+import akka.stream.javadsl.Source;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.client.Committer;
+import io.tidemark.client.CommitterSettings;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.Producer;
@@ -14,6 +18,7 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.Transactional;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
@@ -25,6 +30,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("long")
 class ClientLifetimeTest {
@@ -99,5 +106,32 @@ class ClientLifetimeTest {
                                 new ProducerRecord<>("grown", UUID.randomUUID().toString(), "tea")))
                         .partition()
                     >= 2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"committer", "transactions"})
+  void a_cancelled_stream_does_not_wait_for_the_commit_of_a_dropped_record(String kind) {
+    create(kind);
+    await(producer.send(new ProducerRecord<>(kind, "key", "milk")));
+    var client = TIDEMARK.client();
+    var reading =
+        ConsumerSettings.create(client, Deserializer.string(), Deserializer.string())
+            .withGroupId(kind)
+            .withDrainTimeout(Duration.ofMinutes(4));
+    var writing = ProducerSettings.create(client, Serializer.string(), Serializer.string());
+    Source<?, Consumer.Control> stream =
+        kind.equals("committer")
+            ? Consumer.committableSource(reading, Subscriptions.topics(kind))
+                .grouped(2)
+                .map(both -> both.get(0).committableOffset())
+                .via(Committer.flow(CommitterSettings.create(client).withMaxBatch(1)))
+            : Transactional.source(reading, Subscriptions.topics(kind))
+                .grouped(2)
+                .map(both -> both.get(0).<String, String>produce(List.of()))
+                .via(Transactional.flow(writing, kind));
+
+    await(stream.to(Sink.head()).run(TIDEMARK.system()).isShutdown());
+
+    assertEquals("milk", read(client, TIDEMARK.system(), kind));
   }
 }
