@@ -1,6 +1,10 @@
 package io.tidemark.replica;
 
+import io.tidemark.log.LogState;
 import io.tidemark.log.ProducerStates;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.record.CorruptRecordException;
 import io.tidemark.record.RecordBatch;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -13,8 +17,8 @@ import java.util.Map;
  * then be out of order until its producer gives up (KAFKA-15591).
  *
  * <p>A batch is refused only if an earlier one is certainly missing: the log knows all its
- * producers, or this leader has refused the earlier one. A needless error makes some clients lose
- * records.
+ * producers, or this replica has refused the earlier one, in any role. A needless error makes some
+ * clients lose records.
  *
  * <p>Producers retry their batches in order. If the lowest refused sequence comes again, the
  * earlier ones are gone, for example with a deleted topic of the same name.
@@ -22,7 +26,16 @@ import java.util.Map;
 final class FirstBatches {
   private static final int MAX_PRODUCERS = 1_000;
 
-  private final Map<Long, Integer> lowestRefused = new LinkedHashMap<>();
+  /** A batch that is not retried for so long was given up, or was written elsewhere. */
+  private static final long RETRY_NANOS = 10_000_000_000L;
+
+  private record Refusal(int sequence, long at) {
+    boolean isOld(long now) {
+      return now - at > RETRY_NANOS;
+    }
+  }
+
+  private final Map<Long, Refusal> lowestRefused = new LinkedHashMap<>();
 
   private static boolean isFirst(RecordBatch batch, ProducerStates producers) {
     return batch.hasProducerId()
@@ -30,30 +43,59 @@ final class FirstBatches {
         && !producers.asMap().containsKey(batch.producerId());
   }
 
-  /** The leader has refused the batch for another reason, and its producer will retry it. */
-  void refused(RecordBatch batch, ProducerStates producers) {
-    if (isFirst(batch, producers) && lowestRefused.size() < MAX_PRODUCERS) {
-      lowestRefused.merge(batch.producerId(), batch.baseSequence(), Math::min);
+  /**
+   * The replica has refused the request without a look at its batch, for example as a follower.
+   *
+   * @param log null until it is recovered
+   */
+  void refused(ReplicaRequest<?> request, LogState log, long now) {
+    if (request instanceof ProduceRequest produce && log != null && log.producers().isPartial()) {
+      try {
+        refused(
+            RecordBatch.at(produce.batches(), produce.batches().position()), log.producers(), now);
+      } catch (CorruptRecordException e) {
+        // Its retry cannot be written either, so nothing must wait for it.
+      }
     }
   }
 
-  boolean admits(RecordBatch batch, ProducerStates producers) {
+  /** The leader has refused the batch for another reason, and its producer will retry it. */
+  void refused(RecordBatch batch, ProducerStates producers, long now) {
+    if (isFirst(batch, producers)) {
+      remember(batch, now);
+    }
+  }
+
+  boolean admits(RecordBatch batch, ProducerStates producers, long now) {
     if (!isFirst(batch, producers)) {
       return true;
     }
-    long id = batch.producerId();
-    Integer lowest = lowestRefused.get(id);
+    Refusal lowest = lowestRefused.get(batch.producerId());
     if (batch.baseSequence() == 0
-        || (lowest == null ? producers.isPartial() : lowest == batch.baseSequence())) {
-      lowestRefused.remove(id);
+        || (lowest != null && lowest.sequence() == batch.baseSequence())
+        || (producers.isPartial() && (lowest == null || lowest.isOld(now)))) {
+      lowestRefused.remove(batch.producerId());
       return true;
     }
-    if (lowest == null && lowestRefused.size() == MAX_PRODUCERS) {
-      // Otherwise so many producers could push each other out before their retries, without end.
-      lowestRefused.remove(lowestRefused.keySet().iterator().next());
-      return true;
+    if (remember(batch, now)) {
+      return false;
     }
-    lowestRefused.merge(id, batch.baseSequence(), Math::min);
-    return false;
+    // Otherwise so many producers could push each other out before their retries, without end.
+    lowestRefused.remove(lowestRefused.keySet().iterator().next());
+    return true;
+  }
+
+  /** False if there is no room. */
+  private boolean remember(RecordBatch batch, long now) {
+    Refusal lowest = lowestRefused.get(batch.producerId());
+    if (lowest == null
+        && lowestRefused.size() == MAX_PRODUCERS
+        && !lowestRefused.values().removeIf(it -> it.isOld(now))) {
+      return false;
+    }
+    if (lowest == null || lowest.isOld(now) || batch.baseSequence() <= lowest.sequence()) {
+      lowestRefused.put(batch.producerId(), new Refusal(batch.baseSequence(), now));
+    }
+    return true;
   }
 }

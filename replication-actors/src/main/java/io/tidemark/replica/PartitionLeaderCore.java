@@ -48,6 +48,7 @@ final class PartitionLeaderCore implements Role.Active {
   private final LogStart logStart;
   private final ParkedFollowers parked;
   private final LeadershipCheck leadership;
+  private final FirstBatches firstBatches;
   private final PendingProduces pendingProduces;
   private final PartitionTransactions transactions;
   private final LeaderDiskLag ownDisk;
@@ -86,7 +87,8 @@ final class PartitionLeaderCore implements Role.Active {
             new PartitionFetchPolicy(isr, from.throttle()),
             from.highWatermark());
     this.parked = new ParkedFollowers(leader, isr, writer, settings);
-    this.pendingProduces = new PendingProduces(leader, isr, settings, writer);
+    this.firstBatches = from.firstBatches();
+    this.pendingProduces = new PendingProduces(leader, isr, settings, writer, firstBatches);
     this.transactions = new PartitionTransactions(pendingProduces, settings, from.ids());
     this.uploads = from.archive() == null ? null : new Uploads(from.archive(), leader, writer);
     this.logStart = new LogStart(leader, isr, writer, uploads);
@@ -107,6 +109,7 @@ final class PartitionLeaderCore implements Role.Active {
    */
   record LeaderStart(
       long highWatermark,
+      FirstBatches firstBatches,
       TokenBucket throttle,
       ArchiveSettings archive,
       RequestIds ids,
@@ -193,6 +196,7 @@ final class PartitionLeaderCore implements Role.Active {
             ? leader.checkEpoch(request.leaderEpoch())
             : ErrorCode.LEADER_NOT_AVAILABLE;
     if (error != ErrorCode.NONE) {
+      firstBatches.refused(request, writer.log(), step.now());
       String reason = "the leader is still starting, or its epoch has changed; nothing was written";
       step.answer(ask.token(), request.refused(error, leader.currentLeader(), reason));
     }

@@ -46,13 +46,18 @@ final class PendingProduces {
   private final PendingBatches gathered;
   private final Deque<Waiting> forLeader = new ArrayDeque<>();
   private final Deque<Waiting> forAll = new ArrayDeque<>();
-  private final FirstBatches firstBatches = new FirstBatches();
+  private final FirstBatches firstBatches;
   private ProducerStates producers;
 
   private int pendingBytes;
 
   PendingProduces(
-      LeaderCore leader, InSyncReplicas isr, ReplicaSettings settings, LogWriter writer) {
+      LeaderCore leader,
+      InSyncReplicas isr,
+      ReplicaSettings settings,
+      LogWriter writer,
+      FirstBatches firstBatches) {
+    this.firstBatches = firstBatches;
     this.leader = leader;
     this.isr = isr;
     this.gathered = new PendingBatches(leader.epoch(), writer.log().endOffset());
@@ -123,11 +128,12 @@ final class PendingProduces {
     RecordBatch batch = write.batch();
     Acks acks = write.request().acks();
     if (acks == Acks.ALL && !requireMinInsync(token, step)) {
-      firstBatches.refused(batch, producers);
+      firstBatches.refused(batch, producers, step.now());
       return;
     }
     TopicRestore restore = isr.view().restore();
     if (restore.sealed()) {
+      firstBatches.refused(batch, producers, step.now());
       fail(
           token,
           ErrorCode.NOT_ENOUGH_REPLICAS,
@@ -154,7 +160,7 @@ final class PendingProduces {
       fail(token, ErrorCode.INVALID_PRODUCER_EPOCH, message, step);
     } else if (!(verdict instanceof Verdict.Accept)) {
       throw new IllegalArgumentException("unknown verdict " + verdict);
-    } else if (!firstBatches.admits(batch, producers)) {
+    } else if (!firstBatches.admits(batch, producers, step.now())) {
       // All clients retry this error, and know from it that nothing was written.
       String message =
           "the leader has no batch of producer %d before sequence %d; retry from the first one that has no result"
@@ -182,7 +188,7 @@ final class PendingProduces {
     // A batch above the limit passes alone. Otherwise it could never be written.
     if ((pendingBytes > 0 && pendingBytes + batch.sizeInBytes() > settings.pendingMaxBytes())
         || forAll.size() + forLeader.size() >= MAX_WAITING) {
-      firstBatches.refused(batch, producers);
+      firstBatches.refused(batch, producers, step.now());
       String message =
           "the leader's disk is too slow: %d bytes and %d requests are waiting; nothing was written"
               .formatted(pendingBytes, forAll.size() + forLeader.size());

@@ -69,6 +69,7 @@ public class ReplicaCore {
   private Role role = Idle.UNATTACHED;
   private long highWatermark;
   private final RequestIds ids = new RequestIds(1);
+  private final FirstBatches firstBatches = new FirstBatches();
   private long nextCheckpoint;
   private long truncatedRecords;
   private long refusedBatches;
@@ -299,7 +300,8 @@ public class ReplicaCore {
               slowFollowers(isr),
               settings,
               writer,
-              new LeaderStart(highWatermark, throttle.toFollowers(), archive, ids, step.now()));
+              new LeaderStart(
+                  highWatermark, firstBatches, throttle.toFollowers(), archive, ids, step.now()));
       role = leading;
       leading.start(step);
       report("leading from offset " + log.endOffset(), step);
@@ -348,6 +350,7 @@ public class ReplicaCore {
             ? disk.get().refusal()
             : null;
     if (full != null) {
+      firstBatches.refused(request, log(), step.now());
       step.answer(ask.token(), request.refused(ErrorCode.DISK_FULL, currentLeader(), full));
       return;
     }
@@ -386,6 +389,7 @@ public class ReplicaCore {
         && request.equals(OffsetsForLeaderEpochRequest.wakeUp(partition, leaderEpoch()))) {
       following.wakeUp(step);
     }
+    firstBatches.refused(request, log(), step.now());
     String reason = "broker " + self + " is not the leader of this partition; nothing was written";
     step.answer(ask.token(), request.refused(error, currentLeader(), reason));
   }

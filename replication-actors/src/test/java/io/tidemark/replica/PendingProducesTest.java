@@ -4,6 +4,7 @@ import static io.tidemark.replica.ScenarioBatches.batch;
 import static io.tidemark.replica.ScenarioBatches.batchOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
@@ -12,6 +13,8 @@ import io.tidemark.replication.ReplicaSettings;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A leader's writes, with the only follower's fetches in the test's hands. */
 class PendingProducesTest {
@@ -200,6 +203,35 @@ class PendingProducesTest {
     scenario.pump();
 
     assertEquals(7, offsetOf(retry));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {A, B})
+  void a_batch_that_was_refused_before_the_leader_began_is_not_overtaken(int leader) {
+    leadWithoutTheFirstRecords(1);
+    scenario.elect(leader, 1, leader);
+    assertTrue(scenario.errorOf(write(Acks.LEADER, 0, "m")).isRetriable());
+    scenario.elect(A, 2, A);
+    scenario.pump();
+    long early = write(Acks.LEADER, 1, "m");
+    long retry = write(Acks.LEADER, 0, "m");
+    scenario.pump();
+
+    assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(early));
+    assertEquals(7, offsetOf(retry));
+  }
+
+  @Test
+  void a_producer_that_gives_up_its_refused_batch_is_not_locked_out() {
+    refusedOnce(5);
+    scenario.pass(6_000);
+    refusedOnce(6);
+    scenario.pass(6_000);
+    refusedOnce(6);
+    long retry = write(Acks.LEADER, 6, "m");
+    scenario.pump();
+
+    assertEquals(0, offsetOf(retry));
   }
 
   @Test
