@@ -249,7 +249,10 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
               "A Kafka client at %s failed to authenticate: %s"
                   .formatted(connection.client(), state.exception()));
     }
-    forget(id);
+    // A producer with acks=0 closes at once. Its writes wait on, and count against the limits.
+    if (!held.runAfter(id, () -> tasks.add(() -> forget(id)))) {
+      forget(id);
+    }
   }
 
   long incompleteBytes(Connection connection) {

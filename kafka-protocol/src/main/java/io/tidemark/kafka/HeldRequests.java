@@ -43,6 +43,12 @@ final class HeldRequests {
     byConnection.values().removeIf(Deque::isEmpty);
   }
 
+  /** Runs the action after the connection's held requests. Returns false if it has none. */
+  boolean runAfter(String connection, Runnable action) {
+    Deque<Request> held = byConnection.get(connection);
+    return held != null && held.add(new Request(new ArrayDeque<>(), 0, action));
+  }
+
   /** Its requests no longer count against any limit, so they cannot wait. Some need no answer. */
   void closed(String connection) {
     Deque<Request> held = byConnection.remove(connection);

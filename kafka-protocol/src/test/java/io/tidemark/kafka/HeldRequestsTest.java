@@ -1,6 +1,7 @@
 package io.tidemark.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayDeque;
@@ -39,5 +40,17 @@ class HeldRequestsTest {
 
     assertEquals(List.of("first"), handled);
     assertTrue(held.isEmpty());
+  }
+
+  @Test
+  void the_end_of_a_connection_can_wait_for_its_requests() {
+    arrive("a", "first", waited -> waited < 5);
+    assertTrue(held.runAfter("a", () -> handled.add("end")));
+    assertFalse(held.runAfter("b", () -> handled.add("other")));
+    held.handleDue(104);
+    assertEquals(List.of(), handled);
+
+    held.handleDue(105);
+    assertEquals(List.of("first", "end"), handled);
   }
 }
