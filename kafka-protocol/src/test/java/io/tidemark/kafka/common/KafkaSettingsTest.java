@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.coordinator.group.GroupSettings;
 import io.tidemark.kafka.KafkaPortProvider;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -20,6 +21,14 @@ class KafkaSettingsTest {
   @Test
   void the_port_is_closed_by_default() {
     assertTrue(new KafkaPortProvider().open(config("")).isEmpty());
+  }
+
+  @Test
+  void the_largest_group_can_connect_from_one_address_and_leaves_room_for_others() {
+    var maximum = KafkaSettings.from(config("tidemark.kafka.port = 9092")).maxConnections();
+
+    assertTrue(maximum.perAddress() > 3 * GroupSettings.DEFAULT.maxMembers());
+    assertTrue(maximum.total() > maximum.perAddress());
   }
 
   @Test
