@@ -95,9 +95,21 @@ final class ConsumerGroups {
       consumer.matched = before.consumer.matched;
     }
     // A consumer that joins reads nothing. It keeps its partitions, but in a new epoch.
-    Group.Member member = group.addConsumer(consumer, request.sessionTimeoutMs(), before);
+    Group.Member member;
+    if (same != null && same.consumer.membership.equals(joining)) {
+      // Without a new plan. Otherwise the retries of many slow joins would time out again.
+      member = same;
+      member.consumer = consumer;
+      member.sessionTimeoutMs = request.sessionTimeoutMs();
+      groups.changed(group);
+      if (!member.target.containsAll(member.held)) {
+        groups.settle(group);
+      }
+    } else {
+      member = group.addConsumer(consumer, request.sessionTimeoutMs(), before);
+      groups.newGeneration(group);
+    }
     member.recordHeartbeat(now);
-    groups.newGeneration(group);
     consumer.advance(++group.memberEpoch, member.assignment(), now);
     return assigned(member, request);
   }

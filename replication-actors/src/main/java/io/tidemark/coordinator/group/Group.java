@@ -317,9 +317,11 @@ final class Group {
   void plan(Map<String, TopicPartitions> topics) {
     Map<String, List<String>> subscriptions = new HashMap<>();
     Map<List<String>, List<String>> distinct = new HashMap<>();
+    List<String> last = List.of();
     for (Member member : members.values()) {
       // Equal lists become the same one, which the next plans compare at once.
-      member.topics = distinct.computeIfAbsent(member.topics, it -> it);
+      last = last.equals(member.topics) ? last : distinct.computeIfAbsent(member.topics, it -> it);
+      member.topics = last;
       subscriptions.put(member.id, member.topics);
     }
     topicNames.clear();
@@ -353,11 +355,14 @@ final class Group {
   boolean settle(LongSupplier versions) {
     boolean given = false;
     for (Member member : members.values()) {
-      given |= member.consumer != null && releaseUnread(member);
+      given |= member.consumer != null && !member.isSettled() && releaseUnread(member);
     }
     // A new reader must wait until it is known where to start.
     Set<PartitionId> unstable = pending.partitions();
     for (Member member : members.values()) {
+      if (member.isSettled() && member.held.equals(member.sentAssignment)) {
+        continue;
+      }
       for (PartitionId partition : member.target) {
         if (!unstable.contains(partition) && holders.putIfAbsent(partition, member.id) == null) {
           member.held.add(partition);

@@ -78,8 +78,13 @@ final class PartitionAssignor {
     ids = subscriptions.keySet().stream().sorted().toList();
     load = new int[ids.size()];
     Map<List<String>, BitSet> bySubscription = new HashMap<>();
-    for (int i = 0; i < ids.size(); i++) {
-      bySubscription.computeIfAbsent(subscriptions.get(ids.get(i)), key -> new BitSet()).set(i);
+    // Most members share one list, whose hash would cost more than the rest of the plan.
+    for (int from = 0, to = 0; from < ids.size(); from = to) {
+      List<String> names = subscriptions.get(ids.get(from));
+      while (to < ids.size() && names.equals(subscriptions.get(ids.get(to)))) {
+        to++;
+      }
+      bySubscription.computeIfAbsent(names, key -> new BitSet()).set(from, to);
     }
     Map<String, BitSet> subscribers = new TreeMap<>();
     bySubscription.forEach(

@@ -112,6 +112,24 @@ class WideGroupTest {
     failOverWithASmallLog();
   }
 
+  /** Otherwise the retries of a slow wave of joins take as long again, and time out for ever. */
+  @Test
+  void a_repeated_join_gets_its_partitions_in_a_new_epoch_without_a_new_plan() {
+    var consumer = new ConsumerMembership("c", "", "app", "host", 10_000, null, TOPICS, null);
+    var join = new GroupRequest.ConsumerHeartbeat(GROUP, consumer, 0, List.of(), 10_000);
+    var other = new GroupRequest.Heartbeat(GROUP, "n", 0, 0, List.of(), TOPICS, 10_000);
+    var first = (GroupResponse.ConsumerAssigned) coordinator.ask(join);
+    var before = (GroupResponse.Assigned) coordinator.ask(other);
+
+    var second = (GroupResponse.ConsumerAssigned) coordinator.ask(join);
+
+    var after = (GroupResponse.Assigned) coordinator.ask(other);
+    assertTrue(second.epoch() > first.epoch());
+    assertEquals(500, second.partitions().size());
+    assertEquals(500, after.partitions().size());
+    assertEquals(before.generation(), after.generation());
+  }
+
   @Test
   void a_change_whose_last_part_is_lost_does_not_count() {
     formClassic(20);
