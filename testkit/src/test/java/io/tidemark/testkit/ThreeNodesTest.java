@@ -7,9 +7,11 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.GroupRequests;
 import io.tidemark.protocol.TopicName;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -98,8 +100,15 @@ class ThreeNodesTest {
 
   private static String groupCoordinatedByOtherThan(int node) {
     TIDEMARK.awaitInSync(TopicName.GROUPS);
+    // Another broker may answer, which does not know the new topic yet.
     List<PartitionState> partitions =
-        TestNodes.await(TIDEMARK.client().describeTopic(TopicName.GROUPS)).partitions();
+        Awaitility.await()
+            .dontCatchUncaughtExceptions()
+            .atMost(Duration.ofMinutes(1))
+            .until(
+                () ->
+                    TestNodes.await(TIDEMARK.client().describeTopic(TopicName.GROUPS)).partitions(),
+                found -> !found.isEmpty());
     return IntStream.range(0, 100)
         .mapToObj(i -> "group-" + i)
         .filter(

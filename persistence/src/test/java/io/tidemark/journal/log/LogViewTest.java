@@ -61,7 +61,8 @@ class LogViewTest {
       } catch (IOException e) {
         throw new AssertionError(e);
       }
-      assertTrue(last[0] >= before, last[0] + " < " + before);
+      long deletedMeanwhile = acknowledged.get() / 1_000 * 1_000 - 500;
+      assertTrue(Math.max(last[0], deletedMeanwhile) >= before, last[0] + " < " + before);
       seen = last[0];
     }
   }
