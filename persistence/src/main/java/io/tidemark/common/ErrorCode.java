@@ -157,6 +157,8 @@ public enum ErrorCode {
    * written.
    */
   DISK_FULL(1002, true),
+  /** The call needs more of {@code tidemark.memory} than its leader has. It has changed nothing. */
+  MEMORY_FULL(1056, false),
   /** The call has not run, because the restore of the cluster is not finished. */
   RESTORING(1047, true),
   /** The leader has ended a client's session after a long silence. It runs no more commands. */

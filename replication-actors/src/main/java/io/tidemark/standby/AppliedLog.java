@@ -2,6 +2,9 @@ package io.tidemark.standby;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.coordinator.CoordinatorCalls;
+import io.tidemark.memory.MemoryAccount;
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.Hosting;
@@ -16,6 +19,7 @@ import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
 import io.tidemark.record.RecordReader;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -42,6 +46,8 @@ final class AppliedLog implements StateHost {
   private final CoordinatorCalls calls;
   private final boolean isReload;
   private final Supplier<String> diskFull;
+  private final MemoryBudget memory;
+  private final List<MemoryAccount> accounts = new ArrayList<>();
   private int maxBytes;
   private long applied;
 
@@ -68,11 +74,13 @@ final class AppliedLog implements StateHost {
       CoordinatorCalls calls,
       Function<StateHost, ReplicatedState> create,
       Supplier<String> diskFull,
+      MemoryBudget memory,
       boolean isReload) {
     this.partition = partition;
     this.calls = calls;
     this.isReload = isReload;
     this.diskFull = diskFull;
+    this.memory = memory;
     runtime.uncleanEpoch = calls.image.partition(partition).uncleanEpoch();
     imageChanged();
     this.state = create.apply(this);
@@ -301,6 +309,16 @@ final class AppliedLog implements StateHost {
   @Override
   public String diskFull() {
     return diskFull.get();
+  }
+
+  @Override
+  public MemoryAccount memory(MemoryUse use) {
+    accounts.add(memory.open(use, calls.image.topicsById().get(partition.topicId()).name()));
+    return accounts.get(accounts.size() - 1);
+  }
+
+  void freeMemory() {
+    accounts.forEach(MemoryAccount::close);
   }
 
   @Override

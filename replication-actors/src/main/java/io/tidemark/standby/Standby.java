@@ -6,6 +6,7 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.coordinator.CoordinatorCalls;
 import io.tidemark.coordinator.CoordinatorCore;
 import io.tidemark.coordinator.CoordinatorRuntimeEffect;
+import io.tidemark.memory.MemoryBudget;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.Parts;
@@ -51,15 +52,23 @@ public final class Standby implements CoordinatorCore {
       Function<StateHost, ReplicatedState> state,
       Consumer<StandbyStatus> status,
       long sessionTimeoutNanos,
-      Supplier<String> diskFull) {
-    /** For a disk that is never full. */
+      Supplier<String> diskFull,
+      MemoryBudget memory) {
+    /** For a disk and a memory that are never full. */
     public Setup(
         int self,
         PartitionId partition,
         Function<StateHost, ReplicatedState> state,
         Consumer<StandbyStatus> status,
         long sessionTimeoutNanos) {
-      this(self, partition, state, status, sessionTimeoutNanos, () -> null);
+      this(
+          self,
+          partition,
+          state,
+          status,
+          sessionTimeoutNanos,
+          () -> null,
+          MemoryBudget.unlimited());
     }
   }
 
@@ -126,7 +135,9 @@ public final class Standby implements CoordinatorCore {
   }
 
   private void load(boolean isReload) {
-    log = new AppliedLog(setup.partition(), calls, setup.state(), setup.diskFull(), isReload);
+    log =
+        new AppliedLog(
+            setup.partition(), calls, setup.state(), setup.diskFull(), setup.memory(), isReload);
     reads = new StandbyReads(log, calls);
   }
 
@@ -239,6 +250,7 @@ public final class Standby implements CoordinatorCore {
       }
       stopLeading();
       reads.stop();
+      log.freeMemory();
       load(true);
     }
     if (leader == null && mayLead && calls.time.isKnown() && partition.leader() == setup.self()) {
@@ -276,6 +288,7 @@ public final class Standby implements CoordinatorCore {
   @Override
   public void stop() {
     if (log != null) {
+      log.freeMemory();
       stopLeading();
       reads.stop();
     }

@@ -1,5 +1,7 @@
 package io.tidemark.standby;
 
+import io.tidemark.memory.MemoryAccount;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.protocol.Hosting;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
@@ -77,6 +79,9 @@ public interface StateHost {
    * refuse the commands that do not free space.
    */
   String diskFull();
+
+  /** Opens an account of this topic in the node's memory. The runtime closes it with the state. */
+  MemoryAccount memory(MemoryUse use);
 
   /** Returns whether a restore holds timers and jobs. */
   boolean holdsWork();

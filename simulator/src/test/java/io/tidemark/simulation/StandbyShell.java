@@ -2,6 +2,7 @@ package io.tidemark.simulation;
 
 import io.tidemark.machine.core.MachineHost;
 import io.tidemark.machine.core.MachinesStatus;
+import io.tidemark.memory.MemoryBudget;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.standby.ReplicatedState;
@@ -37,9 +38,8 @@ final class StandbyShell {
             this::ticked,
             sim.machines.sessionNanos,
             () ->
-                sim.journal.diskFull != null
-                    ? sim.journal.diskFull
-                    : broker.node().space.refusal());
+                sim.journal.diskFull != null ? sim.journal.diskFull : broker.node().space.refusal(),
+            MemoryBudget.unlimited());
     this.runtime =
         new CoordinatorRuntimeShell(
             broker,

@@ -8,6 +8,7 @@ import io.tidemark.client.internal.SessionClient;
 import io.tidemark.coordinator.actor.CoordinatorRuntimeActor;
 import io.tidemark.coordinator.actor.StandbyInbox;
 import io.tidemark.journal.Storage;
+import io.tidemark.memory.NodeMemory;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.Hosting;
 import io.tidemark.protocol.PartitionId;
@@ -137,7 +138,8 @@ public final class Standbys implements NodeObserver {
             kind.state(),
             status -> reported(one, status),
             SessionRequest.SESSION_TIMEOUT_NANOS,
-            Storage.get(system)::diskFull);
+            Storage.get(system)::diskFull,
+            NodeMemory.of(system));
     CoordinatorRuntimeActor.Setup setup =
         new CoordinatorRuntimeActor.Setup(
             node.self(),

@@ -13,6 +13,8 @@ import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
 import io.tidemark.common.JournalException;
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.PartitionId;
@@ -67,6 +69,7 @@ final class ModelPartition implements ScanPort {
               case "isReload" -> false;
               case "isCaughtUp" -> true;
               case "maxBytes" -> 1 << 20;
+              case "memory" -> MemoryBudget.unlimited().open((MemoryUse) args[0], "test");
               case "checkpoint" -> ByteBuffer.allocate(0);
               case "offload" -> ((Supplier<?>) args[0]).get();
               case "askLog" ->

@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.Compression;
 import io.tidemark.common.Header;
 import io.tidemark.machine.reflect.Fingerprint;
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.protocol.Hosting;
 import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.ReadStreamRequest;
@@ -107,6 +109,7 @@ class MachineTest {
                   case "peers" -> List.of();
                   case "isCaughtUp" -> true;
                   case "maxBytes" -> 1 << 20;
+                  case "memory" -> MemoryBudget.unlimited().open((MemoryUse) it[0], "test");
                   case "partition" -> null;
                   case "warn" -> warnings.add((String) it[0]);
                   case "offload" -> {

@@ -1,0 +1,48 @@
+package io.tidemark.memory;
+
+import java.util.Locale;
+
+/**
+ * What memory is held for. Resident uses grow with the stored data, and cannot give memory back, so
+ * they share one limit. The others divide what the resident ones leave.
+ */
+public enum MemoryUse {
+  /** The index of idempotency keys. */
+  KEYS(0),
+  TIMERS(0),
+  /** Where the last record of each machine and entity is. */
+  INDEXES(0),
+  /** Stored replies for retries. */
+  SESSIONS(0),
+  /** The states of machines, which can be loaded again. */
+  MACHINES(25),
+  /** Requests and answers at the ports for clients. */
+  REQUESTS(25),
+  /** Records that were read for queries, recoveries and loads. */
+  READS(10),
+  /** Calls and records that wait for their turn or for the disk. */
+  WRITES(15),
+  TAIL_CACHE(10),
+  /** Objects of backups, restores and tiered topics. */
+  ARCHIVE(15);
+
+  final int percent;
+
+  MemoryUse(int percent) {
+    this.percent = percent;
+  }
+
+  public boolean isResident() {
+    return percent == 0;
+  }
+
+  /** Its name in metrics and messages. */
+  public String label() {
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  /** The name of the limit that it counts against. */
+  public String pool() {
+    return isResident() ? "resident" : label();
+  }
+}
