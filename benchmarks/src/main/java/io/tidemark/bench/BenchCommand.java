@@ -31,6 +31,7 @@ import picocli.CommandLine.Command;
       ChaosCommand.class,
       MachinesCommand.class,
       DamageCommand.class,
+      LimitsCommand.class,
       AttackCommand.class,
       EntitiesCommand.class,
       GroupsCommand.class,

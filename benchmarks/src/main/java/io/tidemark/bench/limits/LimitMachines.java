@@ -1,0 +1,79 @@
+package io.tidemark.bench.limits;
+
+import akka.actor.AbstractExtensionId;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Extension;
+import akka.actor.ExtensionIdProvider;
+import akka.actor.typed.javadsl.Adapter;
+import io.tidemark.bench.machines.BenchMachines;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineRef;
+import io.tidemark.machine.MachineSet;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Machines;
+import io.tidemark.recipes.ReplicatedMap;
+import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.Serializer;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/** Makes a node run counters with timers, and maps. {@code akka.extensions} names it. */
+public final class LimitMachines extends AbstractExtensionId<Extension>
+    implements ExtensionIdProvider {
+  /** The system property with the number of maps. */
+  public static final String MAPS = "bench.limits.maps";
+
+  private static final int PARTITIONS = 3;
+
+  /** Starts a timer that adds 1. */
+  public record AddAt(String timer, long epochMs) implements Command<Long, Long> {}
+
+  private static final MachineType<BenchMachines.Added, Long> COUNTERS =
+      BenchMachines.counters(PARTITIONS)
+          .onCommand(
+              AddAt.class,
+              (sum, it, effect) ->
+                  effect
+                      .none()
+                      .startTimerAt(
+                          it.timer(), new BenchMachines.Add(1), Instant.ofEpochMilli(it.epochMs()))
+                      .thenReply(after -> after));
+
+  static List<MachineRef<Long>> counters(Machines machines, int count) {
+    MachineSet<Long> set = machines.init(COUNTERS);
+    return IntStream.range(0, count).mapToObj(it -> set.refFor("user-" + it)).toList();
+  }
+
+  /** How many of all calls a counter gets, when the counters take turns. */
+  static long shareOf(int counter, int counters, int calls) {
+    return calls / counters + (counter < calls % counters ? 1 : 0);
+  }
+
+  static List<ReplicatedMap<ByteBuffer>> maps(Machines machines, int count) {
+    return IntStream.range(0, count)
+        .mapToObj(
+            it ->
+                ReplicatedMap.of(
+                    machines,
+                    "tenant-" + it,
+                    PARTITIONS,
+                    Serializer.byteBuffer(),
+                    Deserializer.byteBuffer()))
+        .toList();
+  }
+
+  @Override
+  public LimitMachines lookup() {
+    return this;
+  }
+
+  @Override
+  public Extension createExtension(ExtendedActorSystem classic) {
+    Machines machines = Machines.get(Adapter.toTyped(classic));
+    machines.init(COUNTERS);
+    maps(machines, Integer.getInteger(MAPS));
+    return new Extension() {};
+  }
+}
