@@ -33,7 +33,6 @@ import picocli.CommandLine.Option;
 final class BudgetCommand implements Callable<Integer> {
   private static final String IDLE = "idle";
   private static final int IDLE_PARTITIONS = 30;
-  private static final int ROUNDS = 3;
   private static final int BACKGROUND_SECONDS = 2;
   private static final int SETTLE_SECONDS = 5;
 
@@ -103,27 +102,26 @@ final class BudgetCommand implements Callable<Integer> {
       rest(bench, SETTLE_SECONDS);
       bench.progress().report("idle for " + idleSeconds + " s");
       Reading idle = meter.measure(() -> rest(bench, idleSeconds));
-      for (Count count : Count.values()) {
+      for (Count count : Count.USUAL) {
         add(figures, IDLE, count, 60 * idle.perSecond(count));
       }
     }
     return figures;
   }
 
-  /** Takes the median of the rounds, so that a rare event such as a snapshot does not count. */
   private void measure(Work work, BenchCluster bench, Meter meter, Figures figures)
       throws Exception {
     work.prepare(bench.processes());
     bench.progress().report("counting " + work.name());
-    work.run();
+    work.warmUp();
     List<Reading> rounds = new ArrayList<>();
-    for (int i = 0; i < ROUNDS; i++) {
+    for (int i = 0; i < work.rounds(); i++) {
       rounds.add(meter.measure(work::run));
     }
     // The followers still have to learn the last high watermark, and files are being prepared.
     rest(bench, 1);
     Reading background = meter.measure(() -> rest(bench, BACKGROUND_SECONDS));
-    for (Count count : Count.values()) {
+    for (Count count : work.counts()) {
       double[] values =
           rounds.stream().mapToDouble(it -> it.perOperation(count, background)).toArray();
       add(figures, work.name(), count, Window.median(values));

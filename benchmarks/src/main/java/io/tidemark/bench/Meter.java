@@ -16,6 +16,9 @@ final class Meter {
 
     /** Without the heartbeats and timers of that time, of which a slower machine has more. */
     double perOperation(Count count, Reading background) {
+      if (count == Count.OPERATIONS_PER_FLUSH) {
+        return BenchCluster.IDS.size() / perOperation(Count.FLUSHES, background);
+      }
       return Math.max(0, counts.get(count) - background.perSecond(count) * seconds) / operations;
     }
   }
@@ -42,6 +45,7 @@ final class Meter {
     Map<Count, Long> counts = readNodes();
     counts.replaceAll((count, after) -> after - before.get(count));
     counts.put(Count.CLIENT_ALLOCATED_BYTES, allocated);
+    counts.put(Count.ALL_ALLOCATED_BYTES, counts.get(Count.ALLOCATED_BYTES) + allocated);
     return new Reading(counts, seconds, operations);
   }
 
@@ -53,6 +57,8 @@ final class Meter {
       sums.merge(Count.MESSAGES, counts.messages(), Long::sum);
       sums.merge(Count.FLUSHES, counts.flushes(), Long::sum);
       sums.merge(Count.ALLOCATED_BYTES, counts.allocatedBytes(), Long::sum);
+      sums.merge(
+          Count.LOG_BYTES, bench.countsOf(id, false).bytes() / BenchCluster.IDS.size(), Long::sum);
       sums.merge(Count.SYSTEM_CALLS, Machine.systemCalls(pid), Long::sum);
       sums.merge(Count.WRITTEN_BYTES, Machine.bytesPassed(pid), Long::sum);
       Machine.sleepsByThread(pid)

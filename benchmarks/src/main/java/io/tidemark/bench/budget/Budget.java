@@ -51,12 +51,20 @@ public final class Budget {
     if (line == null) {
       return Optional.of("%s %s has no budget; add a line to %s".formatted(work, count, FILE));
     }
-    if (measured <= line.limit()) {
+    boolean isMinimum = count == Count.OPERATIONS_PER_FLUSH;
+    if (isMinimum ? measured >= line.limit() : measured <= line.limit()) {
       return Optional.empty();
     }
     return Optional.of(
-        ("%s %s is %.4f, usually %.4f, and at most %.4f. Remove the new cost, or raise the line in %s"
+        ("%s %s is %.4f, usually %.4f, and at %s %.4f. Remove the new cost, or change the line in %s"
                 + " and say why")
-            .formatted(work, count, measured, line.usual(), line.limit(), FILE));
+            .formatted(
+                work,
+                count,
+                measured,
+                line.usual(),
+                isMinimum ? "least" : "most",
+                line.limit(),
+                FILE));
   }
 }

@@ -9,6 +9,7 @@ import akka.actor.typed.javadsl.Adapter;
 import io.tidemark.cli.local.ProcessCluster;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineRef;
+import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
 
@@ -51,11 +52,12 @@ public final class MachineCommands implements Work {
 
   @Override
   public void prepare(ProcessCluster cluster) throws Exception {
+    counter = connect(cluster).refFor("counter");
+  }
+
+  static MachineSet<Long> connect(ProcessCluster cluster) throws Exception {
     cluster.awaitInSync("topic ready", COUNTER.topic());
-    counter =
-        Machines.connect(cluster.system(), cluster.nodes().clientAddresses())
-            .init(COUNTER)
-            .refFor("counter");
+    return Machines.connect(cluster.system(), cluster.nodes().clientAddresses()).init(COUNTER);
   }
 
   @Override

@@ -1,10 +1,11 @@
 package io.tidemark.bench.budget;
 
 import io.tidemark.cli.local.ProcessCluster;
+import java.util.List;
 
 /**
- * A fixed amount of work whose cost is counted. It has one request in flight at a time. Otherwise
- * the speed of the machine would decide how many operations share a message or a flush.
+ * A fixed amount of work whose cost is counted. It usually has one request in flight at a time.
+ * Otherwise the speed of the machine would decide how many operations share a message or a flush.
  */
 public interface Work {
   /** Its name in {@code budget.txt}. */
@@ -15,10 +16,23 @@ public interface Work {
     return "";
   }
 
+  default List<Count> counts() {
+    return Count.USUAL;
+  }
+
+  /** The median of this many runs counts, so that a rare event such as a snapshot does not. */
+  default int rounds() {
+    return 3;
+  }
+
+  default void warmUp() throws Exception {
+    run();
+  }
+
   void prepare(ProcessCluster cluster) throws Exception;
 
   /**
-   * Does the work once, in about a second. It is called several times.
+   * Does the work once, usually in about a second.
    *
    * @return the number of operations, by which the counts are divided
    */

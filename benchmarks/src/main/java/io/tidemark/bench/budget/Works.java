@@ -12,6 +12,7 @@ public final class Works {
         Writes.batches("batches"),
         new Backlog(),
         new MachineCommands(),
-        new EntityEvents());
+        new EntityEvents(),
+        new ManyCommands());
   }
 }

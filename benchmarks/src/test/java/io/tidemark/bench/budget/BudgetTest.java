@@ -19,7 +19,7 @@ class BudgetTest {
   @Test
   void the_usual_counts_of_each_work_pass() {
     for (Work work : Works.all()) {
-      for (Count count : Count.values()) {
+      for (Count count : work.counts()) {
         assertEquals(Optional.empty(), checkWithExtra(work.name(), count, 0));
       }
     }
@@ -38,6 +38,12 @@ class BudgetTest {
   void one_more_message_or_flush_for_a_lone_record_fails() {
     assertTrue(checkWithExtra("lone", Count.MESSAGES, 1).isPresent());
     assertTrue(checkWithExtra("lone", Count.FLUSHES, 1).isPresent());
+  }
+
+  @Test
+  void half_as_many_commands_in_a_flush_fail() {
+    double usual = budget.lineOf("commands", Count.OPERATIONS_PER_FLUSH).usual();
+    assertTrue(checkWithExtra("commands", Count.OPERATIONS_PER_FLUSH, -usual / 2).isPresent());
   }
 
   @Test

@@ -1,0 +1,77 @@
+package io.tidemark.bench.budget;
+
+import static io.tidemark.cli.local.BlockingCalls.await;
+
+import io.tidemark.cli.local.ProcessCluster;
+import io.tidemark.machine.MachineRef;
+import io.tidemark.machine.MachineSet;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
+
+/** Sends commands to 1,000 counters of {@link MachineCommands} in turns, with 256 in flight. */
+final class ManyCommands implements Work {
+  private static final int IN_FLIGHT = 256;
+  private static final int COUNTERS = 1_000;
+  private static final int WARM_UP_COMMANDS = 70_000;
+  private static final int COMMANDS = 200_000;
+
+  private List<MachineRef<Long>> counters;
+
+  @Override
+  public String name() {
+    return "commands";
+  }
+
+  @Override
+  public List<Count> counts() {
+    return List.of(Count.OPERATIONS_PER_FLUSH, Count.LOG_BYTES, Count.ALL_ALLOCATED_BYTES);
+  }
+
+  /** A median would leave out the cleaner's passes. */
+  @Override
+  public int rounds() {
+    return 1;
+  }
+
+  @Override
+  public void prepare(ProcessCluster cluster) throws Exception {
+    MachineSet<Long> set = MachineCommands.connect(cluster);
+    counters = IntStream.range(0, COUNTERS).mapToObj(it -> set.refFor("key-" + it)).toList();
+    await(counters.get(0).ask(new MachineCommands.Add(1)));
+  }
+
+  @Override
+  public void warmUp() throws InterruptedException {
+    send(WARM_UP_COMMANDS);
+  }
+
+  @Override
+  public long run() throws InterruptedException {
+    send(COMMANDS);
+    return COMMANDS;
+  }
+
+  private void send(int commands) throws InterruptedException {
+    Semaphore window = new Semaphore(IN_FLIGHT);
+    AtomicReference<Throwable> failed = new AtomicReference<>();
+    for (int i = 0; i < commands && failed.get() == null; i++) {
+      window.acquire();
+      counters
+          .get(i % COUNTERS)
+          .ask(new MachineCommands.Add(1))
+          .whenComplete(
+              (sum, failure) -> {
+                if (failure != null) {
+                  failed.set(failure);
+                }
+                window.release();
+              });
+    }
+    window.acquire(IN_FLIGHT);
+    if (failed.get() != null) {
+      throw new IllegalStateException("a command failed: " + failed.get(), failed.get());
+    }
+  }
+}
