@@ -2,6 +2,7 @@ package io.tidemark.bench;
 
 import static io.tidemark.cli.local.BlockingCalls.await;
 
+import io.tidemark.bench.callers.RemoteCallers;
 import io.tidemark.bench.machines.BenchMachines;
 import io.tidemark.bench.machines.CheckedCallers;
 import io.tidemark.machine.Machines;
@@ -49,8 +50,15 @@ final class MachinesCommand implements Callable<Integer> {
       names = "--calls",
       paramLabel = "KIND",
       description =
-          "commands or queries, of counters; puts or gets, of the map (default: ${DEFAULT-VALUE}).")
+          "commands or queries, of counters; puts or gets, of the map; orders, on the nodes"
+              + " (default: ${DEFAULT-VALUE}).")
   private String calls = "commands";
+
+  @Option(
+      names = "--on-nodes",
+      description =
+          "The callers of commands run on the nodes. Only their rate and sum are checked.")
+  private boolean onNodes;
 
   @Option(
       names = "--in-flight",
@@ -107,9 +115,19 @@ final class MachinesCommand implements Callable<Integer> {
     cluster.check();
     time.check(cluster);
     cluster.require(
-        List.of("commands", "queries", "puts", "gets").contains(calls),
-        "--calls " + calls + "; allowed: commands, queries, puts, gets");
-    cluster.require("--in-flight", inFlight, 1, 10_000);
+        List.of("commands", "queries", "puts", "gets", "orders").contains(calls),
+        "--calls " + calls + "; allowed: commands, queries, puts, gets, orders");
+    boolean orders = calls.equals("orders");
+    onNodes |= orders;
+    cluster.require(
+        !onNodes
+            || (orders || calls.equals("commands"))
+                && cluster.runs() == 1
+                && kills + stateMib == 0
+                && rate == Integer.MAX_VALUE
+                && !plant,
+        "callers on the nodes make commands or orders, without --runs, --kills, --state, --rate and --plant");
+    cluster.require("--in-flight", inFlight, onNodes ? BenchCluster.NODES : 1, 10_000);
     cluster.require("--rate", rate, 10, Integer.MAX_VALUE);
     cluster.require("--partitions", partitions, 1, 100);
     cluster.require("--size", size, Long.BYTES, 100_000);
@@ -129,8 +147,13 @@ final class MachinesCommand implements Callable<Integer> {
     settings.add("-Dakka.extensions.0=" + BenchMachines.class.getName());
     settings.add("-D" + BenchMachines.PARTITIONS + "=" + partitions);
     settings.add("-Xmx" + (1024 + 2 * stateMib) + "m");
-    return Runs.execute(
-        cluster, parameters, settings, turns.of(cluster, parameters, this::measure));
+    BenchCluster.Benchmark turn = this::measure;
+    if (onNodes) {
+      RemoteCallers remote = new RemoteCallers();
+      settings.add("-D" + BenchMachines.CALLERS_PORT + "=" + remote.port());
+      turn = new CallsOnNodes(remote, orders, inFlight, partitions, time);
+    }
+    return Runs.execute(cluster, parameters, settings, turns.of(cluster, parameters, turn));
   }
 
   private Figures measure(BenchCluster bench) throws Exception {

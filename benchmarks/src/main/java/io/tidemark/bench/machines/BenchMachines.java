@@ -6,7 +6,9 @@ import akka.actor.Extension;
 import akka.actor.ExtensionIdProvider;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
+import io.tidemark.bench.callers.RemoteCallers;
 import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
 import io.tidemark.machine.Query;
@@ -23,6 +25,9 @@ public final class BenchMachines extends AbstractExtensionId<BenchMachines.Start
     implements ExtensionIdProvider {
   /** The system property with the partitions of the counters, and of the map. */
   public static final String PARTITIONS = "bench.machines.partitions";
+
+  /** The system property with the port of {@link RemoteCallers}, if callers run on the nodes. */
+  public static final String CALLERS_PORT = "bench.machines.callers-port";
 
   /** For a node that runs them. */
   public static final String SETTINGS =
@@ -71,7 +76,11 @@ public final class BenchMachines extends AbstractExtensionId<BenchMachines.Start
   public Started createExtension(ExtendedActorSystem classic) {
     ActorSystem<?> system = Adapter.toTyped(classic);
     int partitions = Integer.getInteger(PARTITIONS, 3);
-    Machines.get(system).init(counters(partitions));
+    MachineSet<Long> counters = Machines.get(system).init(counters(partitions));
+    Integer port = Integer.getInteger(CALLERS_PORT);
+    if (port != null) {
+      RemoteCallers.serve(port, new Shop(Machines.get(system), counters, partitions));
+    }
     map(Machines.get(system), partitions);
     Locks.get(system);
     return new Started();

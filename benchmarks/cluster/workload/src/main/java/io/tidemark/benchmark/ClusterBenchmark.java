@@ -2,6 +2,9 @@ package io.tidemark.benchmark;
 
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -28,6 +31,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
   private static final String TIDEMARK = "tidemark";
   private static final String COMMITTABLE = "tidemark-committable";
   private static final String KAFKA_COMMITTING = "kafka-committing";
+  private static final String JRAFT_BATCHED = "jraft-batched";
 
   @Mixin private Plan plan;
 
@@ -39,7 +43,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
       split = ",",
       description =
           "Some of kafka, jraft, ratis and etcd; default: all that can run the workload. For read"
-              + " also kafka-committing")
+              + " also kafka-committing, and for commands jraft-batched")
   private List<String> against;
 
   @Option(names = "--peers-only", description = "Leaves Tidemark itself out")
@@ -86,7 +90,12 @@ public final class ClusterBenchmark implements Callable<Integer> {
     boolean reads = plan.workload == Plan.Workload.READ;
     List<String> peers = plan.workload.peers();
     List<String> contestants = new ArrayList<>(against == null ? peers : against);
-    List<String> allowed = reads ? List.of("kafka", KAFKA_COMMITTING) : peers;
+    List<String> allowed =
+        switch (plan.workload) {
+          case READ -> List.of("kafka", KAFKA_COMMITTING);
+          case COMMANDS -> List.of("jraft", JRAFT_BATCHED);
+          default -> peers;
+        };
     for (String peer : contestants) {
       if (!allowed.contains(peer)) {
         throw new IllegalArgumentException("--against takes some of " + allowed + ", not " + peer);
@@ -151,13 +160,27 @@ public final class ClusterBenchmark implements Callable<Integer> {
     return Measurement.parse(
             json.replaceAll("(commits|commands|queries)PerSecond", "recordsPerSecond"))
         .with("contestant", contestant)
+        .with("callers", plan.onNodes ? "nodes" : "client")
+        .with("roundTripMs", roundTripMs())
         .with("flush", plan.flush.toString())
         .with("workload", plan.workload.toString());
   }
 
+  /** Of the loopback address, which netem can delay. A connection opens in one round trip. */
+  private static long roundTripMs() throws IOException {
+    long least = Long.MAX_VALUE;
+    try (ServerSocket server = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
+      for (int i = 0; i < 10; i++) {
+        long start = System.nanoTime();
+        new Socket(server.getInetAddress(), server.getLocalPort()).close();
+        least = Math.min(least, System.nanoTime() - start);
+      }
+    }
+    return least / 1_000_000;
+  }
+
   private List<String> peer(String contestant) {
-    boolean commits = contestant.equals(KAFKA_COMMITTING);
-    String name = commits ? "kafka" : contestant;
+    String name = contestant.split("-")[0];
     Path target = home().resolve("benchmarks/cluster").resolve(name).resolve("target");
     List<String> command =
         new ArrayList<>(
@@ -170,7 +193,8 @@ public final class ClusterBenchmark implements Callable<Integer> {
                 target.resolve("classes") + ":" + target.resolve("lib") + "/*",
                 "io.tidemark.benchmark." + name + ".Main"));
     command.addAll(plan.arguments());
-    command.add("--commits=" + commits);
+    command.add("--commits=" + contestant.equals(KAFKA_COMMITTING));
+    command.add("--batched=" + contestant.equals(JRAFT_BATCHED));
     return command;
   }
 
@@ -194,7 +218,11 @@ public final class ClusterBenchmark implements Callable<Integer> {
     }
     if (plan.workload.callsMachine()) {
       command.addAll(
-          List.of("--calls=" + plan.workload, "--in-flight=" + plan.inFlight, "--callers=0"));
+          List.of(
+              "--calls=" + plan.workload,
+              "--in-flight=" + plan.inFlight,
+              "--on-nodes=" + plan.onNodes,
+              "--callers=0"));
       return command;
     }
     command.add("--batch=" + Plan.BATCH_BYTES);

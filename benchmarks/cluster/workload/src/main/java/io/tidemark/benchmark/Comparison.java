@@ -58,13 +58,21 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
           case READ -> "Read records of " + size;
           case LATENCY -> "p99 of " + rate + " writes a second, " + flush;
           case TRANSACTIONS -> "Commit transactions, " + flush;
-          case COMMANDS -> "Commands, " + rate + " in flight, " + flush;
+          case COMMANDS ->
+              "Commands, "
+                  + rate
+                  + (setup.onNodes() ? " callers on the nodes" : " in flight, " + flush);
+          case ORDERS -> "Orders, " + rate + " callers on the nodes";
           case QUERIES -> "Linearizable queries, " + rate + " in flight";
           case PUTS -> "Puts into the map, " + rate + " in flight";
           case GETS -> "Gets from the map, " + rate + " in flight";
         };
     if (workload == Plan.Workload.LATENCY) {
       return new Comparison("latency", title, LATENCY_UNIT, values(runs, "contestant", "p99Ms"));
+    }
+    if (workload.callsMachine() && setup.roundTripMs() > 0) {
+      String delayed = "p50 of %s, round trip of %d ms".formatted(workload, setup.roundTripMs());
+      return new Comparison("machines", delayed, LATENCY_UNIT, values(runs, "contestant", "p50Ms"));
     }
     String counted =
         workload.callsMachine()
@@ -94,6 +102,7 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
       case "kafka" -> "Kafka";
       case "kafka-committing" -> "Kafka, committing";
       case "jraft" -> "JRaft";
+      case "jraft-batched" -> "JRaft, batched entries";
       case "ratis" -> "Ratis";
       case "etcd" -> "etcd";
       case "r2dbc" -> "PostgreSQL";

@@ -55,7 +55,10 @@ public final class ContestantMain implements Callable<Integer> {
     if (plan.workload == Plan.Workload.READ) {
       return BacklogRun.measure(contestant, plan, peer, nodes);
     }
-    Measurement result = Load.run(contestant, plan, peer, nodes);
+    Measurement result =
+        plan.onNodes
+            ? Load.runOnNodes(contestant, plan, peer, nodes)
+            : Load.run(contestant, plan, peer, nodes);
     if (plan.turns) {
       peer.deleteRecords(nodes);
     }

@@ -9,6 +9,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.ConcurrentHistogram;
+import org.HdrHistogram.Histogram;
 
 /** One run of a workload against a running cluster: one sender, all partitions in turns. */
 final class Load {
@@ -59,6 +60,23 @@ final class Load {
     long lost = written * peer.recordsInRequest() - (peer.stored() - storedBefore);
     return Measurement.of(
         contestant, plan, records, load.latencies, cpu.toNanos() / 1e9, Math.max(0, lost));
+  }
+
+  /** The same with the callers in the nodes' processes. */
+  static Measurement runOnNodes(String contestant, Plan plan, Peer peer, Nodes nodes)
+      throws Exception {
+    long storedBefore = peer.stored();
+    nodes.callers.start(plan.workload == Plan.Workload.ORDERS, plan.inFlight);
+    TimeUnit.SECONDS.sleep(plan.warmUp);
+    Duration cpuBefore = nodes.cpu().plusNanos(cpuNanos());
+    long start = System.nanoTime();
+    nodes.callers.takeLatencies();
+    sleepUntil(start + TimeUnit.SECONDS.toNanos(plan.seconds));
+    Histogram latencies = nodes.callers.takeLatencies();
+    Duration cpu = nodes.cpu().plusNanos(cpuNanos()).minus(cpuBefore);
+    long lost = nodes.callers.stop() - (peer.stored() - storedBefore);
+    return Measurement.of(
+        contestant, plan, latencies.getTotalCount(), latencies, cpu.toNanos() / 1e9, lost);
   }
 
   private void send() {

@@ -1,5 +1,6 @@
 package io.tidemark.benchmark;
 
+import io.tidemark.bench.callers.RemoteCallers;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.BindException;
@@ -32,6 +33,9 @@ public final class Nodes implements AutoCloseable {
   private final Path directory;
   private final List<ProcessBuilder> launches = new ArrayList<>();
   private final List<Process> processes = new ArrayList<>();
+
+  /** For a plan with callers on the nodes. Each node connects to its port. */
+  public final RemoteCallers callers = new RemoteCallers();
 
   Nodes(Path parent) throws IOException {
     Files.createDirectories(parent);

@@ -19,7 +19,9 @@ public final class Plan {
     TRANSACTIONS,
     /** Each command adds 1 to a replicated counter, and returns the sum. */
     COMMANDS,
-    /** Linearizable reads of these counters. */
+    /** Callers on the nodes place orders, with skewed keys, timers and idempotency keys. */
+    ORDERS,
+    /** Linearizable reads of the counters. */
     QUERIES,
     /** Each command writes a value into a replicated map. */
     PUTS,
@@ -28,7 +30,7 @@ public final class Plan {
 
     /** Whether it calls a state machine, with a fixed number of calls in flight. */
     public boolean callsMachine() {
-      return this == COMMANDS || this == PUTS || queriesMachine();
+      return this == COMMANDS || this == ORDERS || this == PUTS || queriesMachine();
     }
 
     public boolean queriesMachine() {
@@ -40,7 +42,7 @@ public final class Plan {
       return switch (this) {
         case THROUGHPUT, LATENCY -> List.of("kafka", "jraft", "ratis");
         case READ, TRANSACTIONS -> List.of("kafka");
-        case COMMANDS, QUERIES -> List.of("jraft");
+        case COMMANDS, ORDERS, QUERIES -> List.of("jraft");
         case PUTS, GETS -> List.of("etcd");
       };
     }
@@ -125,6 +127,15 @@ public final class Plan {
       description = "For read: kills and restarts all nodes after the backlog is written")
   public boolean restart;
 
+  @Option(
+      names = "--on-nodes",
+      description = "For commands: the callers run on the nodes, as for orders")
+  public boolean onNodes;
+
+  /** Set for one contestant's process: whether all commands of a request are one log entry. */
+  @Option(names = "--batched", hidden = true)
+  public boolean batched;
+
   /** Set for one contestant's process: whether its consumer commits what it has read. */
   @Option(names = "--commits", hidden = true)
   public boolean commits;
@@ -149,6 +160,10 @@ public final class Plan {
   }
 
   void check() {
+    onNodes |= workload == Workload.ORDERS;
+    if (onNodes && workload != Workload.COMMANDS && workload != Workload.ORDERS) {
+      throw new IllegalArgumentException("--on-nodes works only with commands and orders");
+    }
     if (turns && workload == Workload.TRANSACTIONS) {
       throw new IllegalArgumentException("--turns does not work with transactions");
     }
@@ -161,7 +176,7 @@ public final class Plan {
     if (workload.peers().contains("etcd") && flush != Flush.EACH_COMMIT) {
       throw new IllegalArgumentException("etcd always flushes: add --flush each-commit");
     }
-    requireWithin("--in-flight", inFlight, 1, 10_000);
+    requireWithin("--in-flight", inFlight, onNodes ? Nodes.COUNT : 1, 10_000);
     requireWithin("--size", size, 1, 1 << 20);
     requireWithin("--partitions", partitions, 1, 1024);
     requireWithin("--seconds", seconds, 1, 3600);
@@ -177,7 +192,8 @@ public final class Plan {
     }
   }
 
-  List<String> arguments() {
+  /** As a command line, without what is set for one contestant. */
+  public List<String> arguments() {
     return List.of(
         workload.toString(),
         "--size=" + size,
@@ -189,6 +205,7 @@ public final class Plan {
         "--in-flight=" + inFlight,
         "--backlog=" + backlog,
         "--turns=" + turns,
+        "--on-nodes=" + onNodes,
         "--restart=" + restart,
         "--directory=" + directory);
   }

@@ -5,7 +5,14 @@ package io.tidemark.benchmark;
  *
  * @param rate records a second for latency, and calls in flight for a state machine
  */
-record Setup(String workload, int size, int partitions, int rate, String flush) {
+record Setup(
+    String workload,
+    int size,
+    int partitions,
+    int rate,
+    String flush,
+    boolean onNodes,
+    int roundTripMs) {
   static Setup of(Measurement it) {
     boolean latency = it.text("workload").equals("latency");
     return new Setup(
@@ -13,6 +20,8 @@ record Setup(String workload, int size, int partitions, int rate, String flush) 
         (int) it.number("size"),
         (int) it.number("partitions"),
         latency ? (int) it.number("rate") : (int) it.number("inFlight", 0),
-        it.text("flush"));
+        it.text("flush"),
+        "nodes".equals(it.fields().get("callers")),
+        (int) it.number("roundTripMs", 0));
   }
 }

@@ -17,8 +17,8 @@ public final class Table {
   private static final String TIDEMARK = "tidemark";
   private static final String KAFKA = "kafka";
   private static final String CALLS =
-      "| in flight | partitions | flush | contestant | runs | %s/s | p99, ms | µs of CPU a call"
-          + " | Tidemark to it |\n|--:|--:|---|---|--:|--:|--:|--:|--:|\n";
+      "| in flight | partitions | flush | contestant | runs | %s/s | p50, ms | p99, ms | µs of CPU a call"
+          + " | Tidemark to it |\n|--:|--:|---|---|--:|--:|--:|--:|--:|--:|\n";
 
   private Table() {}
 
@@ -89,7 +89,7 @@ public final class Table {
       Map<String, List<Measurement>> contestants) {
     List<Measurement> tidemark = contestants.get(TIDEMARK);
     if (Plan.Workload.valueOf(setup.workload().toUpperCase(Locale.ROOT)).callsMachine()) {
-      return "| %,d | %d | %s | %s | %d | %s | %s | %s | %s |%n"
+      return "| %,d | %d | %s | %s | %d | %s | %s | %s | %s | %s |%n"
           .formatted(
               setup.rate(),
               setup.partitions(),
@@ -97,6 +97,7 @@ public final class Table {
               name,
               runs.size(),
               cell(runs, "recordsPerSecond"),
+              cell(runs, "p50Ms"),
               cell(runs, "p99Ms"),
               cell(runs, "cpuMicrosPerRecord"),
               ratio(tidemark, runs, "recordsPerSecond"));

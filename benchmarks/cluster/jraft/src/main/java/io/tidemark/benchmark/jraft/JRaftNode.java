@@ -11,34 +11,40 @@ import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.rpc.RpcServer;
 import com.alipay.sofa.jraft.rpc.impl.BoltRpcServer;
+import io.tidemark.bench.callers.RemoteCallers;
 import io.tidemark.benchmark.Nodes;
+import io.tidemark.benchmark.Plan;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import picocli.CommandLine;
 
 /** A process with a replica of each group. */
 public final class JRaftNode implements RpcProcessor<Append> {
   private static final int REQUESTS_BYTES = 64 << 20;
 
   private static final int ELECTION_MILLIS = 2_000;
+  private static final int TIMER_MILLIS = 20;
 
   private final List<Node> groups = new ArrayList<>();
   private final List<Counter> counters = new ArrayList<>();
 
   private JRaftNode() {}
 
-  /**
-   * Of its number, all nodes' addresses, its directory, the number of groups, true to sync, and
-   * true to run a {@link CounterService}.
-   */
+  /** Of its number, all nodes' addresses, its directory, the port of the callers, and the plan. */
   public static void main(String[] args) throws Exception {
     Nodes.endWithParent();
     takeWholeRequests();
     int number = Integer.parseInt(args[0]);
     List<String> addresses = List.of(args[1].split(","));
     Path directory = Path.of(args[2]);
+    Plan plan = new Plan();
+    new CommandLine(plan)
+        .setCaseInsensitiveEnumValuesAllowed(true)
+        .parseArgs(Arrays.copyOfRange(args, 4, args.length));
     PeerId self = PeerId.parsePeer(addresses.get(number));
     JRaftNode node = new JRaftNode();
     // JRaft's own factory would listen on all addresses.
@@ -47,18 +53,29 @@ public final class JRaftNode implements RpcProcessor<Append> {
             new com.alipay.remoting.rpc.RpcServer(self.getIp(), self.getPort(), true));
     RaftRpcServerFactory.addRaftRequestProcessors(server);
     server.registerProcessor(node);
-    CounterService service = new CounterService(node.groups);
+    MachineService service = new MachineService(plan, node.groups);
     server.registerProcessor(service);
-    for (int group = 0; group < Integer.parseInt(args[3]); group++) {
+    for (int group = 0; group < plan.partitions; group++) {
       Path storage = Files.createDirectories(directory.resolve("group-" + group));
       NodeOptions options = options(group, number, addresses, storage);
-      options.getRaftOptions().setSync(Boolean.parseBoolean(args[4]));
-      options.setFsm(Boolean.parseBoolean(args[5]) ? service.addGroup() : node.addGroup());
+      options.getRaftOptions().setSync(plan.flush == Plan.Flush.EACH_COMMIT);
+      options.setFsm(plan.workload.callsMachine() ? service.addGroup() : node.addGroup());
       node.groups.add(
           new RaftGroupService(name(group), self.copy(), options, server, true).start(false));
     }
     if (!server.init(null)) {
       throw new IllegalStateException("the server has not started on " + self);
+    }
+    if (plan.onNodes) {
+      var others =
+          new MachineClient(
+              plan, addresses.stream().map(it -> PeerId.parsePeer(it).getEndpoint()).toList());
+      RemoteCallers.serve(
+          Integer.parseInt(args[3]), new NodeCalls(number, plan.partitions, service, others));
+    }
+    while (plan.workload == Plan.Workload.ORDERS) {
+      Thread.sleep(TIMER_MILLIS);
+      service.fireTimers();
     }
     Thread.currentThread().join();
   }

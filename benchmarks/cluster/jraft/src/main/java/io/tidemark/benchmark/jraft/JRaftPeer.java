@@ -7,6 +7,7 @@ import com.alipay.sofa.jraft.util.RpcFactoryHelper;
 import io.tidemark.benchmark.Nodes;
 import io.tidemark.benchmark.Peer;
 import io.tidemark.benchmark.Plan;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
@@ -35,21 +36,21 @@ final class JRaftPeer implements Peer {
     String addresses =
         ports.stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(","));
     for (int node = 0; node < Nodes.COUNT; node++) {
-      nodes.start(
-          node,
-          JRaftNode.class,
-          List.of(
-              Integer.toString(node),
-              addresses,
-              nodes.directory(node).toString(),
-              Integer.toString(plan.partitions),
-              Boolean.toString(plan.flush == Plan.Flush.EACH_COMMIT),
-              Boolean.toString(plan.workload.callsMachine())));
+      List<String> arguments =
+          new ArrayList<>(
+              List.of(
+                  Integer.toString(node),
+                  addresses,
+                  nodes.directory(node).toString(),
+                  Integer.toString(nodes.callers.port()),
+                  "--batched=" + plan.batched));
+      arguments.addAll(plan.arguments());
+      nodes.start(node, JRaftNode.class, arguments);
     }
     List<Endpoint> endpoints = ports.stream().map(port -> new Endpoint("127.0.0.1", port)).toList();
     Peer peer =
         plan.workload.callsMachine()
-            ? new CounterClient(plan, endpoints)
+            ? new MachineClient(plan, endpoints)
             : new JRaftPeer(plan, endpoints);
     try {
       nodes.await("the groups' leaders", () -> peer.stored() == 0);

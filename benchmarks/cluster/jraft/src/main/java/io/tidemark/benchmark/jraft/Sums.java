@@ -2,7 +2,7 @@ package io.tidemark.benchmark.jraft;
 
 import java.io.Serializable;
 
-/** The answer to {@link Calls}: eight bytes for each counter, or a failure. */
+/** The answer to {@link Calls}: eight bytes for each call, or a failure. */
 final class Sums implements Serializable {
   private static final long serialVersionUID = 1;
 
@@ -12,5 +12,10 @@ final class Sums implements Serializable {
   Sums(byte[] sums, String failure) {
     this.sums = sums;
     this.failure = failure;
+  }
+
+  /** Null without a failure. */
+  Throwable thrown() {
+    return failure == null ? null : new IllegalStateException(failure);
   }
 }

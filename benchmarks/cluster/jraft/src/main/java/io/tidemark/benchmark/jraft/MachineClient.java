@@ -5,6 +5,7 @@ import com.alipay.sofa.jraft.option.CliOptions;
 import com.alipay.sofa.jraft.rpc.RpcClient;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.alipay.sofa.jraft.util.RpcFactoryHelper;
+import io.tidemark.bench.callers.Callers;
 import io.tidemark.benchmark.Nodes;
 import io.tidemark.benchmark.Peer;
 import io.tidemark.benchmark.Plan;
@@ -16,10 +17,10 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * Calls the {@link CounterService}. JRaft has no client that batches calls. This one does, as
+ * Calls the {@link MachineService}. JRaft has no client that batches calls. This one does, as
  * Tidemark's does: a request for each call would measure only the RPC library.
  */
-final class CounterClient implements Peer {
+final class MachineClient implements Peer {
   private static final int REQUESTS_PER_GROUP = 4;
   private static final int ANSWER_MILLIS = 30_000;
 
@@ -27,8 +28,9 @@ final class CounterClient implements Peer {
   private final RpcClient client = RpcFactoryHelper.rpcFactory().createRpcClient();
   private final Semaphore window;
   private final List<Group> groups;
+  private long sent;
 
-  CounterClient(Plan plan, List<Endpoint> endpoints) {
+  MachineClient(Plan plan, List<Endpoint> endpoints) {
     this.plan = plan;
     window = new Semaphore(plan.inFlight);
     groups =
@@ -46,16 +48,21 @@ final class CounterClient implements Peer {
   @Override
   public void send(int partition, byte[] request, Consumer<Throwable> done) throws Exception {
     window.acquire();
-    groups.get(partition).add(done);
+    call(partition, Calls.number((int) (sent++ / groups.size() % Plan.KEYS)), done);
+  }
+
+  /** For callers that limit their calls in flight themselves. */
+  void call(int group, byte[] call, Consumer<Throwable> done) {
+    groups.get(group).add(call, done);
   }
 
   @Override
   public long stored() throws Exception {
-    ByteBuffer all = ByteBuffer.allocate(Plan.KEYS * Integer.BYTES);
-    IntStream.range(0, Plan.KEYS).forEach(all::putInt);
+    int machines = plan.workload == Plan.Workload.ORDERS ? Callers.CUSTOMERS : Plan.KEYS;
+    List<byte[]> all = IntStream.range(0, machines).mapToObj(Calls::number).toList();
     long total = 0;
     for (Group group : groups) {
-      Calls calls = new Calls(group.number, true, all.array());
+      Calls calls = new Calls(group.number, true, all);
       Sums answer = (Sums) client.invokeSync(group.leader, calls, ANSWER_MILLIS);
       if (answer.failure != null) {
         throw new IllegalStateException("group " + group.number + ": " + answer.failure);
@@ -76,16 +83,17 @@ final class CounterClient implements Peer {
   private final class Group {
     private final int number;
     private final Endpoint leader;
+    private final List<byte[]> calls = new ArrayList<>();
     private List<Consumer<Throwable>> waiting = new ArrayList<>();
     private int requests;
-    private int nextCounter;
 
     Group(int number, Endpoint leader) {
       this.number = number;
       this.leader = leader;
     }
 
-    synchronized void add(Consumer<Throwable> done) {
+    synchronized void add(byte[] call, Consumer<Throwable> done) {
+      calls.add(call);
       waiting.add(done);
       flush();
     }
@@ -102,17 +110,14 @@ final class CounterClient implements Peer {
       requests++;
       List<Consumer<Throwable>> batch = waiting;
       waiting = new ArrayList<>();
-      ByteBuffer counters = ByteBuffer.allocate(batch.size() * Integer.BYTES);
-      while (counters.hasRemaining()) {
-        counters.putInt(nextCounter);
-        nextCounter = (nextCounter + 1) % Plan.KEYS;
-      }
+      Calls request = new Calls(number, plan.workload.queriesMachine(), calls);
+      calls.clear();
       try {
         client.invokeAsync(
             leader,
-            new Calls(number, plan.workload.queriesMachine(), counters.array()),
+            request,
             (answer, failure) ->
-                complete(batch, failure != null ? failure : failure((Sums) answer)),
+                complete(batch, failure != null ? failure : ((Sums) answer).thrown()),
             ANSWER_MILLIS);
       } catch (InterruptedException | RemotingException e) {
         complete(batch, e);
@@ -123,10 +128,6 @@ final class CounterClient implements Peer {
       batch.forEach(done -> done.accept(failure));
       window.release(batch.size());
       answered();
-    }
-
-    private static Throwable failure(Sums answer) {
-      return answer.failure == null ? null : new IllegalStateException(answer.failure);
     }
   }
 }

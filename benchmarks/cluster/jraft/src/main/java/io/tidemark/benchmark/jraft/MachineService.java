@@ -15,48 +15,69 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.Consumer;
 
 /**
- * Replicated counters. Each command is a log entry. All reads of a request share one ReadIndex
- * round. There are no sessions and no snapshots, so it does less work than Tidemark does.
+ * Replicates {@link Machines}. Each command is a log entry, unless the plan says batched. All reads
+ * of a request share one ReadIndex round. There are no sessions and no snapshots, so it does less
+ * work than Tidemark does.
  */
-final class CounterService implements RpcProcessor<Calls> {
+final class MachineService implements RpcProcessor<Calls> {
+  private final Plan plan;
   private final List<Node> groups;
-  private final List<AtomicLongArray> counters = new ArrayList<>();
+  private final List<Machines> states = new ArrayList<>();
 
-  CounterService(List<Node> groups) {
+  MachineService(Plan plan, List<Node> groups) {
+    this.plan = plan;
     this.groups = groups;
   }
 
   /** Returns the state machine of the next group. */
   StateMachine addGroup() {
-    AtomicLongArray sums = new AtomicLongArray(Plan.KEYS);
-    counters.add(sums);
+    Machines state =
+        plan.workload == Plan.Workload.ORDERS ? new Customers() : new Machines.Counters();
+    states.add(state);
     return new StateMachineAdapter() {
       @Override
       public void onApply(Iterator entries) {
         for (; entries.hasNext(); entries.next()) {
-          long sum = sums.incrementAndGet(entries.getData().getInt(entries.getData().position()));
-          if (entries.done() instanceof Replies replies) {
-            replies.add(sum, null);
+          for (ByteBuffer commands = entries.getData().duplicate(); commands.hasRemaining(); ) {
+            long reply = state.apply(commands, commands.getShort());
+            if (entries.done() instanceof Replies replies) {
+              replies.add(reply, null);
+            }
           }
         }
       }
     };
   }
 
+  void fireTimers() {
+    for (int group = 0; group < groups.size(); group++) {
+      if (groups.get(group).isLeader() && states.get(group) instanceof Customers customers) {
+        run(
+            new Calls(group, false, customers.takeDue().stream().map(Customers::encode).toList()),
+            sums -> {});
+      }
+    }
+  }
+
   @Override
   public void handleRequest(RpcContext context, Calls calls) {
+    run(calls, context::sendResponse);
+  }
+
+  void run(Calls calls, Consumer<Sums> answer) {
     Node node = groups.get(calls.group);
-    Replies replies = new Replies(context, calls.counters.length / Integer.BYTES);
+    Replies replies = new Replies(answer, calls.count);
     if (calls.reads) {
       read(node, calls, replies);
       return;
     }
-    for (int at = 0; at < calls.counters.length; at += Integer.BYTES) {
-      byte[] counter = Arrays.copyOfRange(calls.counters, at, at + Integer.BYTES);
-      node.apply(new Task(ByteBuffer.wrap(counter), replies));
+    ByteBuffer all = ByteBuffer.wrap(calls.bytes);
+    for (int at = 0, end; at < all.limit(); at = end) {
+      end = plan.batched ? all.limit() : at + Short.BYTES + all.getShort(at);
+      node.apply(new Task(ByteBuffer.wrap(Arrays.copyOfRange(calls.bytes, at, end)), replies));
     }
   }
 
@@ -66,8 +87,9 @@ final class CounterService implements RpcProcessor<Calls> {
         new ReadIndexClosure() {
           @Override
           public void run(Status status, long index, byte[] context) {
-            for (ByteBuffer asked = ByteBuffer.wrap(calls.counters); asked.hasRemaining(); ) {
-              long sum = counters.get(calls.group).get(asked.getInt());
+            for (ByteBuffer asked = ByteBuffer.wrap(calls.bytes); asked.hasRemaining(); ) {
+              asked.getShort();
+              long sum = states.get(calls.group).read(asked.getInt());
               replies.add(sum, status.isOk() ? null : status.toString());
             }
           }
@@ -81,12 +103,12 @@ final class CounterService implements RpcProcessor<Calls> {
 
   /** Answers a request when each of its calls has a result. */
   private static final class Replies implements Closure {
-    private final RpcContext context;
+    private final Consumer<Sums> answer;
     private final ByteBuffer sums;
     private String failure;
 
-    Replies(RpcContext context, int calls) {
-      this.context = context;
+    Replies(Consumer<Sums> answer, int calls) {
+      this.answer = answer;
       this.sums = ByteBuffer.allocate(calls * Long.BYTES);
     }
 
@@ -99,7 +121,7 @@ final class CounterService implements RpcProcessor<Calls> {
     synchronized void add(long sum, String failed) {
       failure = failure == null ? failed : failure;
       if (!sums.putLong(sum).hasRemaining()) {
-        context.sendResponse(new Sums(sums.array(), failure));
+        answer.accept(new Sums(sums.array(), failure));
       }
     }
   }

@@ -1,0 +1,86 @@
+package io.tidemark.benchmark.jraft;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.ObjectWriter;
+import io.tidemark.bench.callers.Callers;
+import io.tidemark.bench.callers.Callers.Request;
+import io.tidemark.bench.callers.Customer;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Orders as a user of JRaft would write them: commands are JSON, and each replica has the
+ * idempotency keys and the timers in its heap. A request without an order is a timer's command.
+ */
+final class Customers implements Machines {
+  private static final ObjectReader READER = new ObjectMapper().readerFor(Request.class);
+  private static final ObjectWriter WRITER = new ObjectMapper().writerFor(Request.class);
+
+  private final Customer[] customers = new Customer[Callers.CUSTOMERS];
+  private final Map<String, Long> replies = new HashMap<>();
+
+  /** Nano times by customer. All delays are equal, so the first is due first. */
+  private final Map<Integer, Long> timers = new LinkedHashMap<>();
+
+  Customers() {
+    Arrays.fill(customers, Customer.NEW);
+  }
+
+  static byte[] encode(Request request) {
+    try {
+      return WRITER.writeValueAsBytes(request);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Override
+  public synchronized long apply(ByteBuffer commands, int length) {
+    byte[] json = new byte[length];
+    commands.get(json);
+    try {
+      Request request = READER.readValue(json);
+      String key = request.idempotencyKey();
+      return key.isEmpty() ? run(request) : replies.computeIfAbsent(key, it -> run(request));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private long run(Request request) {
+    int id = request.customer();
+    customers[id] =
+        request.order() == null ? customers[id].released() : customers[id].after(request.order());
+    if (request.expires()) {
+      timers.remove(id);
+      timers.put(id, System.nanoTime() + Customer.RESERVED_FOR.toNanos());
+    }
+    return customers[id].orders();
+  }
+
+  /** Returns the commands of the timers that are due. */
+  synchronized List<Request> takeDue() {
+    List<Request> due = new ArrayList<>();
+    for (var each = timers.entrySet().iterator(); each.hasNext(); each.remove()) {
+      Map.Entry<Integer, Long> timer = each.next();
+      if (timer.getValue() > System.nanoTime()) {
+        break;
+      }
+      due.add(new Request(timer.getKey(), "", null, false));
+    }
+    return due;
+  }
+
+  @Override
+  public synchronized long read(int machine) {
+    return customers[machine].orders();
+  }
+}

@@ -1,0 +1,28 @@
+package io.tidemark.benchmark.jraft;
+
+import io.tidemark.bench.callers.Callers;
+import io.tidemark.benchmark.Nodes;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** The calls of one node: straight to the groups that it leads, and in batches to the others. */
+record NodeCalls(int node, int groups, MachineService local, MachineClient others)
+    implements Callers.Service {
+  @Override
+  public void add(int counter, Consumer<Throwable> done) {
+    call(counter % groups, Calls.number(counter), done);
+  }
+
+  @Override
+  public void place(Callers.Request request, Consumer<Throwable> done) {
+    call(request.customer() % groups, Customers.encode(request), done);
+  }
+
+  private void call(int group, byte[] command, Consumer<Throwable> done) {
+    if (group % Nodes.COUNT == node) {
+      local.run(new Calls(group, false, List.of(command)), sums -> done.accept(sums.thrown()));
+    } else {
+      others.call(group, command, done);
+    }
+  }
+}

@@ -1,0 +1,125 @@
+package io.tidemark.bench.callers;
+
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.SplittableRandom;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import org.HdrHistogram.Histogram;
+import org.HdrHistogram.Recorder;
+
+/**
+ * The callers of one node. Each waits for its reply. A counter's caller then calls again at once. A
+ * customer first pauses for a random time, so that orders do not arrive in waves.
+ */
+public final class Callers {
+  /** Counters are called in turns. Customer n is called 1/n as often as the first (Zipf's law). */
+  public static final int COUNTERS = 1_000;
+
+  public static final int CUSTOMERS = 10_000;
+
+  private static final long MEAN_PAUSE_NANOS = 1_000_000;
+
+  /** To wake up for each order would measure the operating system's timers. */
+  private static final long TICK_NANOS = 250_000;
+
+  /** One order in so many starts a timer, and one has an idempotency key. */
+  private static final int SOME = 10;
+
+  /** A replicated service. Each call's {@code done} gets null, or the failure. */
+  public interface Service {
+    void add(int counter, Consumer<Throwable> done);
+
+    void place(Request request, Consumer<Throwable> done);
+  }
+
+  /**
+   * @param idempotencyKey empty for none
+   * @param expires whether it starts the customer's timer
+   */
+  public record Request(int customer, String idempotencyKey, Order order, boolean expires) {}
+
+  private final Service service;
+  private final int count;
+  private final Semaphore answered;
+  private final Thread sender;
+  private final SplittableRandom random = new SplittableRandom();
+  private final Recorder latencies = new Recorder(3);
+  private volatile Throwable failure;
+  private volatile boolean stopped;
+  private long sent;
+
+  Callers(Service service, boolean orders, int count) {
+    this.service = service;
+    this.count = count;
+    answered = new Semaphore(count);
+    sender = new Thread(orders ? this::placeOrders : this::addToCounters, "callers");
+    sender.setDaemon(true);
+    sender.start();
+  }
+
+  private void addToCounters() {
+    while (!stopped) {
+      answered.acquireUninterruptibly();
+      service.add((int) (sent % COUNTERS), begin());
+    }
+  }
+
+  private void placeOrders() {
+    Queue<Long> pauseEnds = new PriorityQueue<>();
+    while (!stopped) {
+      if (pauseEnds.isEmpty()) {
+        answered.acquireUninterruptibly();
+        answered.release();
+      }
+      long now = System.nanoTime();
+      for (int left = answered.drainPermits(); left > 0; left--) {
+        pauseEnds.add(now + (long) (random.nextExponential() * MEAN_PAUSE_NANOS));
+      }
+      LockSupport.parkNanos(TICK_NANOS);
+      for (now = System.nanoTime(); !pauseEnds.isEmpty() && pauseEnds.peek() <= now; ) {
+        pauseEnds.remove();
+        service.place(drawRequest(), begin());
+      }
+    }
+    answered.release(pauseEnds.size());
+  }
+
+  private Request drawRequest() {
+    return new Request(
+        (int) Math.pow(CUSTOMERS + 1, random.nextDouble()) - 1,
+        random.nextInt(SOME) == 0 ? Long.toHexString(random.nextLong()) : "",
+        Order.draw(random),
+        random.nextInt(SOME) == 0);
+  }
+
+  private Consumer<Throwable> begin() {
+    long began = System.nanoTime();
+    sent++;
+    return failed -> {
+      if (failed == null) {
+        latencies.recordValue(System.nanoTime() - began);
+      } else {
+        failure = failed;
+      }
+      answered.release();
+    };
+  }
+
+  /** In nanoseconds, of the calls that were answered since it was asked last. */
+  Histogram takeLatencies() {
+    return latencies.getIntervalHistogram();
+  }
+
+  /** Returns the number of calls, when all of them have succeeded. */
+  long stop() throws InterruptedException {
+    stopped = true;
+    sender.join(TimeUnit.MINUTES.toMillis(1));
+    if (sender.isAlive() || !answered.tryAcquire(count, 1, TimeUnit.MINUTES) || failure != null) {
+      throw new IllegalStateException("a call has failed, or has no answer", failure);
+    }
+    return sent;
+  }
+}

@@ -1,0 +1,99 @@
+package io.tidemark.bench.callers;
+
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.HdrHistogram.Histogram;
+
+/** Lets the measuring process run {@link Callers} in the nodes' processes, which connect to it. */
+public final class RemoteCallers {
+  private static final int NODES = 3;
+  private static final int CONNECT_MILLIS = 120_000;
+
+  private final ServerSocket server = new ServerSocket(0, NODES, InetAddress.getLoopbackAddress());
+  private final List<Socket> nodes = new ArrayList<>();
+
+  public RemoteCallers() throws IOException {
+    server.setSoTimeout(CONNECT_MILLIS);
+  }
+
+  /** For {@link #serve}. */
+  public int port() {
+    return server.getLocalPort();
+  }
+
+  /** Spreads so many callers over the nodes. */
+  public void start(boolean orders, int callers) throws IOException {
+    while (nodes.size() < NODES) {
+      nodes.add(server.accept());
+    }
+    for (int node = 0; node < NODES; node++) {
+      ask(nodes.get(node), (orders ? "orders " : "counters ") + (callers + node) / NODES);
+    }
+  }
+
+  /** In nanoseconds, of the calls that were answered since it was asked last. */
+  public Histogram takeLatencies() throws IOException {
+    Histogram all = new Histogram(3);
+    for (DataInputStream in : askAll("latencies")) {
+      all.add(Histogram.decodeFromByteBuffer(ByteBuffer.wrap(in.readNBytes(in.readInt())), 0));
+    }
+    return all;
+  }
+
+  /** Returns the number of calls. If one has failed, it throws, and the node prints why. */
+  public long stop() throws IOException {
+    long calls = 0;
+    for (DataInputStream in : askAll("stop")) {
+      calls += in.readLong();
+    }
+    return calls;
+  }
+
+  private List<DataInputStream> askAll(String question) throws IOException {
+    List<DataInputStream> answers = new ArrayList<>();
+    for (Socket node : nodes) {
+      ask(node, question);
+      answers.add(new DataInputStream(node.getInputStream()));
+    }
+    return answers;
+  }
+
+  private static void ask(Socket node, String question) throws IOException {
+    new DataOutputStream(node.getOutputStream()).writeUTF(question);
+  }
+
+  /** To be called in each node. It returns at once. */
+  public static void serve(int port, Callers.Service service) {
+    Thread thread = new Thread(() -> answer(port, service), "remote-callers");
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  private static void answer(int port, Callers.Service service) {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      socket.setTcpNoDelay(true);
+      var in = new DataInputStream(socket.getInputStream());
+      var out = new DataOutputStream(socket.getOutputStream());
+      while (true) {
+        String[] start = in.readUTF().split(" ");
+        var callers = new Callers(service, start[0].equals("orders"), Integer.parseInt(start[1]));
+        while (in.readUTF().equals("latencies")) {
+          Histogram latencies = callers.takeLatencies();
+          ByteBuffer bytes = ByteBuffer.allocate(latencies.getNeededByteBufferCapacity());
+          out.writeInt(latencies.encodeIntoByteBuffer(bytes));
+          out.write(bytes.array(), 0, bytes.position());
+        }
+        out.writeLong(callers.stop());
+      }
+    } catch (IOException | InterruptedException e) {
+      System.err.println("the callers have ended: " + e);
+    }
+  }
+}
