@@ -28,7 +28,34 @@ final class Cases implements Format {
     ALL
   }
 
-  record Case(String name, JavaType type) {}
+  /** A class and its stored name. */
+  final class Case {
+    private final String name;
+    private final JavaType type;
+
+    /** Found at its first use, because a class with a serializer of its own may have none. */
+    private volatile Format format;
+
+    private Case(String name, JavaType type) {
+      this.name = name;
+      this.type = type;
+    }
+
+    String name() {
+      return name;
+    }
+
+    JavaType type() {
+      return type;
+    }
+
+    Format format() {
+      if (format == null) {
+        format = formats.apply(type);
+      }
+      return format;
+    }
+  }
 
   private static final Map<String, Class<?>> STANDARD =
       Stream.concat(Scalar.ALL.keySet().stream(), Containers.ALL.stream().map(Container::type))
@@ -145,7 +172,7 @@ final class Cases implements Format {
   public String sample(Sampler samples) {
     return samples
         .oneOf(byName.keySet().stream().sorted())
-        .map(it -> "{\"%s\":%s}".formatted(it, samples.of(formats.apply(named(it).type()))))
+        .map(it -> "{\"%s\":%s}".formatted(it, samples.of(named(it).format())))
         .orElse("null");
   }
 
@@ -154,7 +181,7 @@ final class Cases implements Format {
     Case found = of(Types.classOf(value));
     out.writeStartObject();
     out.writeFieldName(found.name());
-    formats.apply(found.type()).write(value, out);
+    found.format().write(value, out);
     out.writeEndObject();
   }
 
@@ -162,7 +189,7 @@ final class Cases implements Format {
   public Object read(JsonParser in) throws IOException {
     Format.expect(JsonToken.START_OBJECT, in, declared.getRawClass());
     Format.expectNext(JsonToken.FIELD_NAME, in, declared.getRawClass());
-    Format format = formats.apply(named(in.currentName()).type());
+    Format format = named(in.currentName()).format();
     in.nextToken();
     Object value = format.read(in);
     Format.expectNext(JsonToken.END_OBJECT, in, declared.getRawClass());

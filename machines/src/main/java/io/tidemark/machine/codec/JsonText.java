@@ -1,17 +1,24 @@
 package io.tidemark.machine.codec;
 
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonFactoryBuilder;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.StreamReadConstraints;
-import java.io.ByteArrayOutputStream;
+import com.fasterxml.jackson.core.util.ByteArrayBuilder;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 
-/** Runs a format on one whole value. */
+/**
+ * Runs a format on one whole value. A new parser or generator costs more than a small value, so
+ * each thread keeps one of each.
+ */
 final class JsonText {
   /** All that was written must be readable, and the keys of maps are the application's data. */
   static final JsonFactory FACTORY =
-      JsonFactory.builder()
+      new JsonFactoryBuilder()
+          .rootValueSeparator((String) null)
+          .disable(JsonFactory.Feature.CHARSET_DETECTION)
           .disable(JsonFactory.Feature.FAIL_ON_SYMBOL_HASH_OVERFLOW)
           .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
           .streamReadConstraints(
@@ -21,14 +28,62 @@ final class JsonText {
                   .build())
           .build();
 
+  /**
+   * A parser remembers names, and buffers grow. Replacing them after this many bytes bounds both.
+   */
+  private static final int REUSED_BYTES = 64 << 10;
+
+  private static final ThreadLocal<JsonText> OF_THREAD = ThreadLocal.withInitial(JsonText::new);
+
+  // Each is null while it is in use, because a format or a constructor may call this class again.
+  private ReusedParser parser;
+  private JsonGenerator generator;
+  private long writtenBytes;
+
   private JsonText() {}
 
   static byte[] write(Format format, Object value) throws IOException {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream(0);
-    try (JsonGenerator out = FACTORY.createGenerator(bytes)) {
+    JsonText idle = OF_THREAD.get();
+    JsonGenerator out =
+        idle.generator == null ? FACTORY.createGenerator(new ByteArrayBuilder()) : idle.generator;
+    idle.generator = null;
+    boolean isReusable = false;
+    try {
       format.write(value, out);
+      out.flush();
+      ByteArrayBuilder target = (ByteArrayBuilder) out.getOutputTarget();
+      byte[] json = target.toByteArray();
+      target.reset();
+      idle.writtenBytes += json.length;
+      isReusable = idle.writtenBytes < REUSED_BYTES;
+      return json;
+    } finally {
+      if (isReusable) {
+        idle.generator = out;
+      } else {
+        idle.writtenBytes = 0;
+        out.close();
+      }
     }
-    return bytes.toByteArray();
+  }
+
+  /** Throws unless the bytes are exactly one value. It does not change their position. */
+  static Object read(Format format, ByteBuffer json) throws IOException {
+    JsonText idle = OF_THREAD.get();
+    ReusedParser in = idle.parser == null ? new ReusedParser(FACTORY) : idle.parser;
+    idle.parser = null;
+    boolean isReusable = false;
+    try {
+      Object value = in.read(format, json);
+      isReusable = in.bytes() < REUSED_BYTES;
+      return value;
+    } finally {
+      if (isReusable) {
+        idle.parser = in;
+      } else {
+        in.close();
+      }
+    }
   }
 
   static boolean misreads(Format format, String json, Object value) {

@@ -3,10 +3,12 @@ package io.tidemark.machine.codec;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.io.SerializedString;
 import com.fasterxml.jackson.databind.JavaType;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -23,7 +25,15 @@ final class ObjectFormat implements Format {
    * @param index among today's fields, or {@link #REMOVED}
    * @param fixed its value on the side that lacks it
    */
-  private record Slot(String name, int index, Format format, Object fixed) {}
+  private record Slot(SerializedString encodedName, int index, Format format, Object fixed) {
+    Slot(String name, int index, Format format, Object fixed) {
+      this(new SerializedString(name), index, format, fixed);
+    }
+
+    String name() {
+      return encodedName.getValue();
+    }
+  }
 
   private final Class<?> type;
   private final Creator creator;
@@ -101,7 +111,7 @@ final class ObjectFormat implements Format {
   }
 
   private int existing(String name) {
-    int at = find(name, 0);
+    int at = find(name);
     if (at < 0) {
       throw Refusal.inField(
           type, name, "a migration names it, but the class does not have it in that version");
@@ -110,16 +120,15 @@ final class ObjectFormat implements Format {
   }
 
   private String unused(String name) {
-    if (find(name, 0) >= 0) {
+    if (find(name) >= 0) {
       throw Refusal.inField(
           type, name, "it would be stored twice; check the class and its migrations");
     }
     return name;
   }
 
-  private int find(String name, int likely) {
-    for (int i = 0; i < stored.size(); i++) {
-      int at = (likely + i) % stored.size();
+  private int find(String name) {
+    for (int at = 0; at < stored.size(); at++) {
       if (stored.get(at).name().equals(name)) {
         return at;
       }
@@ -168,7 +177,7 @@ final class ObjectFormat implements Format {
     }
     out.writeStartObject();
     for (Slot slot : stored) {
-      out.writeFieldName(slot.name());
+      out.writeFieldName(slot.encodedName());
       try {
         slot.format()
             .writeNullable(slot.index() == REMOVED ? slot.fixed() : values[slot.index()], out);
@@ -206,9 +215,26 @@ final class ObjectFormat implements Format {
   public Object read(JsonParser in) throws IOException {
     Format.expect(JsonToken.START_OBJECT, in, type);
     Object[] values = new Object[creator.fields().size()];
+    int count = 0;
+    while (count < stored.size() && in.nextFieldName(stored.get(count).encodedName())) {
+      in.nextToken();
+      readInto(values, stored.get(count++), in);
+    }
+    if (count < stored.size() || in.nextToken() != JsonToken.END_OBJECT) {
+      readInAnyOrder(values, count, in);
+    }
+    for (int i = 0; i < addedLater.size(); i++) {
+      values[addedLater.get(i).index()] = addedLater.get(i).fixed();
+    }
+    return creator.create(type, values);
+  }
+
+  /** Continues at the current token, after the fields that came in the order of this code. */
+  private void readInAnyOrder(Object[] values, int inOrder, JsonParser in) throws IOException {
     boolean[] seen = new boolean[stored.size()];
-    for (int i = 0; in.nextToken() == JsonToken.FIELD_NAME; i++) {
-      int at = find(in.currentName(), i);
+    Arrays.fill(seen, 0, inOrder, true);
+    for (; in.currentToken() == JsonToken.FIELD_NAME; in.nextToken()) {
+      int at = find(in.currentName());
       if (at < 0 || seen[at]) {
         throw Refusal.inField(
             type,
@@ -225,10 +251,6 @@ final class ObjectFormat implements Format {
             type, stored.get(i).name(), "it was not stored; declare Migration.addField");
       }
     }
-    for (Slot slot : addedLater) {
-      values[slot.index()] = slot.fixed();
-    }
-    return creator.create(type, values);
   }
 
   private void readInto(Object[] values, Slot slot, JsonParser in) {

@@ -1,5 +1,7 @@
 package io.tidemark.machine.codec;
 
+import com.fasterxml.jackson.core.JsonParseException;
+
 /** A type or a value has no exact form, or stored JSON does not fit its class. */
 final class Refusal extends IllegalArgumentException {
   private boolean namesField;
@@ -28,6 +30,10 @@ final class Refusal extends IllegalArgumentException {
   }
 
   static String reasonOf(Exception failure) {
+    if (failure instanceof JsonParseException it) {
+      // Its line and column count from the first value of a reused parser.
+      return "invalid JSON: " + it.getOriginalMessage();
+    }
     return failure instanceof Refusal ? failure.getMessage() : failure.toString();
   }
 }

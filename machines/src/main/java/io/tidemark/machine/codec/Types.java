@@ -186,7 +186,10 @@ public final class Types {
 
   /** Reads an accessible field. An accessor could return something else. */
   static Object get(Field field, Object owner) {
-    if (owner instanceof scala.Product tuple && isTuple(owner.getClass())) {
+    // The first test only saves time: a failing test for an interface is slow.
+    if (!(owner instanceof Record)
+        && owner instanceof scala.Product tuple
+        && isTuple(owner.getClass())) {
       // A tuple of primitives has them in a subclass.
       return tuple.productElement(Integer.parseInt(field.getName().substring(1)) - 1);
     }

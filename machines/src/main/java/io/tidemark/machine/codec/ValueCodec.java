@@ -34,7 +34,7 @@ public final class ValueCodec {
   /**
    * @param implied the format of a value without a name; null if each value has one
    */
-  private record Version(String suffix, Formats formats, Cases cases, Format implied) {}
+  private record Version(String suffix, Cases cases, Format implied) {}
 
   /** Creates the codecs of one type. Each method refuses declarations that cannot be stored. */
   public static final class Factory {
@@ -160,7 +160,6 @@ public final class ValueCodec {
                   versions.add(
                       new Version(
                           number == 1 ? "" : "@" + number,
-                          formats,
                           cases,
                           isImplied(declared.getRawClass()) ? formats.of(declared) : null));
                 });
@@ -213,7 +212,7 @@ public final class ValueCodec {
     Cases.Case found = version.cases().of(own);
     String name = found.name().concat(version.suffix());
     if (type.bindings.of(own) == null) {
-      return json(name, value, version.formats().ofCase(found.type()));
+      return json(name, value, found.format());
     }
     Payload bound = type.bindings.write(name + '#', value, own);
     if (isOfCallers) {
@@ -231,11 +230,11 @@ public final class ValueCodec {
    * @throws UnreadableException unless this code understands all of it
    */
   public Object decode(Payload payload) {
-    if (payload.equals(DONE) || payload.equals(NULL)) {
+    if (!payload.bytes().hasRemaining() && (payload.equals(DONE) || payload.equals(NULL))) {
       return payload.equals(DONE) ? Done.done() : null;
     }
     try {
-      return decode(payload.type(), Scalar.bytesOf(payload.bytes()));
+      return decode(payload.type(), payload.bytes());
     } catch (IOException | RuntimeException e) {
       throw new UnreadableException(
           "%s cannot read %s%s: %s"
@@ -247,7 +246,7 @@ public final class ValueCodec {
     }
   }
 
-  private Object decode(String all, byte[] bytes) throws IOException {
+  private Object decode(String all, ByteBuffer bytes) throws IOException {
     int mark = all.indexOf('#');
     String versioned = mark < 0 ? all : all.substring(0, mark);
     int at = versioned.indexOf('@');
@@ -258,22 +257,16 @@ public final class ValueCodec {
       if (isOfCallers) {
         type.bindings.checkCaller(all.substring(mark + 1), bound, type.changes);
       }
-      return type.bindings.read(all.substring(mark + 1), bytes, bound);
+      return type.bindings.read(all.substring(mark + 1), Scalar.bytesOf(bytes), bound);
     }
     Format format =
         name.isEmpty() && version.implied() != null
             ? version.implied()
-            : version.formats().ofCase(version.cases().named(name).type());
-    try (JsonParser in = JsonText.FACTORY.createParser(bytes)) {
-      Object value = in.nextToken() == null ? null : format.read(in);
-      if (value == null || in.nextToken() != null) {
-        throw new Refusal("the bytes are not one value of JSON");
-      }
-      return value;
-    }
+            : version.cases().named(name).format();
+    return JsonText.read(format, bytes);
   }
 
-  private Version versionOf(String suffix, byte[] bytes) throws IOException {
+  private Version versionOf(String suffix, ByteBuffer bytes) throws IOException {
     for (Version version : versions) {
       if (version.suffix().equals(suffix)) {
         return version;
@@ -281,7 +274,7 @@ public final class ValueCodec {
     }
     throw new Refusal(
         "this code has no migration to version %.10s, which has the fields %.300s; run the release that wrote it",
-        suffix.substring(1), fieldsOf(bytes));
+        suffix.substring(1), fieldsOf(Scalar.bytesOf(bytes)));
   }
 
   private static List<String> fieldsOf(byte[] json) throws IOException {

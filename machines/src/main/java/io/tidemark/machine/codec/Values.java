@@ -86,9 +86,16 @@ public enum Values {
     if (OPAQUE.get(type)) {
       return one.equals(other);
     }
-    return isSameClass
-        && Types.fieldsOf(type).stream()
-            .allMatch(it -> match(Types.get(it, one), Types.get(it, other)));
+    return isSameClass && matchFields(Types.fieldsOf(type), one, other);
+  }
+
+  private boolean matchFields(List<Field> fields, Object one, Object other) {
+    for (Field field : fields) {
+      if (!match(Types.get(field, one), Types.get(field, other))) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private boolean matchContainers(Object one, Collection<?> elements, Object other) {
