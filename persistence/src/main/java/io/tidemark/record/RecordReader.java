@@ -43,6 +43,9 @@ public final class RecordReader {
   private int headersAt;
   private int headerCount;
 
+  /** Of the last record whose headers were read. Records of a batch mostly have the same names. */
+  private List<Header> lastHeaders = List.of();
+
   /**
    * @param baseTimestamp with {@code logAppendTime}, the timestamp of all records
    */
@@ -166,21 +169,53 @@ public final class RecordReader {
 
   /**
    * The value of the last header with this name; null without one, and empty if it has no value.
+   *
+   * @param name in ASCII
    */
-  public ByteBuffer header(ByteBuffer name) {
-    ByteBuffer found = null;
+  public ByteBuffer header(String name) {
+    int at = find(name);
+    if (at == ABSENT) {
+      return null;
+    }
+    int after = position;
+    position = at;
+    int length = Math.max(0, readVarint(after));
+    ByteBuffer value = view(position, length);
+    position = after;
+    return value;
+  }
+
+  /**
+   * @param name in ASCII
+   */
+  public boolean hasHeader(String name) {
+    return find(name) != ABSENT;
+  }
+
+  /** The position behind the name of the last such header. */
+  private int find(String name) {
+    int found = ABSENT;
     int after = position;
     position = headersAt;
     for (int i = 0; i < headerCount; i++) {
-      int nameLength = readVarint(after);
-      int nameAt = skip(nameLength);
-      int length = Math.max(0, readVarint(after));
-      int at = skip(length);
-      if (nameLength == name.remaining() && view(nameAt, nameLength).equals(name)) {
-        found = view(at, length);
+      int length = readVarint(after);
+      if (isAscii(name, skip(length), length)) {
+        found = position;
       }
+      skip(readVarint(after));
     }
     return found;
+  }
+
+  /**
+   * Whether these bytes are the text. Other bytes than ASCII are negative, and equal no character.
+   */
+  private boolean isAscii(String text, int at, int length) {
+    boolean isSame = text.length() == length;
+    for (int i = 0; isSame && i < length; i++) {
+      isSame = payload.get(at + i) == text.charAt(i);
+    }
+    return isSame;
   }
 
   public List<Header> headers() {
@@ -203,18 +238,32 @@ public final class RecordReader {
 
   /** Reads the headers that {@link #checkHeaders} has checked, up to the same position. */
   private List<Header> readHeaders() {
-    List<Header> headers = new ArrayList<>(headerCount);
     int after = position;
     position = headersAt;
-    for (int i = 0; i < headerCount; i++) {
-      byte[] key = new byte[readVarint(after)];
-      payload.get(skip(key.length), key);
-      int length = readVarint(after);
-      ByteBuffer value = view(position, length);
-      skip(length);
-      headers.add(new Header(new String(key, StandardCharsets.UTF_8), value));
+    if (headerCount <= 2) {
+      Header first = readHeader(0, after);
+      lastHeaders = headerCount == 1 ? List.of(first) : List.of(first, readHeader(1, after));
+    } else {
+      List<Header> headers = new ArrayList<>(headerCount);
+      for (int i = 0; i < headerCount; i++) {
+        headers.add(readHeader(i, after));
+      }
+      lastHeaders = Collections.unmodifiableList(headers);
     }
-    return Collections.unmodifiableList(headers);
+    return lastHeaders;
+  }
+
+  private Header readHeader(int index, int limit) {
+    int nameLength = readVarint(limit);
+    int nameAt = skip(nameLength);
+    String name = index < lastHeaders.size() ? lastHeaders.get(index).key() : "";
+    if (!isAscii(name, nameAt, nameLength)) {
+      byte[] bytes = new byte[nameLength];
+      payload.get(nameAt, bytes);
+      name = new String(bytes, StandardCharsets.UTF_8);
+    }
+    int length = readVarint(limit);
+    return new Header(name, view(skip(length), length));
   }
 
   private ByteBuffer view(int at, int length) {

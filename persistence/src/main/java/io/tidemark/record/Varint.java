@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
  * is short.
  */
 public final class Varint {
-  static final int MAX_INT_BYTES = 5;
+  public static final int MAX_INT_BYTES = 5;
   public static final int MAX_LONG_BYTES = 10;
 
   private Varint() {}
@@ -45,7 +45,7 @@ public final class Varint {
     return (raw >>> 1) ^ -(raw & 1);
   }
 
-  static long unzigzag(long raw) {
+  public static long unzigzag(long raw) {
     return (raw >>> 1) ^ -(raw & 1);
   }
 
@@ -53,7 +53,7 @@ public final class Varint {
     return sizeOfRaw(zigzag(value) & 0xffff_ffffL);
   }
 
-  static int sizeOf(long value) {
+  public static int sizeOf(long value) {
     return sizeOfRaw(zigzag(value));
   }
 

@@ -3,7 +3,6 @@ package io.tidemark.stream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.record.Varint;
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,28 +14,45 @@ import java.util.function.Function;
  */
 public final class FieldReader {
   private final ByteBuffer in;
+  private int position;
 
+  /**
+   * @param bytes it reads them in place, and does not change their position
+   */
   public FieldReader(ByteBuffer bytes) {
-    this.in = bytes.slice();
+    this.in = bytes;
+    this.position = bytes.position();
   }
 
   public long number() {
-    try {
-      return Varint.get(in);
-    } catch (BufferUnderflowException e) {
-      throw new IllegalArgumentException("the bytes end inside a number", e);
+    long raw = 0;
+    for (int shift = 0; position < in.limit(); shift += 7) {
+      byte next = in.get(position++);
+      raw |= (next & 0x7fL) << shift;
+      if (next >= 0) {
+        return Varint.unzigzag(raw);
+      }
     }
+    throw new IllegalArgumentException("the bytes end inside a number");
+  }
+
+  /** Four bytes, which are shorter than a number for a hash. */
+  public int fixedInt() {
+    return in.getInt(skip(fitting(Integer.BYTES)));
   }
 
   public ByteBuffer bytes() {
     int length = length();
-    in.position(in.position() + length);
-    return in.slice(in.position() - length, length);
+    return in.slice(skip(length), length);
   }
 
   public String text() {
-    byte[] bytes = new byte[length()];
-    in.get(bytes);
+    int length = length();
+    if (length == 0) {
+      return "";
+    }
+    byte[] bytes = new byte[length];
+    in.get(skip(length), bytes);
     return new String(bytes, UTF_8);
   }
 
@@ -49,14 +65,23 @@ public final class FieldReader {
   }
 
   public ByteBuffer rest() {
-    return in.slice();
+    return in.slice(position, in.limit() - position);
+  }
+
+  private int skip(int length) {
+    position += length;
+    return position - length;
   }
 
   private int length() {
-    long length = number();
-    if (length < 0 || length > in.remaining()) {
+    return fitting(number());
+  }
+
+  private int fitting(long length) {
+    int left = in.limit() - position;
+    if (length < 0 || length > left) {
       throw new IllegalArgumentException(
-          "a field has the length %d, but %d bytes are left".formatted(length, in.remaining()));
+          "a field has the length %d, but %d bytes are left".formatted(length, left));
     }
     return (int) length;
   }

@@ -10,10 +10,21 @@ import java.util.function.BiConsumer;
 
 /** Writes numbers of variable length, and bytes after their length. See {@link FieldReader}. */
 public final class FieldWriter {
-  private ByteBuffer out = ByteBuffer.allocate(64);
+  private ByteBuffer out;
+
+  public FieldWriter() {
+    this(64);
+  }
+
+  /**
+   * @param expectedBytes it grows if they are not enough
+   */
+  public FieldWriter(int expectedBytes) {
+    out = ByteBuffer.allocate(expectedBytes);
+  }
 
   public FieldWriter number(long value) {
-    Varint.put(room(Varint.MAX_LONG_BYTES), value);
+    Varint.put(room(Varint.sizeOf(value)), value);
     return this;
   }
 
@@ -22,7 +33,9 @@ public final class FieldWriter {
   }
 
   public FieldWriter text(String value) {
-    return bytes(ByteBuffer.wrap(value.getBytes(UTF_8)));
+    byte[] bytes = value.getBytes(UTF_8);
+    number(bytes.length).room(bytes.length).put(bytes);
+    return this;
   }
 
   public <T> FieldWriter list(Collection<T> values, BiConsumer<FieldWriter, T> each) {
@@ -33,7 +46,9 @@ public final class FieldWriter {
 
   /** Bytes without a length, as the last field. */
   public FieldWriter rest(ByteBuffer value) {
-    room(value.remaining()).put(value.duplicate());
+    int at = out.position();
+    int length = value.remaining();
+    room(length).put(at, value, value.position(), length).position(at + length);
     return this;
   }
 

@@ -81,7 +81,7 @@ class CompactedMendingTest {
       replica.write(new LogEvent.HighWatermarkCheckpointed(end));
       replica.write(new LogEvent.CleaningStarted(false));
       LogState log = replica.state;
-      var retained = new PassPlan.Retained(Long.MAX_VALUE, Long.MAX_VALUE, false);
+      var retained = new PassPlan.Retained(Long.MAX_VALUE, Long.MAX_VALUE, false, false);
       var sizes = new CleanerSizes(1 << 16, 1 << 16, 2_000, 1_500, random.nextInt(300, 900));
       Cleaner cleaner =
           new Cleaner(new PassPlan(log, end, end, retained, new UUID(1, 2), false), sizes);

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.tidemark.common.Compression;
-import io.tidemark.log.compaction.KeepFrom;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;
@@ -28,7 +27,7 @@ class StreamWalkTest {
         0,
         UTF_8.encode(key),
         ByteBuffer.allocate(100),
-        List.of(new StreamLink(previous, number).header(), KeepFrom.header(keepFrom)));
+        new StreamLink(previous, number).headers(keepFrom));
     log.put(end, RecordBatch.at(batch.build(end, 0), 0));
     end += 2;
   }

@@ -162,7 +162,10 @@ final class Compaction {
 
   private void configure(CompactionSettings settings, Step step) {
     schedule =
-        settings == null ? null : new CompactionSchedule(settings, writer.log(), step.now() / MS);
+        settings == null
+            ? null
+            : new CompactionSchedule(
+                settings, view.topic().internal(), writer.log(), step.now() / MS);
     releaseTurn();
     dueSince = NOT_DUE;
     retryAt = 0;
@@ -196,9 +199,15 @@ final class Compaction {
     needsSpace =
         check.disk().nearlyFull() || check.disk().freeBytes() < 2 * writer.log().liveBytes();
     Moment at = moment(step);
+    if (at.now() < schedule.restEndsAt()) {
+      nextCheckNanos = Math.min(nextCheckNanos, schedule.restEndsAt() * MS);
+    }
     catchUps.look(followers, view.state().isr(), at.now());
     boolean due =
-        pass != null || !waiting.isEmpty() || status.failure() != null || schedule.isDue(at);
+        pass != null
+            || !waiting.isEmpty()
+            || status.failure() != null
+            || schedule.isDue(at, check.disk());
     dueSince = due ? Math.min(dueSince, at.now()) : NOT_DUE;
     String obstacle =
         pass != null ? "the pass is still running" : due ? obstacle(at, check.disk(), step) : null;

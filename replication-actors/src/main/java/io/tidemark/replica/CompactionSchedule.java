@@ -24,6 +24,14 @@ final class CompactionSchedule {
   private static final long SMALL_PASS_MS = 300_000;
   private static final long LEAST_PERIOD_MS = 50;
 
+  /**
+   * After a pass, an internal topic rests for this many new bytes, or for {@link #REST_MS}. A busy
+   * log with a small state would otherwise copy that state several times a second.
+   */
+  private static final long REST_BYTES = 64 << 20;
+
+  private static final long REST_MS = 10_000;
+
   /** Each pass begins a file. A sweep after this many passes merges them. */
   private static final int MAX_WITHOUT_SWEEP = 100;
 
@@ -37,6 +45,7 @@ final class CompactionSchedule {
   record Moment(LogState log, long cleanable, long noLagBytes, long now, long wallClockMs) {}
 
   private final CompactionSettings settings;
+  private final boolean isInternal;
   private final long createdAt;
 
   /**
@@ -56,7 +65,8 @@ final class CompactionSchedule {
   private boolean partial;
   private int withoutSweep;
 
-  CompactionSchedule(CompactionSettings settings, LogState log, long now) {
+  CompactionSchedule(CompactionSettings settings, boolean isInternal, LogState log, long now) {
+    this.isInternal = isInternal;
     this.settings = settings;
     this.createdAt = now;
     forget(log);
@@ -85,10 +95,10 @@ final class CompactionSchedule {
     return Math.max(LEAST_PERIOD_MS, Math.min(period, DAY_MS));
   }
 
-  boolean isDue(Moment at) {
+  boolean isDue(Moment at, ReplicaInput.Disk disk) {
     return isUrgent(at)
-        || isDirty(at)
-        || isDirtyWithoutLag(at)
+        || partial
+        || !rests(at, disk) && (isDirty(at) || isDirtyWithoutLag(at))
         || hasNews(at) && at.now() - Math.max(markedAt, createdAt) >= DAY_MS
         || tombstonesAreDue(at);
   }
@@ -120,14 +130,25 @@ final class CompactionSchedule {
     return settings.minLagMs() == 0 ? Long.MAX_VALUE : at.wallClockMs() - settings.minLagMs();
   }
 
+  long restEndsAt() {
+    return isInternal ? markedAt + REST_MS : NEVER;
+  }
+
+  /** A pass needs room for its copies, so the rest ends long before the disk is full. */
+  private boolean rests(Moment at, ReplicaInput.Disk disk) {
+    return at.now() < restEndsAt()
+        && at.log().bytes() - markedBytes < REST_BYTES
+        && !disk.nearlyFull()
+        && disk.freeBytes() / 2 >= at.log().liveBytes() + REST_BYTES;
+  }
+
   private boolean isDirty(Moment at) {
     long sinceMark = at.now() - markedAt;
     long dirty =
         at.log().bytes() - markedBytes + (sinceMark >= settings.minLagMs() ? leftBytes : 0);
-    return partial
-        || hasNews(at)
-            && dirty >= settings.minCleanableDirtyRatio() * at.log().liveBytes()
-            && (dirty >= SMALL_PASS_BYTES || sinceMark >= SMALL_PASS_MS);
+    return hasNews(at)
+        && dirty >= settings.minCleanableDirtyRatio() * at.log().liveBytes()
+        && (dirty >= SMALL_PASS_BYTES || sinceMark >= SMALL_PASS_MS);
   }
 
   private boolean isDirtyWithoutLag(Moment at) {
@@ -151,7 +172,8 @@ final class CompactionSchedule {
    * @param limit see {@link ReplicaInput.LimitCompaction}
    */
   PassPlan.Retained retained(Moment at, long limit) {
-    return new PassPlan.Retained(limit, youngAfter(at), !haveExpired(at.log(), at.wallClockMs()));
+    return new PassPlan.Retained(
+        limit, youngAfter(at), !haveExpired(at.log(), at.wallClockMs()), isInternal);
   }
 
   /**

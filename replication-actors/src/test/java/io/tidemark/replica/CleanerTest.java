@@ -18,6 +18,7 @@ import io.tidemark.common.Header;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.log.compaction.CleanerSizes;
+import io.tidemark.log.compaction.CompactionSettings;
 import io.tidemark.log.compaction.KeepFrom;
 import io.tidemark.protocol.CompactResponse;
 import io.tidemark.protocol.FetchRequest;
@@ -32,6 +33,7 @@ import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.record.RecordBatches;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaScenario;
+import io.tidemark.stream.StreamLink;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -157,6 +159,27 @@ class CleanerTest {
     partition.pass(2 * DAY);
 
     assertEquals("2:id=event 3:id= 4:id=event", partition.records(1));
+  }
+
+  @Test
+  void the_short_link_keeps_a_history_only_in_an_internal_topic() {
+    CompactedPartition internal =
+        CompactedPartition.internal(CompactionSettings.DEFAULT, CompactedPartition.TINY);
+    for (CompactedPartition each : List.of(partition, internal)) {
+      for (int i = 0; i < 4; i++) {
+        RecordBatchBuilder builder = builder();
+        builder.append(
+            TIME,
+            UTF_8.encode("id"),
+            UTF_8.encode("e"),
+            new StreamLink(i - 1, i).headers(i == 2 ? 1 : 0));
+        each.write(builder.build(0, -1));
+      }
+      each.compact(1);
+    }
+
+    assertEquals("1:id=e 2:id=e 3:id=e", internal.records(1));
+    assertEquals("3:id=e", partition.records(1));
   }
 
   @Test

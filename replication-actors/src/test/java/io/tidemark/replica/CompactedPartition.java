@@ -36,6 +36,7 @@ final class CompactedPartition {
   static final CleanerSizes TINY = new CleanerSizes(24 * 10, 4_096, 200, 100, 100);
 
   final ReplicaScenario scenario;
+  private boolean isInternal;
 
   /** Each fetch of a follower gets one batch. */
   CompactedPartition(CompactionSettings settings, CleanerSizes sizes, int... ids) {
@@ -59,6 +60,17 @@ final class CompactedPartition {
   static CompactedPartition alone(CompactionSettings settings, CleanerSizes sizes) {
     CompactedPartition partition = new CompactedPartition(settings, sizes, 1);
     partition.scenario.elect(1, 1, 1);
+    partition.scenario.pump();
+    return partition;
+  }
+
+  /** The same for an internal topic, whose state has applied all records. */
+  static CompactedPartition internal(CompactionSettings settings, CleanerSizes sizes) {
+    CompactedPartition partition = new CompactedPartition(settings, sizes, 1);
+    partition.isInternal = true;
+    partition.scenario.ruledBy(rules(settings, 1 << 20, true));
+    partition.scenario.elect(1, 1, 1);
+    partition.scenario.input(1, new ReplicaInput.LimitCompaction(Long.MAX_VALUE, 0));
     partition.scenario.pump();
     return partition;
   }
@@ -109,7 +121,7 @@ final class CompactedPartition {
   }
 
   ProduceResponse write(ByteBuffer batch) {
-    long token = scenario.produce(scenario.state().leader(), Acks.ALL, batch);
+    long token = scenario.produce(scenario.state().leader(), Acks.ALL, batch, isInternal);
     scenario.pump();
     return scenario.answerTo(token);
   }

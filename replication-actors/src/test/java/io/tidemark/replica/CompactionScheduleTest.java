@@ -103,6 +103,35 @@ class CompactionScheduleTest {
     assertTrue(partition.log(1).liveBytes() < 300_000);
   }
 
+  private void writeMegabytes(int count) {
+    for (int i = 0; i < count; i++) {
+      partition.write("a=" + "v".repeat(1_000_000));
+    }
+  }
+
+  @Test
+  void an_internal_topic_rests_after_a_pass_until_it_has_many_new_bytes_or_time_has_passed() {
+    partition = CompactedPartition.internal(DEFAULT, TINY);
+    writeMegabytes(60);
+    assertEquals(1, partition.status(1).passes());
+
+    writeMegabytes(15);
+    assertEquals(2, partition.status(1).passes());
+
+    partition.pass(10_000);
+    assertEquals(3, partition.status(1).passes());
+  }
+
+  @Test
+  void an_internal_topic_does_not_rest_when_space_is_short() {
+    partition = CompactedPartition.internal(DEFAULT, TINY);
+    partition.scenario.replica(1).space = new ReplicaInput.Disk(100 << 20, null);
+
+    writeMegabytes(10);
+
+    assertTrue(partition.log(1).liveBytes() < 3_000_000);
+  }
+
   @Test
   void records_below_the_minimum_lag_stay_and_replace_nothing_until_they_are_old_enough() {
     with(new CompactionSettings(DAY, 0.1, 60 * MINUTE, Long.MAX_VALUE));

@@ -243,7 +243,8 @@ final class CompactionMutants {
           plan.log(),
           plan.end(),
           plan.highWatermark(),
-          new PassPlan.Retained(full, Long.MAX_VALUE, plan.retained().tombstones()),
+          new PassPlan.Retained(
+              full, Long.MAX_VALUE, plan.retained().tombstones(), plan.retained().isInternal()),
           plan.salt(),
           false);
     }

@@ -82,7 +82,9 @@ final class KeyedRecords {
         record.offset() >= replacedBelow.getOrDefault(record.key(), 0L) && record.value() != null;
     long replaces = record.offset();
     for (Header header : record.headers()) {
-      if (header.key().equals(KeepFrom.NAME)) {
+      if (header.key().equals(KeepFrom.KEEP_ALL)) {
+        replaces = 0;
+      } else if (header.key().equals(KeepFrom.NAME)) {
         ByteBuffer keepFrom = header.value();
         replaces = keepFrom == null ? 0 : Math.min(replaces, keepFrom.getLong(keepFrom.position()));
       }

@@ -27,6 +27,7 @@ import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.standby.ReplicatedState;
 import io.tidemark.standby.StateLog;
 import io.tidemark.stream.FieldWriter;
+import io.tidemark.stream.StreamLink;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -62,7 +63,11 @@ final class MachineMutants {
 
   private static Record withoutKeepFrom(Record it) {
     List<Header> others =
-        it.headers().stream().filter(h -> !h.key().equals(KeepFrom.NAME)).toList();
+        it.headers().stream()
+            .filter(h -> !h.key().equals(KeepFrom.NAME))
+            .map(
+                h -> h.key().equals(KeepFrom.KEEP_ALL) ? new Header(StreamLink.NAME, h.value()) : h)
+            .toList();
     return new Record(it.offset(), it.timestamp(), it.key(), it.value(), others);
   }
 

@@ -209,12 +209,12 @@ public final class JournalState implements ReplicatedState {
       long offset = log.nextOffset();
       long previous = entry.previous() == JournalCommand.ANY ? head.offset() : entry.previous();
       StreamLink link = new StreamLink(previous, Math.max(head.number(), entry.number()));
-      Header keepFrom = KeepFrom.header(Math.max(0, Math.min(entry.keepFrom(), offset)));
+      long keepFrom = Math.max(0, Math.min(entry.keepFrom(), offset));
       head = new Head(link.number(), offset);
       List<Header> headers =
           append.key().startsWith(STATES) && previous >= 0
-              ? List.of(link.header(), keepFrom, KeepFrom.NO_LAG)
-              : List.of(link.header(), keepFrom);
+              ? link.headers(keepFrom, KeepFrom.NO_LAG)
+              : link.headers(keepFrom);
       write(append.key(), key, entry.value(), headers, head);
     }
     return new Result(true, head).encode();

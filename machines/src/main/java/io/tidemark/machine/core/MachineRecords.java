@@ -3,6 +3,7 @@ package io.tidemark.machine.core;
 import io.tidemark.common.Header;
 import io.tidemark.log.compaction.KeepFrom;
 import io.tidemark.record.Varint;
+import io.tidemark.stream.FieldReader;
 import io.tidemark.stream.StreamLink;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -17,7 +18,6 @@ public final class MachineRecords {
   public static final String TYPE = "type";
 
   private static final String SNAPSHOT = "tidemark.snapshot";
-  private static final Header KEEP_ALL = KeepFrom.header(0);
 
   /** For a timer or a key: a stream of one record, which a replica can read back by its offset. */
   static final List<Header> ALONE = List.of(new StreamLink(-1, 0).header());
@@ -67,24 +67,23 @@ public final class MachineRecords {
   }
 
   static List<Header> eventHeaders(StreamLink link, String type, Check check) {
-    ByteBuffer more = ByteBuffer.allocate(Varint.MAX_LONG_BYTES).putInt(check.fingerprint());
+    ByteBuffer more = link.fields(Integer.BYTES + Varint.MAX_INT_BYTES).putInt(check.fingerprint());
     Varint.put(more, check.version());
-    return List.of(new Header(TYPE, key(type)), link.header(more.flip()), KEEP_ALL);
+    return List.of(new Header(TYPE, key(type)), new Header(KeepFrom.KEEP_ALL, more.flip()));
   }
 
   /** For the headers of an event. */
   static Check checkOf(List<Header> headers) {
-    ByteBuffer more = StreamLink.laterFields(headers);
-    int fingerprint = more.getInt();
-    return new Check((int) Varint.get(more), fingerprint);
+    FieldReader more = StreamLink.laterFields(headers);
+    int fingerprint = more.fixedInt();
+    return new Check((int) more.number(), fingerprint);
   }
 
   /**
    * @param keepFrom the record replaces those below this offset
    */
   static List<Header> snapshotHeaders(StreamLink link, Part part, long keepFrom) {
-    Header header = new Header(SNAPSHOT, key(part.kind() + part.type()));
-    return List.of(header, link.header(), KeepFrom.header(keepFrom));
+    return link.headers(keepFrom, new Header(SNAPSHOT, key(part.kind() + part.type())));
   }
 
   /** Returns null for a record that is no event. */
@@ -100,7 +99,8 @@ public final class MachineRecords {
   }
 
   private static String header(List<Header> headers, String name) {
-    for (Header header : headers) {
+    for (int i = 0; i < headers.size(); i++) {
+      Header header = headers.get(i);
       if (header.key().equals(name) && header.value() != null) {
         return text(header.value());
       }

@@ -34,15 +34,16 @@ final class HashedRecords {
   /**
    * @param record has a key
    * @param number its place in {@link ReplacedRecords}
+   * @param replacesBelow only for filling the map
    * @return whether there is no room for another one
    */
-  boolean add(RecordReader record, long number) {
+  boolean add(RecordReader record, long number, long replacesBelow) {
     hash.hash(record.key());
     Entry entry = entries.get(size++);
     entry.first = hash.first;
     entry.second = hash.second;
     entry.offset = record.offset();
-    entry.replacesBelow = KeepFrom.of(record);
+    entry.replacesBelow = replacesBelow;
     entry.number = number;
     entry.bytes = record.bodyBytes();
     entry.isTombstone = KeepFrom.isTombstone(record);

@@ -4,7 +4,6 @@ import io.tidemark.common.Header;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordReader;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 
 /**
  * The header with which a record replaces only some of the older records of its key: those below an
@@ -15,12 +14,13 @@ import java.nio.charset.StandardCharsets;
 public final class KeepFrom {
   public static final String NAME = "tidemark.keep-from";
 
-  private static final ByteBuffer ENCODED_NAME =
-      StandardCharsets.UTF_8.encode(NAME).asReadOnlyBuffer();
+  /**
+   * In an internal topic, a record with a value and this header replaces nothing. Each event has
+   * it, so its name is short, and its value is the event's link. In other topics it has no meaning.
+   */
+  public static final String KEEP_ALL = "+";
 
   private static final String NO_LAG_NAME = "tidemark.no-lag";
-  private static final ByteBuffer ENCODED_NO_LAG =
-      StandardCharsets.UTF_8.encode(NO_LAG_NAME).asReadOnlyBuffer();
 
   /** With this header, a record replaces older ones before the topic's minimum lag has passed. */
   public static final Header NO_LAG = new Header(NO_LAG_NAME, null);
@@ -39,15 +39,17 @@ public final class KeepFrom {
    * The record replaces those of its key below the result. A value of another size than 8 bytes
    * counts as 0.
    */
-  static long of(RecordReader record) {
-    return of(record.header(ENCODED_NAME), record.offset());
+  static long of(RecordReader record, boolean isInternal) {
+    return isInternal && record.hasHeader(KEEP_ALL) ? 0 : of(record.header(NAME), record.offset());
   }
 
-  /** The same for a record that was read. */
+  /** The same for a record of an internal topic. */
   public static long of(Record record) {
     ByteBuffer value = null;
     for (Header header : record.headers()) {
-      if (header.key().equals(NAME)) {
+      if (header.key().equals(KEEP_ALL)) {
+        return 0;
+      } else if (header.key().equals(NAME)) {
         value = header.value() == null ? ByteBuffer.allocate(0) : header.value().slice();
       }
     }
@@ -62,10 +64,10 @@ public final class KeepFrom {
   }
 
   static boolean isTombstone(RecordReader record) {
-    return !record.hasValue() && record.hasKey() && record.header(ENCODED_NAME) == null;
+    return !record.hasValue() && record.hasKey() && !record.hasHeader(NAME);
   }
 
   static boolean hasNoLag(RecordReader record) {
-    return record.header(ENCODED_NO_LAG) != null;
+    return record.hasHeader(NO_LAG_NAME);
   }
 }

@@ -118,7 +118,8 @@ final class Mark {
         return false;
       }
       boolean replaces = record.hasKey() && (firstYoung < 0 || KeepFrom.hasNoLag(record));
-      if (replaces && waiting.add(record, -1) && !fillWaiting()) {
+      long below = replaces ? KeepFrom.of(record, plan.retained().isInternal()) : 0;
+      if (below > 0 && waiting.add(record, -1, below) && !fillWaiting()) {
         return false;
       }
     }
@@ -176,12 +177,12 @@ final class Mark {
         deadBytes += keptMarker ? 0 : bytes;
       } else if (record.offset() >= roundEnd) {
         dirtyBytes += bytes;
-        if (firstYoung >= 0 && record.hasKey() && waiting.add(record, number)) {
+        if (firstYoung >= 0 && record.hasKey() && waiting.add(record, number, 0)) {
           markWaiting();
         }
       } else if (replaced.contains(number) || plan.isExpired(record)) {
         deadBytes += bytes;
-      } else if (record.hasKey() && waiting.add(record, number)) {
+      } else if (record.hasKey() && waiting.add(record, number, 0)) {
         markWaiting();
       }
     }

@@ -27,8 +27,10 @@ public record PassPlan(
    * @param afterTimestamp the same from the first new record with a later timestamp on, except for
    *     {@link KeepFrom#NO_LAG}
    * @param tombstones whether all tombstones stay, because none has expired
+   * @param isInternal whether {@link KeepFrom#KEEP_ALL} counts
    */
-  public record Retained(long fromOffset, long afterTimestamp, boolean tombstones) {}
+  public record Retained(
+      long fromOffset, long afterTimestamp, boolean tombstones, boolean isInternal) {}
 
   /** The first offset that has not replaced older records yet. */
   long firstDirty() {
