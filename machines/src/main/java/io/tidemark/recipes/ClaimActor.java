@@ -8,15 +8,18 @@ import akka.actor.typed.PostStop;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.TimerScheduler;
-import akka.stream.Materializer;
+import io.tidemark.client.internal.Failures;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.machine.MachineException;
 import io.tidemark.machine.MachineRef;
 import io.tidemark.recipes.LockClaim.Phase;
 import io.tidemark.recipes.LockMachine.Acquire;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Runs a {@link LockClaim}, and shows its phase in a {@link FencedLock}. */
@@ -37,7 +40,14 @@ final class ClaimActor {
    * @param renewal the interval between two commands
    */
   record Setup(
-      MachineRef<LockMachine.Queue> machine, Acquire acquire, Duration renewal, FencedLock lock) {}
+      MachineRef<LockMachine.Queue> machine,
+      Acquire acquire,
+      Duration renewal,
+      FencedLock lock,
+      LockWaiters waiters) {}
+
+  private static final int RELEASE_RETRIES = 100;
+  private static final long RELEASE_PAUSE_MS = 100;
 
   private final ActorContext<Message> context;
   private final TimerScheduler<Message> timers;
@@ -51,7 +61,6 @@ final class ClaimActor {
   /** Reports the end of the claim, also while the application blocks its dispatcher. */
   private final Executor notices;
 
-  private @Nullable Materializer watching;
   private @Nullable Throwable rejection;
 
   private ClaimActor(ActorContext<Message> context, TimerScheduler<Message> timers, Setup setup) {
@@ -89,18 +98,19 @@ final class ClaimActor {
 
   private void answered(long token) {
     claim.answered(token, lock.now());
-    if (claim.phase() == Phase.WAITING && watching == null) {
+    if (claim.phase() == Phase.WAITING) {
       ActorRef<Message> self = context.getSelf();
-      String id = setup.acquire().claim();
       // If the watch fails, the next renewal finds the grant.
-      watching = Materializer.createMaterializer(context);
       setup
-          .machine()
-          .watch(new LockMachine.GetHead())
-          .filter(head -> head.claim().equals(id))
-          .take(1)
-          .runForeach(head -> self.tell(Notice.SEEN_FIRST), watching);
+          .waiters()
+          .add(setup.machine(), setup.acquire().claim(), () -> self.tell(Notice.SEEN_FIRST));
+    } else {
+      stopWaiting();
     }
+  }
+
+  private void stopWaiting() {
+    setup.waiters().remove(setup.machine().id(), setup.acquire().claim());
   }
 
   private void failed(Throwable failure) {
@@ -148,6 +158,7 @@ final class ClaimActor {
    */
   private Behavior<Message> stopped() {
     lock.heldUntil = 0;
+    stopWaiting();
     long token = claim.token();
     Throwable cause =
         rejection != null
@@ -162,6 +173,12 @@ final class ClaimActor {
           }
         });
     notices.execute(() -> lock.ended.complete(Done.done()));
+    release(setup.acquire().waits() || token != LockMachine.NO_TOKEN ? RELEASE_RETRIES : 0);
+    return Behaviors.same();
+  }
+
+  /** A refused release is repeated, or the lock would be idle for the claim's time to live. */
+  private void release(int retries) {
     setup
         .machine()
         .ask(new LockMachine.Release(setup.acquire().claim()))
@@ -169,11 +186,16 @@ final class ClaimActor {
             (wasQueued, failure) -> {
               if (failure == null) {
                 lock.released.complete(Done.done());
+              } else if (retries > 0
+                  && Failures.cause(failure) instanceof MachineException it
+                  && it.error() == ErrorCode.OVERLOADED) {
+                CompletableFuture.delayedExecutor(
+                        RELEASE_PAUSE_MS, TimeUnit.MILLISECONDS, Runnable::run)
+                    .execute(() -> release(retries - 1));
               } else {
                 lock.released.completeExceptionally(failure);
               }
             },
             callbacks);
-    return Behaviors.same();
   }
 }

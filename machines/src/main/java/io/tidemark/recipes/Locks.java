@@ -44,6 +44,7 @@ public final class Locks implements Extension {
   final Spawner spawner;
   private final MachineSet<LockMachine.Queue> locks;
   private final OpenClaims callers;
+  private final LockWaiters waiters;
 
   /** Of elections, jobs and leases. They stop their work first, and Akka stops singletons late. */
   final OpenClaims owners;
@@ -61,6 +62,7 @@ public final class Locks implements Extension {
             system,
             "tidemark-locks-" + UUID.randomUUID(),
             DispatcherSelector.fromConfig("tidemark.control-dispatcher"));
+    this.waiters = new LockWaiters(system);
     this.callers = new OpenClaims(system, CoordinatedShutdown.PhaseServiceStop());
     this.owners = new OpenClaims(system, CoordinatedShutdown.PhaseClusterExitingDone());
   }
@@ -164,7 +166,7 @@ public final class Locks implements Extension {
     spawner
         .spawn(
             OnFailure.OWNER_DECIDES.supervise(
-                ClaimActor.create(new ClaimActor.Setup(machine, acquire, renewal, lock))))
+                ClaimActor.create(new ClaimActor.Setup(machine, acquire, renewal, lock, waiters))))
         .whenComplete(
             (actor, failure) -> {
               if (failure != null) {

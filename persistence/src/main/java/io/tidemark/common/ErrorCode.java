@@ -169,6 +169,8 @@ public enum ErrorCode {
   MACHINE_UNAVAILABLE(1012, false),
   /** A command of another class or content has used the idempotency key. This one has not run. */
   IDEMPOTENCY_KEY_REUSED(1020, false),
+  /** Calls arrive faster than they are answered. This one has not run, and never will. */
+  OVERLOADED(1030, true),
   /** The producer was closed, for example by a shutdown. Another producer can send the record. */
   PRODUCER_CLOSED(1003, false);
 

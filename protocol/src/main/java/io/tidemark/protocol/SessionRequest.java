@@ -23,6 +23,7 @@ public record SessionRequest(
     long secret,
     long first,
     long position,
+    TimesLeft timesLeft,
     ByteBuffer calls)
     implements ForwardedRequest<SessionResponse> {
 
@@ -31,6 +32,13 @@ public record SessionRequest(
 
   /** A watch without a change is answered after this time. */
   public static final long WATCH_NANOS = 3_000_000_000L;
+
+  /** A client, and a replica, refuses a new watch of a partition while it has so many. */
+  public static final int MAX_WATCHES = 20_000;
+
+  public static final String TOO_MANY_WATCHES =
+      "its partition already has %d watches on one node. Share watches, or use more partitions"
+          .formatted(MAX_WATCHES);
 
   /** What the calls are. */
   public enum Kind {
@@ -69,8 +77,26 @@ public record SessionRequest(
     }
   }
 
+  /** For calls without time limits. */
+  public SessionRequest(
+      PartitionId partition,
+      Kind kind,
+      long session,
+      long secret,
+      long first,
+      long position,
+      ByteBuffer calls) {
+    this(partition, kind, session, secret, first, position, TimesLeft.UNLIMITED, calls);
+  }
+
+  /** The same request after it has waited for so many nanoseconds. */
+  public SessionRequest after(long nanos) {
+    return new SessionRequest(
+        partition, kind, session, secret, first, position, timesLeft.after(nanos), calls);
+  }
+
   public SessionRequest withCalls(ByteBuffer others) {
-    return new SessionRequest(partition, kind, session, secret, first, position, others);
+    return new SessionRequest(partition, kind, session, secret, first, position, timesLeft, others);
   }
 
   @Override

@@ -26,6 +26,7 @@ import io.tidemark.protocol.ReadStreamRequest;
 import io.tidemark.protocol.ReadStreamResponse;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionResponse;
+import io.tidemark.protocol.TimesLeft;
 import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.record.Fields;
 import io.tidemark.stream.StreamPage;
@@ -315,6 +316,8 @@ final class WireFormat {
     put(out, r.partition());
     out.put(r.kind().code()).putLong(r.session()).putLong(r.secret());
     out.putLong(r.first()).putLong(r.position());
+    ByteBuffer times = r.timesLeft().codes().duplicate();
+    out.putInt(r.timesLeft().ageMs()).putInt(times.remaining()).put(times);
   }
 
   static SessionRequest sessionRequest(ByteBuffer in) {
@@ -325,6 +328,7 @@ final class WireFormat {
         in.getLong(),
         in.getLong(),
         in.getLong(),
+        new TimesLeft(in.getInt(), bytes(in)),
         NOTHING);
   }
 

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -44,6 +45,9 @@ public final class CoordinatorCalls {
   public MetadataImage image = MetadataImage.EMPTY;
   public long now;
   public AgreedTime time = AgreedTime.exactly(0);
+
+  /** How long the handling of this input has taken so far, in nanoseconds. */
+  public LongSupplier sinceInput = () -> 0;
 
   private final List<CoordinatorKind<?, ?, ?>> kinds;
   private final InFlightRequests<Question> calls;
@@ -156,6 +160,12 @@ public final class CoordinatorCalls {
     Consumer<Response> answer = done -> then.accept((T) ((Offloaded) done).result());
     long id = calls.add(new Question(null, answer, null), NEVER).id();
     effects.add(new CoordinatorRuntimeEffect.Offload(id, () -> new Offloaded(work.get())));
+  }
+
+  /** Continues after the inputs that already wait. */
+  public void yieldThen(Runnable then) {
+    long id = calls.add(new Question(null, done -> then.run(), null), NEVER).id();
+    effects.add(new CoordinatorRuntimeEffect.Yield(id, new Offloaded(null)));
   }
 
   private record Offloaded(Object result) implements Response {

@@ -21,6 +21,9 @@ public sealed interface CoordinatorRuntimeEffect {
   /** Runs work on a thread that may block, and reports its result as the request's answer. */
   record Offload(long requestId, Supplier<Response> work) implements CoordinatorRuntimeEffect {}
 
+  /** Reports this answer after the inputs that already wait. */
+  record Yield(long requestId, Response answer) implements CoordinatorRuntimeEffect {}
+
   /** The cleaner of this broker's replica must keep all records from this offset on. */
   record LimitCompaction(PartitionId partition, long offset, long noLagBytes)
       implements CoordinatorRuntimeEffect {}

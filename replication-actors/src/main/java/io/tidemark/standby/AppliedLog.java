@@ -231,6 +231,10 @@ final class AppliedLog implements StateHost {
     return was;
   }
 
+  void wakeUp() {
+    woken = true;
+  }
+
   @Override
   public PartitionId partition() {
     return partition;

@@ -43,8 +43,8 @@ public interface ReplicatedState {
    * the batch of the command's records, and sends it when they are committed (M6).
    *
    * @param command bytes from a client, which may be invalid
-   * @return the reply; with the records at most {@link StateHost#maxBytes}. Null if nothing was
-   *     done, because the command must wait for {@link StateHost#askLog} or {@link
+   * @return the reply, not empty; with the records at most {@link StateHost#maxBytes}. Null if
+   *     nothing was done, because the command must wait for {@link StateHost#askLog} or {@link
    *     StateHost#offload}, or for another leader. The runtime then calls again, and the session's
    *     later commands wait
    */

@@ -11,7 +11,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,23 +31,9 @@ final class SessionCommands {
   private static final int MAX_WAITING_REQUESTS = 4;
   private static final long EXPIRY_CHECKS = 10;
 
-  private static final class Asked {
-    private final SessionRequest request;
-    private final List<ByteBuffer> commands;
-    private final Consumer<SessionResponse> answer;
-
-    /** The replies so far; null until its turn. It may continue once for each of its commands. */
-    private List<ByteBuffer> replies;
-
-    Asked(SessionRequest request, Consumer<SessionResponse> answer) {
-      this.request = request;
-      this.commands = Parts.split(request.calls());
-      this.answer = answer;
-    }
-  }
-
   private final AppliedLog applied;
   private final RecordGroups log;
+  private final Turn turn;
   private final long timeoutNanos;
 
   /** Including uncommitted records. */
@@ -56,13 +41,16 @@ final class SessionCommands {
 
   private final Map<Long, Long> heardAt = new LinkedHashMap<>();
 
-  /** By session: the first request waits for the state, and the others for the first. */
-  private final Map<Long, Deque<Asked>> waiting = new LinkedHashMap<>();
+  /**
+   * By session: the first request waits for the state or its turn, and the others for the first.
+   */
+  private final Map<Long, Deque<AskedCommands>> waiting = new LinkedHashMap<>();
 
   private long checkAt;
 
   /** A new leader gives each session its full time. */
-  SessionCommands(AppliedLog applied, RecordGroups log, long timeoutNanos) {
+  SessionCommands(AppliedLog applied, RecordGroups log, Turn turn, long timeoutNanos) {
+    this.turn = turn;
     this.applied = applied;
     this.log = log;
     this.timeoutNanos = timeoutNanos;
@@ -75,16 +63,25 @@ final class SessionCommands {
       answer.accept(open(request.secret()));
       return;
     }
-    Asked asked = new Asked(request, answer);
-    Deque<Asked> before = waiting.get(request.session());
+    turn.run(() -> add(new AskedCommands(request, answer, applied.now())));
+  }
+
+  private void add(AskedCommands asked) {
+    SessionRequest request = asked.request;
+    Deque<AskedCommands> before = waiting.get(request.session());
     if (before == null) {
       if (!serve(asked)) {
         waiting.put(request.session(), new ArrayDeque<>(List.of(asked)));
       }
+    } else if (asked.replaces(before.peek())) {
+      before.forEach(it -> it.answer(retry("a newer request has replaced this one")));
+      before.clear();
+      before.add(asked);
+      applied.wakeUp();
     } else if (before.size() < MAX_WAITING_REQUESTS) {
       before.add(asked);
     } else {
-      answer.accept(retry("the session's earlier commands wait for their state to load"));
+      asked.answer(retry("the session's earlier commands still wait"));
     }
   }
 
@@ -100,41 +97,41 @@ final class SessionCommands {
 
   /** Continues the requests that wait. */
   void resume() {
-    for (Iterator<Deque<Asked>> all = waiting.values().iterator(); all.hasNext(); ) {
-      Deque<Asked> queue = all.next();
-      while (!queue.isEmpty() && serve(queue.peek())) {
-        queue.remove();
-      }
-      if (queue.isEmpty()) {
-        all.remove();
-      }
+    if (!waiting.isEmpty()) {
+      turn.run(() -> List.copyOf(waiting.keySet()).forEach(this::resume));
     }
   }
 
+  /** A session that has had its turn goes to the end of the line. */
+  private void resume(long session) {
+    boolean hasTurn = !turn.isOver(turn.now());
+    Deque<AskedCommands> queue = hasTurn ? waiting.remove(session) : waiting.get(session);
+    while (!queue.isEmpty() && serve(queue.peek())) {
+      queue.remove();
+    }
+    waiting.compute(session, (same, old) -> queue.isEmpty() ? null : queue);
+  }
+
   /** Returns false if the request must wait. */
-  private boolean serve(Asked asked) {
+  private boolean serve(AskedCommands asked) {
     SessionRequest request = asked.request;
     Session session = sessions.get(request.session());
     SessionResponse refusal = refusal(request, session);
     if (refusal != null) {
-      asked.answer.accept(refusal);
+      asked.answer(refusal);
       return true;
     }
     heardAt.put(session.id(), applied.now());
     List<ByteBuffer> commands = asked.commands;
     long acknowledged = Math.max(session.acknowledged(), request.position());
-    boolean isFirstTurn = asked.replies == null;
-    if (isFirstTurn) {
+    if (asked.replies == null) {
       asked.replies = session.replies(request.first(), request.first() + commands.size());
     }
     List<ByteBuffer> replies = asked.replies;
     while (replies.size() < commands.size() && session.bytesFrom(acknowledged) < MAX_KEPT_BYTES) {
-      List<ByteBuffer> rest = commands.subList(replies.size(), commands.size());
-      List<ByteBuffer> fresh = runGroup(rest);
+      List<ByteBuffer> fresh = runGroup(asked);
       if (fresh.isEmpty()) {
-        if (isFirstTurn) {
-          rest.forEach(command -> applied.state.prefetch(command.duplicate()));
-        }
+        pause(asked);
         return false;
       }
       long first = request.first() + replies.size();
@@ -145,9 +142,27 @@ final class SessionCommands {
               Session.Replies.of(log.nextOffset(), session.secret(), acknowledged, first, fresh));
       replies.addAll(fresh);
     }
-    asked.answer.accept(
-        SessionResponse.of(log.nextOffset(), Parts.fitting(replies, applied.maxBytes())));
+    answer(asked);
     return true;
+  }
+
+  private void pause(AskedCommands asked) {
+    long now = turn.now();
+    if (!asked.hasPrefetched && !turn.isOver(now)) {
+      asked.hasPrefetched = true;
+      asked
+          .commands
+          .subList(asked.replies.size(), asked.commands.size())
+          .forEach(command -> applied.state.prefetch(command.duplicate()));
+    }
+    if (asked.needsEarlyAnswer(now)) {
+      answer(asked);
+    }
+  }
+
+  private void answer(AskedCommands asked) {
+    asked.answer(
+        SessionResponse.of(log.nextOffset(), Parts.fitting(asked.replies, applied.maxBytes())));
   }
 
   private SessionResponse refusal(SessionRequest request, Session session) {
@@ -175,12 +190,19 @@ final class SessionCommands {
   }
 
   /** Stops early enough that the largest possible command still fits into the batch. */
-  private List<ByteBuffer> runGroup(List<ByteBuffer> commands) {
+  private List<ByteBuffer> runGroup(AskedCommands asked) {
+    List<ByteBuffer> commands = asked.commands;
     log.endGroup();
     int room = applied.maxBytes() / 12;
-    List<ByteBuffer> replies = new ArrayList<>(commands.size());
-    for (int i = 0; i < commands.size() && log.openBytes() < room; i++) {
-      ByteBuffer reply = applied.state.command(commands.get(i).duplicate());
+    List<ByteBuffer> replies = new ArrayList<>();
+    for (int i = asked.replies.size(); i < commands.size() && log.openBytes() < room; i++) {
+      long now = turn.now();
+      if (turn.isOver(now)) {
+        break;
+      }
+      // The empty reply is stored like any other, so no copy of the command can run later (M22).
+      ByteBuffer reply =
+          asked.isTooLate(i, now) ? Parts.NONE : applied.state.command(commands.get(i).duplicate());
       if (reply == null) {
         break;
       }

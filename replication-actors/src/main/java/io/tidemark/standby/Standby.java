@@ -18,6 +18,7 @@ import io.tidemark.protocol.SessionResponse;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -74,12 +75,15 @@ public final class Standby implements CoordinatorCore {
 
   private final Setup setup;
   private final CoordinatorCalls calls;
+  private final LongSupplier work;
+  private long workAtInput;
 
-  /** Null until the metadata has the partition; so are the next two. */
+  /** Null until the metadata has the partition; so are the next three. */
   private PartitionState partition;
 
   private AppliedLog log;
   private StandbyReads reads;
+  private StandbyReads watches;
 
   /** Null unless the metadata makes this broker the leader. */
   private StandbyLeader leader;
@@ -93,16 +97,25 @@ public final class Standby implements CoordinatorCore {
   private long limitAgainAt;
   private long compactionLimit;
 
+  /** For handlers that take no time. */
+  public Standby(Setup setup, long firstRequestId) {
+    this(setup, firstRequestId, () -> 0);
+  }
+
   /**
    * @param firstRequestId higher than all earlier request IDs of this actor
+   * @param work nanoseconds that advance while the state's handlers run
    */
-  public Standby(Setup setup, long firstRequestId) {
+  public Standby(Setup setup, long firstRequestId, LongSupplier work) {
+    this.work = work;
     this.setup = setup;
     this.calls = new CoordinatorCalls(setup.self(), List.of(), firstRequestId);
+    calls.sinceInput = () -> work.getAsLong() - workAtInput;
   }
 
   @Override
   public Standby at(long now, AgreedTime time) {
+    workAtInput = work.getAsLong();
     calls.now = now;
     calls.time = time;
     return this;
@@ -139,6 +152,7 @@ public final class Standby implements CoordinatorCore {
         new AppliedLog(
             setup.partition(), calls, setup.state(), setup.diskFull(), setup.memory(), isReload);
     reads = new StandbyReads(log, calls);
+    watches = new StandbyReads(log, calls);
   }
 
   private void stopLeading() {
@@ -161,7 +175,7 @@ public final class Standby implements CoordinatorCore {
             || kind == Kind.READ_LOCAL
             || kind == Kind.WATCH
             || kind == Kind.PEER)) {
-      reads.asked(request, answer::accept);
+      (kind == Kind.WATCH ? watches : reads).asked(request, answer::accept);
     } else if (leader != null) {
       leader.asked(request, answer::accept);
     } else {
@@ -199,6 +213,7 @@ public final class Standby implements CoordinatorCore {
     }
     log.state.timePassed();
     reads.timePassed();
+    watches.timePassed();
     long limit = log.state.compactionLimit(log.applied());
     // Also repeated, because a replica forgets it when it restarts.
     if (limit != compactionLimit || calls.now >= limitAgainAt) {
@@ -250,6 +265,7 @@ public final class Standby implements CoordinatorCore {
       }
       stopLeading();
       reads.stop();
+      watches.stop();
       log.freeMemory();
       load(true);
     }
@@ -257,6 +273,7 @@ public final class Standby implements CoordinatorCore {
       leader = new StandbyLeader(partition.leaderEpoch(), log, calls, setup.sessionTimeoutNanos());
     }
     reads.advance();
+    watches.advance();
     if (leader != null) {
       leader.advance();
       leader = leader.isStopped() ? null : leader;
@@ -291,6 +308,7 @@ public final class Standby implements CoordinatorCore {
       log.freeMemory();
       stopLeading();
       reads.stop();
+      watches.stop();
     }
   }
 }

@@ -223,7 +223,8 @@ final class StandbyLeader {
     @Override
     public void lead(long firstOffset, long now) {
       log.startAt(firstOffset + 1, calls.image.partition(applied.partition()));
-      sessions = new SessionCommands(applied, log, sessionTimeoutNanos);
+      sessions =
+          new SessionCommands(applied, log, new Turn(calls, applied::wakeUp), sessionTimeoutNanos);
       applied.setLeading(true);
       applied.state.lead(log);
     }

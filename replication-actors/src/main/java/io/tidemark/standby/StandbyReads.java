@@ -9,7 +9,6 @@ import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionRequest.Kind;
 import io.tidemark.protocol.SessionResponse;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -25,11 +24,16 @@ import java.util.function.Consumer;
  * The reads of one replica (M8, M9). A linearizable read asks the leader for its latest offset,
  * waits until this replica has applied that, and reads the committed state.
  *
+ * <p>A replica has one for its watches and one for its other reads, each with its own limits and
+ * turns. So watches starve no read.
+ *
  * <p>Invariant: a read uses only a round that began after the read arrived.
  */
 final class StandbyReads {
-  private static final int MAX_OPEN = 20_000;
-  private static final long MAX_OPEN_BYTES = 64 << 20;
+  /** Above the limit for new watches, so that those of a failed node find room. */
+  private static final int MAX_OPEN = 2 * SessionRequest.MAX_WATCHES;
+
+  private static final long MAX_OPEN_BYTES = 32 << 20;
   private static final long TIMEOUT_NANOS = 5_000_000_000L;
 
   /** For a client's query that has begun. On a slow disk, another attempt would be no faster. */
@@ -64,9 +68,12 @@ final class StandbyReads {
 
   private final AppliedLog log;
   private final CoordinatorCalls calls;
+  private final Turn turn;
   private final Set<Read> open = new LinkedHashSet<>();
-  private final Queue<Read> behind = new PriorityQueue<>(Comparator.comparingLong(it -> it.offset));
-  private final Queue<Read> changed = new ArrayDeque<>();
+  private final Queue<Read> behind =
+      new PriorityQueue<>(
+          Comparator.<Read>comparingLong(it -> it.offset).thenComparingLong(it -> it.arrivedAt));
+  private final Set<Read> changed = new LinkedHashSet<>();
   private List<Read> unconfirmed = new ArrayList<>();
   private boolean confirming;
   private long openBytes;
@@ -74,12 +81,17 @@ final class StandbyReads {
   StandbyReads(AppliedLog log, CoordinatorCalls calls) {
     this.log = log;
     this.calls = calls;
+    this.turn = new Turn(calls, () -> {});
   }
 
   void asked(SessionRequest request, Consumer<SessionResponse> answer) {
     if (!log.isCaughtUp()) {
       String reason = "broker %d is still loading this partition".formatted(calls.self);
       answer.accept(SessionResponse.failed(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, reason));
+    } else if (request.kind() == Kind.WATCH
+        && request.position() == 0
+        && open.size() >= SessionRequest.MAX_WATCHES) {
+      answer.accept(SessionResponse.failed(ErrorCode.OVERLOADED, SessionRequest.TOO_MANY_WATCHES));
     } else if (open.size() >= MAX_OPEN || openBytes >= MAX_OPEN_BYTES) {
       String reason = "%d reads already wait on broker %d".formatted(open.size(), calls.self);
       answer.accept(SessionResponse.failed(ErrorCode.REQUEST_TIMED_OUT, reason));
@@ -102,11 +114,25 @@ final class StandbyReads {
           new ListOffsetsRequest(log.partition(), -1, ListOffsetsRequest.Position.LATEST, -1),
           response -> confirmed(round, response));
     }
-    while (log.isComplete() && !behind.isEmpty() && behind.peek().offset <= log.applied()) {
-      begin(behind.remove());
+    if (hasWork()) {
+      turn.run(this::work);
     }
-    while (log.isComplete() && !changed.isEmpty()) {
-      query(changed.remove());
+  }
+
+  private boolean hasWork() {
+    return log.isComplete()
+        && (!changed.isEmpty() || !behind.isEmpty() && behind.peek().offset <= log.applied());
+  }
+
+  private void work() {
+    while (hasWork() && !turn.isOver(turn.now())) {
+      if (changed.isEmpty()) {
+        begin(behind.remove());
+      } else {
+        Read next = changed.iterator().next();
+        changed.remove(next);
+        query(next);
+      }
     }
   }
 
@@ -145,9 +171,10 @@ final class StandbyReads {
     if (read.queries.isEmpty()) {
       finish(read, SessionResponse.of(log.applied(), List.of()));
     }
+    long until = turn.now() + Turn.NANOS;
     for (int i = 0; i < read.queries.size(); i++) {
       int index = i;
-      if (read.answerBytes > log.maxBytes() && i > 0) {
+      if (i > 0 && (read.answerBytes > log.maxBytes() || turn.now() >= until)) {
         answered(read, index, null);
       } else if (read.request.kind() == Kind.PEER) {
         log.state.askedByPeer(read.queries.get(i).duplicate(), it -> answered(read, index, it));

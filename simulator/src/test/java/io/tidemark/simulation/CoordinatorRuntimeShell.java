@@ -18,6 +18,7 @@ import io.tidemark.protocol.WriteMarkerRequest;
 import io.tidemark.replica.ReplicaInput;
 import io.tidemark.simulation.Scheduler.Kind;
 import io.tidemark.standby.Standby;
+import io.tidemark.standby.Turn;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -89,6 +90,14 @@ final class CoordinatorRuntimeShell {
             send.request(),
             response -> answered(send.requestId(), response),
             (request, answer) -> send(send.broker(), request, answer));
+      } else if (effect instanceof CoordinatorRuntimeEffect.Yield next) {
+        // The time that the handlers have taken passes here.
+        node.after(
+            Turn.NANOS,
+            Kind.LOCAL,
+            "the next turn",
+            () -> answered(next.requestId(), next.answer()));
+        sim.coverage.count("standby-yielded");
       } else if (effect instanceof CoordinatorRuntimeEffect.Offload offload) {
         node.after(
             sim.random.below(30 * MS),

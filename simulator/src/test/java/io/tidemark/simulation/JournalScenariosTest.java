@@ -176,6 +176,7 @@ class JournalScenariosTest {
   void j02_a_recovery_waits_for_a_write_that_has_timed_out_in_the_leaders_log() {
     run(
         () -> {
+          await(user.recover(ID));
           sim.network.hold(FetchResponse.class::isInstance);
           user.port.timeoutNanos = 100 * MS;
           assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.write(ID, 3, 1)));

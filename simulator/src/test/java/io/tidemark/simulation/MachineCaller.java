@@ -10,6 +10,7 @@ import io.tidemark.machine.core.MachineReply;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionRequest.Kind;
 import io.tidemark.protocol.SessionResponse;
+import io.tidemark.standby.Turn;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,10 +30,12 @@ final class MachineCaller implements SessionCore.Port {
     private long floor;
 
     private long earlierRevision;
+    private long madeAt;
 
     String reply;
     ErrorCode error;
     boolean outcomeUnknown;
+    long tookNanos;
     private long position;
     private Runnable then = () -> {};
 
@@ -88,7 +91,9 @@ final class MachineCaller implements SessionCore.Port {
       return;
     }
     timeoutNanos = random.oneOf(List.of(300L, 3_000L, 10_000L)) * MS;
-    for (int i = random.below(3); i >= 0 && open < 12; i--) {
+    // The first caller overloads slow handlers.
+    boolean floods = name == 'A' && watch.handlerNanos == Turn.NANOS;
+    for (int i = random.below(floods ? 10 : 3); i >= 0 && open < (floods ? 80 : 12); i--) {
       String id = "m" + random.below(MachineWatch.MACHINES);
       String timer = " t" + random.below(2);
       switch (random.below(16)) {
@@ -147,6 +152,7 @@ final class MachineCaller implements SessionCore.Port {
         call.kind == Kind.READ_LOCAL
             ? seen.getOrDefault(watch.partitionOf(call.id), 0L)
             : watch.history(call.id).end();
+    call.madeAt = sim.now;
     call.earlierRevision = watch.revisions.getOrDefault(call.id, -1L);
     open += call.kind == Kind.WATCH ? 0 : 1;
     SessionCall.Callback callback =
@@ -196,6 +202,7 @@ final class MachineCaller implements SessionCore.Port {
   private void ended(Call call, ErrorCode error, boolean outcomeUnknown) {
     open -= call.kind == Kind.WATCH ? 0 : 1;
     call.error = error;
+    call.tookNanos = sim.now - call.madeAt;
     call.outcomeUnknown = outcomeUnknown;
     sim.coverage.count(
         "machine-"

@@ -43,6 +43,11 @@ final class MachineWatch implements Workload {
   long sessionNanos = 60_000 * MS;
   private int fetchBytes = 1 << 20;
 
+  /** What a command or a query takes, and what all have taken. */
+  long handlerNanos;
+
+  long work;
+
   /** No two clients in the life of a log have the same name, not even across a restore. */
   char nextName = 'A';
 
@@ -56,6 +61,7 @@ final class MachineWatch implements Workload {
       return;
     }
     sessionNanos = random.oneOf(List.of(1_200 * MS, 60_000 * MS));
+    handlerNanos = random.oneOf(List.of(0L, 7 * MS, 20 * MS));
     fetchBytes = random.oneOf(List.of(1, 1 << 20));
     settings =
         settings
@@ -77,7 +83,8 @@ final class MachineWatch implements Workload {
   }
 
   TagMachine logicOn(Node node) {
-    return new TagMachine(settings.withVersion(versions.getOrDefault(node.id, 1)));
+    return new TagMachine(
+        settings.withVersion(versions.getOrDefault(node.id, 1)), () -> work += handlerNanos);
   }
 
   void fetchOneBatchAtATime() {

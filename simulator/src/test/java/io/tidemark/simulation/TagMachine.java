@@ -12,7 +12,7 @@ import java.util.List;
  * which commands have run, and in which order. A command is a verb, a tag, and perhaps arguments.
  * Only version 2 knows the verb "new", and the mark that it leaves in the state.
  */
-record TagMachine(MachineSettings settings) implements MachineLogic<String> {
+record TagMachine(MachineSettings settings, Runnable work) implements MachineLogic<String> {
   static final String REJECTED = "rejected in ";
 
   static final String MARK = "!";
@@ -61,6 +61,7 @@ record TagMachine(MachineSettings settings) implements MachineLogic<String> {
 
   @Override
   public Decision<String> decide(String state, Payload command, Context context) {
+    work.run();
     String[] words = read(command).split(" ");
     return switch (words[0]) {
       case "try" -> rejects(state) ? reject(state) : persist(List.of(command), List.of());
@@ -126,6 +127,7 @@ record TagMachine(MachineSettings settings) implements MachineLogic<String> {
 
   @Override
   public Payload query(String state, Payload query) {
+    work.run();
     return payload(state);
   }
 

@@ -6,6 +6,7 @@ import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionRequest.Kind;
 import io.tidemark.protocol.SessionResponse;
+import io.tidemark.protocol.TimesLeft;
 import io.tidemark.retry.Backoff;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -33,6 +34,7 @@ final class CommandQueue {
   }
 
   private final SessionLink link;
+  private final Admission admission;
   private final long secret;
   private final long sessionTimeoutNanos;
 
@@ -65,13 +67,18 @@ final class CommandQueue {
 
   private long skipAt = Long.MIN_VALUE;
 
-  CommandQueue(SessionLink link, long secret, long sessionTimeoutNanos) {
+  CommandQueue(SessionLink link, Admission admission, long secret, long sessionTimeoutNanos) {
     this.link = link;
+    this.admission = admission;
     this.secret = secret;
     this.sessionTimeoutNanos = sessionTimeoutNanos;
   }
 
   void add(PendingCall call) {
+    admission.arrived(calls.size());
+    if (call.shed(admission, calls.size(), link.now())) {
+      return;
+    }
     call.afterCommands = added++;
     calls.add(call);
   }
@@ -120,9 +127,18 @@ final class CommandQueue {
   }
 
   private void send(Kind kind, List<ByteBuffer> bodies) {
+    TimesLeft times =
+        TimesLeft.of(bodies.size(), it -> calls.get(inFlight + it).timeLeft(admission, link.now()));
     SessionRequest request =
         new SessionRequest(
-            link.partition, kind, session, secret, first + inFlight, first, Parts.join(bodies));
+            link.partition,
+            kind,
+            session,
+            secret,
+            first + inFlight,
+            first,
+            times,
+            Parts.join(bodies));
     Sent one = new Sent();
     one.count = bodies.size();
     inFlight += one.count;
@@ -150,7 +166,7 @@ final class CommandQueue {
       session = one.flight.request.kind() == Kind.OPEN ? response.position() : session;
       List<ByteBuffer> replies = Parts.split(response.replies());
       for (int i = 0; i < replies.size(); i++) {
-        calls.get(i).reply(replies.get(i), response.position());
+        end(calls.get(i), replies.get(i), one);
       }
       removeFirst(replies.size());
       if (replies.size() < one.count) {
@@ -175,6 +191,16 @@ final class CommandQueue {
     }
   }
 
+  private void end(PendingCall call, ByteBuffer reply, Sent one) {
+    long now = link.now();
+    if (reply.hasRemaining()) {
+      admission.answered(call.waited(now), now - one.flight.firstSentAt, now);
+      call.reply(reply, one.response.position());
+    } else {
+      call.skipped(admission.skipped(now));
+    }
+  }
+
   private void removeFirst(int count) {
     calls.subList(0, count).clear();
     int withNumbers = Math.min(count, numbered);
@@ -195,6 +221,10 @@ final class CommandQueue {
    * longer run, so they never run after a later one.
    */
   void expire(long now) {
+    int ahead = numbered;
+    for (PendingCall call : calls.subList(numbered, calls.size())) {
+      ahead += call.shed(admission, ahead, now) ? 0 : 1;
+    }
     calls.forEach(it -> link.expire(it, now));
     calls.subList(numbered, calls.size()).removeIf(PendingCall::hasEnded);
     int count = 0;

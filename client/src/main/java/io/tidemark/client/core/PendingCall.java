@@ -43,6 +43,34 @@ final class PendingCall {
     }
   }
 
+  /** Refuses a call that is not sent, if the load demands it. Returns whether it has ended. */
+  boolean shed(Admission admission, int ahead, long now) {
+    if (!ended && admission.refuses(ahead, deadline, call.timeoutNanos(), now)) {
+      fail(ErrorCode.OVERLOADED, Admission.REASON);
+    }
+    return ended;
+  }
+
+  /** How long the leader may still start it. */
+  long timeLeft(Admission admission, long now) {
+    return ended ? 0 : admission.startBy(deadline, call.timeoutNanos(), now) - now;
+  }
+
+  /** The leader has committed that this command never runs. */
+  void skipped(boolean isOverload) {
+    attempts = 0;
+    if (isOverload) {
+      fail(ErrorCode.OVERLOADED, Admission.REASON);
+    } else {
+      String reason = "the leader could not start it early enough to reply within %d ms";
+      fail(ErrorCode.REQUEST_TIMED_OUT, reason.formatted(call.timeoutNanos() / 1_000_000));
+    }
+  }
+
+  long waited(long now) {
+    return now - deadline + call.timeoutNanos();
+  }
+
   /** Fails the call if its time is up. Returns whether it has ended. */
   boolean expire(long now, String lastProblem) {
     if (!ended && now >= deadline) {

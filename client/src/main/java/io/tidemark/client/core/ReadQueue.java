@@ -24,17 +24,26 @@ final class ReadQueue {
   private static final int MAX_REQUEST_BYTES = 128 << 10;
   private static final long AVOID_NANOS = 1_000_000_000;
 
+  // Watches are sent in portions, so that a call never waits behind thousands of them.
+  private static final int WATCHES_AT_ONCE = 256;
+  private static final long WATCH_PAUSE_NANOS = 20_000_000;
+
   private final Kind kind;
+  private final Admission admission;
   private final SessionLink link;
   private final int localBroker;
   private final Deque<PendingCall> unsent = new ArrayDeque<>();
   private final Map<Flight, List<PendingCall>> sent = new LinkedHashMap<>();
   private long sendAt;
   private long localAt;
+  private int inFlight;
+  private int portion;
+  private long portionAt;
 
-  ReadQueue(Kind kind, SessionLink link, int localBroker) {
+  ReadQueue(Kind kind, SessionLink link, Admission admission, int localBroker) {
     this.kind = kind;
     this.link = link;
+    this.admission = admission;
     this.localBroker = localBroker;
   }
 
@@ -47,7 +56,13 @@ final class ReadQueue {
   }
 
   void add(PendingCall call) {
-    unsent.add(call);
+    int queued = unsent.size() + inFlight;
+    admission.arrived(queued);
+    if (kind == Kind.WATCH && call.call.position() == 0 && queued >= SessionRequest.MAX_WATCHES) {
+      call.fail(ErrorCode.OVERLOADED, SessionRequest.TOO_MANY_WATCHES);
+    } else if (!call.shed(admission, queued, link.now())) {
+      unsent.add(call);
+    }
   }
 
   /**
@@ -57,6 +72,10 @@ final class ReadQueue {
     while (now >= sendAt
         && isDue(unsent.peek(), unended)
         && (kind == Kind.WATCH || sent.size() < MAX_FLIGHTS)) {
+      if (unsent.peek().shed(admission, 0, now)) {
+        unsent.remove();
+        continue;
+      }
       boolean isLocal =
           now >= localAt
               && (kind == Kind.READ_LOCAL
@@ -66,6 +85,11 @@ final class ReadQueue {
         return;
       }
       send(isLocal ? localBroker : link.leader(), take(unended));
+      if (kind == Kind.WATCH && ++portion == WATCHES_AT_ONCE) {
+        sendAt = Math.max(now, portionAt + WATCH_PAUSE_NANOS);
+        portionAt = sendAt;
+        portion = 0;
+      }
     }
   }
 
@@ -96,15 +120,23 @@ final class ReadQueue {
     ByteBuffer bodies = Parts.join(calls.stream().map(it -> it.call.body()).toList());
     SessionRequest request =
         new SessionRequest(link.partition, kind, 0, 0, 0, positionOf(calls.get(0)), bodies);
+    inFlight += calls.size();
     sent.put(link.send(broker, request, this::answered), calls);
   }
 
   private void answered(Flight flight, SessionResponse response) {
     List<PendingCall> calls = sent.remove(flight);
+    inFlight -= calls.size();
+    long now = link.now();
     ErrorCode error = response.error();
     List<ByteBuffer> replies = Parts.split(response.replies());
     for (int i = 0; i < replies.size(); i++) {
+      admission.answered(calls.get(i).waited(now), now - flight.firstSentAt, now);
       calls.get(i).reply(replies.get(i), response.position());
+    }
+    if (error == ErrorCode.OVERLOADED) {
+      calls.forEach(it -> it.fail(error, response.message()));
+      return;
     }
     if (error != ErrorCode.NONE && !error.isRetriable()) {
       calls.forEach(it -> it.fail(error, response.message()));
@@ -133,6 +165,7 @@ final class ReadQueue {
       }
       if (haveEnded) {
         link.cancel(each.getKey());
+        inFlight -= each.getValue().size();
         all.remove();
       }
     }
@@ -142,6 +175,7 @@ final class ReadQueue {
     sent.keySet().forEach(link::cancel);
     sent.values().forEach(unsent::addAll);
     sent.clear();
+    inFlight = 0;
     unsent.forEach(it -> it.fail(error, reason));
     unsent.clear();
   }

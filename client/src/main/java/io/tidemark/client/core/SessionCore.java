@@ -6,6 +6,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionRequest.Kind;
 import io.tidemark.protocol.SessionResponse;
+import io.tidemark.protocol.TopicName;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -75,6 +76,7 @@ public final class SessionCore {
 
   /** Adds a call. Call {@link #flush} after the last one that is there now. */
   public void submit(SessionCall call, long at) {
+    now = at;
     route(new PendingCall(call, at + call.timeoutNanos()));
   }
 
@@ -160,6 +162,8 @@ public final class SessionCore {
     }
     topicId = topic.id();
     partitions.clear();
+    // A refused write would stop its entity, whose recovery adds load. Each has only one write.
+    boolean mayRefuse = !TopicName.isOfJournal(setup.topic());
     int count = topic.partitions().size();
     for (int i = 0; i < count; i++) {
       int index = i;
@@ -170,9 +174,16 @@ public final class SessionCore {
       partitions.add(
           new Partition(
               link,
-              new CommandQueue(link, setup.secret(), setup.sessionTimeoutNanos()),
+              new CommandQueue(
+                  link, new Admission(mayRefuse), setup.secret(), setup.sessionTimeoutNanos()),
               Stream.of(Kind.READ, Kind.READ_LOCAL, Kind.WATCH)
-                  .map(kind -> new ReadQueue(kind, link, setup.localBroker()))
+                  .map(
+                      kind ->
+                          new ReadQueue(
+                              kind,
+                              link,
+                              new Admission(mayRefuse && kind != Kind.WATCH),
+                              setup.localBroker()))
                   .toList()));
     }
   }

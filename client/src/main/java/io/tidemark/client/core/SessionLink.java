@@ -147,7 +147,7 @@ final class SessionLink {
     flight.broker = broker;
     flight.sentAt = wire.now();
     flight.attempts++;
-    wire.send(broker, flight.id, flight.request);
+    wire.send(broker, flight.id, flight.request.after(flight.sentAt - flight.firstSentAt));
   }
 
   private void note(SessionRequest request, SessionResponse response) {

@@ -14,8 +14,12 @@ import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.client.core.SessionCall;
 import io.tidemark.client.core.SessionCore;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.memory.MemoryAccount;
+import io.tidemark.memory.MemoryUse;
+import io.tidemark.memory.NodeMemory;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionResponse;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.supervision.OnFailure;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.ReplicaMessage;
@@ -35,6 +39,12 @@ public final class SessionClient {
   /** The limit for all calls without a result. */
   private static final long MAX_BYTES = 128 << 20;
 
+  /** It takes this much in any case, so that one type cannot stop the calls of the others. */
+  private static final long MIN_BYTES = 1 << 20;
+
+  /** A flood of calls must not keep the actor from its replies. */
+  private static final int MAX_SUBMITTED = 4_096;
+
   /** What a call counts besides its body. */
   private static final int CALL_BYTES = 256;
 
@@ -50,6 +60,8 @@ public final class SessionClient {
   private final Queue<SessionCall> queue = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean woken = new AtomicBoolean();
   private final AtomicLong bytes = new AtomicLong();
+  private final MemoryAccount memory;
+  private final boolean isJournal;
   private final ActorRef<Object> actor;
   private volatile AtomicLongArray positions = new AtomicLongArray(0);
   private volatile boolean hasEnded;
@@ -64,6 +76,8 @@ public final class SessionClient {
             localBroker,
             UUID.randomUUID().getLeastSignificantBits(),
             SessionRequest.SESSION_TIMEOUT_NANOS);
+    this.memory = NodeMemory.of(system).open(MemoryUse.WRITES, topic);
+    this.isJournal = TopicName.isOfJournal(topic);
     this.actor =
         system.systemActorOf(
             OnFailure.FAIL_NODE.supervise(
@@ -82,6 +96,10 @@ public final class SessionClient {
       call.callback().failed(ErrorCode.REQUEST_TIMED_OUT, false, reason.formatted(MAX_BYTES >> 20));
       return;
     }
+    if (lacksMemory(call, size)) {
+      call.callback().failed(ErrorCode.MEMORY_FULL, false, memory.refusal());
+      return;
+    }
     bytes.addAndGet(size);
     queue.add(call.with(new Counted(call.callback(), size)));
     if (hasEnded) {
@@ -89,6 +107,14 @@ public final class SessionClient {
     } else if (!woken.get() && woken.compareAndSet(false, true)) {
       actor.tell(new Wake());
     }
+  }
+
+  /** A refusal would end an entity or a running watch. Each of them has only one call. */
+  private boolean lacksMemory(SessionCall call, int size) {
+    boolean continues =
+        isJournal || call.kind() == SessionRequest.Kind.WATCH && call.position() > 0;
+    long held = bytes.get();
+    return held >= MIN_BYTES && !continues && !memory.hasRoom(held + size - memory.bytes());
   }
 
   /** This client has seen all records of the partition below this offset. */
@@ -191,6 +217,7 @@ public final class SessionClient {
 
     private Behavior<Object> onPostStop(PostStop signal) {
       hasEnded = true;
+      memory.close();
       core.failAll(ErrorCode.PRODUCER_CLOSED, ENDED);
       failQueued();
       return this;
@@ -199,9 +226,13 @@ public final class SessionClient {
     private Behavior<Object> flush() {
       woken.set(false);
       long now = now();
-      for (SessionCall call = queue.poll(); call != null; call = queue.poll()) {
-        core.submit(call, now);
+      for (int i = 0; i < MAX_SUBMITTED && !queue.isEmpty(); i++) {
+        core.submit(queue.remove(), now);
       }
+      if (!queue.isEmpty() && woken.compareAndSet(false, true)) {
+        getContext().getSelf().tell(new Wake());
+      }
+      memory.set(bytes.get());
       core.flush(now);
       Duration wanted = bytes.get() > 0 ? TICK : IDLE_TICK;
       if (tick == null || wanted.compareTo(tick) < 0) {

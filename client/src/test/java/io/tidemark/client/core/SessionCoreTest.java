@@ -91,7 +91,9 @@ class SessionCoreTest implements SessionCore.Port, SessionCall.Callback {
               next.id(), new SessionResponse(ErrorCode.NONE, 1, "", next.request().calls()), now);
         }
       }
-      core.submit(new SessionCall(Kind.COMMANDS, count -> 0, Parts.NONE, 0, 2 * SECOND, this), now);
+      core.submit(
+          new SessionCall(Kind.COMMANDS, count -> 0, ByteBuffer.allocate(1), 0, 2 * SECOND, this),
+          now);
       core.timePassed(now);
       core.flush(now);
     }

@@ -8,6 +8,7 @@ import io.tidemark.client.internal.SessionClient;
 import io.tidemark.coordinator.actor.CoordinatorRuntimeActor;
 import io.tidemark.coordinator.actor.StandbyInbox;
 import io.tidemark.journal.Storage;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.memory.NodeMemory;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.Hosting;
@@ -40,7 +41,7 @@ public final class Standbys implements NodeObserver {
       Declarer declarer, String dispatcher, Function<StateHost, ReplicatedState> state) {}
 
   private static final class Running {
-    private final StandbyInbox inbox = new StandbyInbox();
+    private StandbyInbox inbox;
     private ActorRef<CoordinatorRuntimeActor.Command> actor;
 
     private volatile StandbyStatus status;
@@ -131,6 +132,7 @@ public final class Standbys implements NodeObserver {
   /** Returns null when the actor system is terminating. */
   private Running start(PartitionId partition, Hosted kind) {
     Running one = new Running();
+    one.inbox = new StandbyInbox(NodeMemory.of(system).open(MemoryUse.WRITES, "standbys"));
     Standby.Setup core =
         new Standby.Setup(
             node.self(),
@@ -143,7 +145,7 @@ public final class Standbys implements NodeObserver {
     CoordinatorRuntimeActor.Setup setup =
         new CoordinatorRuntimeActor.Setup(
             node.self(),
-            firstRequestId -> new Standby(core, firstRequestId),
+            firstRequestId -> new Standby(core, firstRequestId, System::nanoTime),
             (request, answer) -> node.replicas().ask(request, true, answer::accept),
             node.remote(),
             (request, answer) -> {

@@ -72,6 +72,7 @@ public final class CoordinatorRuntimeActor
 
   private record Tick() implements Command {}
 
+  private static final int MAX_DRAINED = 256;
   private static final long ORIGIN = System.nanoTime();
 
   private final TimerScheduler<Command> timers;
@@ -142,9 +143,13 @@ public final class CoordinatorRuntimeActor
   }
 
   private Behavior<Command> onDrain(Drain drain) {
-    // Also those whose own message was dropped during a restart.
-    for (Asked it = drain.next().get(); it != null; it = drain.next().get()) {
-      perform(core().asked(it.request(), it.answer()));
+    // More than one, since a restart drops messages. But not all: commits must get their turn.
+    for (int i = 0; i < MAX_DRAINED; i++) {
+      Asked next = drain.next().get();
+      if (next == null) {
+        break;
+      }
+      perform(core().asked(next.request(), next.answer()));
     }
     return this;
   }
@@ -194,6 +199,8 @@ public final class CoordinatorRuntimeActor
           .accept(
               limit.partition(),
               new ReplicaInput.LimitCompaction(limit.offset(), limit.noLagBytes()));
+    } else if (effect instanceof CoordinatorRuntimeEffect.Yield next) {
+      answerTo(next.requestId()).accept(next.answer());
     } else if (effect instanceof CoordinatorRuntimeEffect.Offload offload) {
       getContext()
           .pipeToSelf(

@@ -141,6 +141,8 @@ final class ModelNode {
   private void perform(Standby own, CoordinatorRuntimeEffect effect) {
     if (effect instanceof CoordinatorRuntimeEffect.Send send) {
       send(send, answerTo(own, send.requestId()));
+    } else if (effect instanceof CoordinatorRuntimeEffect.Yield next) {
+      answerTo(own, next.requestId()).accept(next.answer());
     } else if (effect instanceof CoordinatorRuntimeEffect.Offload offload) {
       answerTo(own, offload.requestId()).accept(offload.work().get());
     } else if (effect instanceof CoordinatorRuntimeEffect.LimitCompaction limit) {

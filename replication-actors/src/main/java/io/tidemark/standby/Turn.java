@@ -1,0 +1,48 @@
+package io.tidemark.standby;
+
+import io.tidemark.coordinator.CoordinatorCalls;
+
+/**
+ * Bounds one kind of a standby's work (M24). When that has had the thread for 20 ms in total, it
+ * pauses until the inputs that already wait are handled. A running handler is never interrupted.
+ */
+public final class Turn {
+  public static final long NANOS = 20_000_000;
+
+  private final CoordinatorCalls calls;
+  private final Runnable resumed;
+  private long used;
+  private long beganAt;
+
+  /**
+   * @param resumed runs when the next turn is due
+   */
+  Turn(CoordinatorCalls calls, Runnable resumed) {
+    this.calls = calls;
+    this.resumed = resumed;
+  }
+
+  /** Measures work, which must ask {@link #isOver} before each step. */
+  void run(Runnable work) {
+    boolean hasYielded = used >= NANOS;
+    beganAt = now();
+    work.run();
+    used += now() - beganAt;
+    if (used >= NANOS && !hasYielded) {
+      calls.yieldThen(
+          () -> {
+            used = 0;
+            resumed.run();
+          });
+    }
+  }
+
+  /** The time of the input, and what the work has taken since. */
+  long now() {
+    return calls.now + calls.sinceInput.getAsLong();
+  }
+
+  boolean isOver(long now) {
+    return used + now - beganAt >= NANOS;
+  }
+}
