@@ -56,7 +56,7 @@ final class ExpectedCoverage {
       "sweep-finished tombstones-removed copy-begun standby-reloaded machine-evicted"
           + " machine-COMMANDS-replied machine-COMMANDS-HANDLER_FAILED machine-READ-replied"
           + " machine-READ_LOCAL-replied machine-WATCH-replied"
-          + " fault-wrong-clock timer-parked machine-COMMANDS-IDEMPOTENCY_KEY_REUSED"
+          + " fault-wrong-clock key-used-again timer-parked machine-COMMANDS-IDEMPOTENCY_KEY_REUSED"
           + " machine-COMMANDS-unknown-SESSION_ENDED machine-COMMANDS-unknown-REQUEST_TIMED_OUT";
 
   private static final String JOURNAL =

@@ -107,7 +107,7 @@ final class MachineCaller implements SessionCore.Port {
                 random.oneOf(List.of("start", "start", "faulty")),
                 timer + " " + random.below(400));
         case 10 -> command(id, random.oneOf(List.of("cancel", "clear", "throw")), timer);
-        case 11 -> command(id, "once", " k" + random.below(3) + " " + random.below(2));
+        case 11, 13 -> command(id, "once", " k" + random.below(3) + " " + random.below(2));
         case 12 ->
             command(
                 id,
@@ -123,7 +123,11 @@ final class MachineCaller implements SessionCore.Port {
 
   Call command(String id, String verb, String arguments) {
     Call call = new Call(Kind.COMMANDS, id, verb + " " + name + ++numbers + arguments);
-    return submit(call, verb.equals("once") ? arguments.split(" ")[1] : "", 0);
+    if (!verb.equals("once")) {
+      return submit(call, "", 0);
+    }
+    watch.keyAges.sent(call.text);
+    return submit(call, arguments.split(" ")[1], 0);
   }
 
   Call readAt(Kind kind, String id, long position) {
@@ -213,7 +217,7 @@ final class MachineCaller implements SessionCore.Port {
     boolean isRefused = error == ErrorCode.IDEMPOTENCY_KEY_REUSED;
     if (call.text.startsWith("once")
         && (isRefused || error == null)
-        && watch.history(call.id).mayUseKey(call.id, call.text) == isRefused) {
+        && !watch.history(call.id).hasUsedKey(call.id, call.text, !isRefused)) {
       throw new Violation(
           "41",
           call

@@ -20,19 +20,21 @@ final class MachineHistory {
   private record Version(long offset, String state) {}
 
   private final LogOracle log;
+  private final KeyAges keyAges;
   private final Map<String, List<Version>> versions = new HashMap<>();
   private final Map<String, String> stateAfter = new HashMap<>();
   private final Map<Character, Integer> lastOfCaller = new HashMap<>();
 
-  /** The command of each idempotency key, by machine and key. */
-  private final Map<String, String> keys = new HashMap<>();
+  /** The commands of each idempotency key, by machine and key. */
+  private final Map<String, List<String>> keys = new HashMap<>();
 
   /** The tag that each timer will fire, by machine and key. */
   private final Map<String, String> timers = new TreeMap<>();
 
   private long read;
 
-  MachineHistory(LogOracle log) {
+  MachineHistory(LogOracle log, KeyAges keyAges) {
+    this.keyAges = keyAges;
     this.log = log;
   }
 
@@ -69,8 +71,11 @@ final class MachineHistory {
       case "start", "at", "faulty" -> timers.put(id + " " + words[2], "f" + tag);
       case "cancel" -> timers.remove(id + " " + words[2]);
       case "fire" -> require(tag.equals(timers.remove(id + " " + words[2])), event, "was not due");
-      case "once" ->
-          require(keys.put(id + " " + words[2], event) == null, event, "repeats its key");
+      case "once" -> {
+        List<String> uses = usesOfKey(id, event);
+        require(uses.stream().allMatch(keyAges::mayHaveExpired), event, "repeats its key");
+        uses.add(event);
+      }
       case "try" -> require(!TagMachine.rejects(before), event, "saw another state than " + before);
       default -> {}
     }
@@ -117,10 +122,14 @@ final class MachineHistory {
     return false;
   }
 
-  /** Whether this command's idempotency key is free, or belongs to one with the same arguments. */
-  boolean mayUseKey(String id, String command) {
-    String first = keys.getOrDefault(id + " " + command.split(" ")[2], command);
-    return TagMachine.argumentsOf(first).equals(TagMachine.argumentsOf(command));
+  /** Whether a command with this one's key has run, with the same arguments or with others. */
+  boolean hasUsedKey(String id, String command, boolean same) {
+    return usesOfKey(id, command).stream()
+        .anyMatch(it -> TagMachine.argumentsOf(it).equals(TagMachine.argumentsOf(command)) == same);
+  }
+
+  private List<String> usesOfKey(String id, String command) {
+    return keys.computeIfAbsent(id + " " + command.split(" ")[2], it -> new ArrayList<>());
   }
 
   Set<String> openTimers() {

@@ -17,6 +17,7 @@ import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.ReadStreamResponse;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.Response;
 import io.tidemark.protocol.SessionRequest;
@@ -26,6 +27,7 @@ import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.standby.ReplicatedState;
 import io.tidemark.standby.StateLog;
+import io.tidemark.stream.FieldReader;
 import io.tidemark.stream.FieldWriter;
 import io.tidemark.stream.StreamLink;
 import java.nio.ByteBuffer;
@@ -51,6 +53,10 @@ final class MachineMutants {
 
   private static boolean isTimer(ByteBuffer key) {
     return key.remaining() > 2 && key.get(0) == 0 && key.get(1) == 't';
+  }
+
+  static boolean isKey(Record record) {
+    return record.key().equals(ByteBuffer.wrap(new byte[] {0, 'i', 0}));
   }
 
   private static char partOf(Record record) {
@@ -460,6 +466,49 @@ final class MachineMutants {
           ByteBuffer first = Parts.copyOf(command);
           int last = first.limit() - 1;
           return super.command(first.put(last, (byte) (first.get(last) ^ 1)));
+        }
+      };
+    }
+  }
+
+  /** Each record that is read for a key seems to have the key of the call that waits. */
+  static final class KeyHashTrusted extends Answering {
+    private String waiting = "";
+
+    @Override
+    ReplicatedState state(ReplicatedState right) {
+      return new Wrapped(right) {
+        @Override
+        public ByteBuffer command(ByteBuffer command) {
+          MachineCall call = MachineCall.decode(command.duplicate());
+          waiting = call.key().isEmpty() ? waiting : call.id() + "\0" + call.key();
+          return super.command(command);
+        }
+      };
+    }
+
+    @Override
+    Response changed(StandbyShell standby, ReplicaRequest<?> request, Response response) {
+      if (!(response instanceof ReadStreamResponse read) || !isKey(read.page().records().get(0))) {
+        return response;
+      }
+      Record it = read.page().records().get(0);
+      FieldReader in = new FieldReader(it.value());
+      FieldWriter out = new FieldWriter().number(in.number()).text(waiting);
+      in.bytes();
+      RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
+      batch.append(it.timestamp(), it.key(), out.rest(in.rest()).toBuffer(), it.headers());
+      return read.withBatch(batch.build(0, -1));
+    }
+  }
+
+  static final class YoungKeysRemoved extends Rules {
+    @Override
+    ReplicatedState state(ReplicatedState right) {
+      return new Wrapped(right) {
+        @Override
+        public void apply(Record it, Object attachment) {
+          super.apply(isKey(it) ? withoutKeepFrom(it) : it, attachment);
         }
       };
     }

@@ -13,6 +13,7 @@ import io.tidemark.machine.core.MachinesStatus;
 import io.tidemark.protocol.CompactRequest;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.ProduceRequest;
@@ -22,6 +23,7 @@ import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionRequest.Kind;
 import io.tidemark.protocol.SessionResponse;
 import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatches;
 import io.tidemark.simulation.MachineCaller.Call;
 import java.util.ArrayList;
 import java.util.List;
@@ -537,6 +539,57 @@ class MachineScenariosTest {
               ErrorCode.IDEMPOTENCY_KEY_REUSED, await(caller.command(ID, "once", " k 1")).error);
           assertEquals(first.reply, await(caller.command(ID, "once", " k 0")).reply);
         });
+  }
+
+  @Test
+  void keys_with_one_hash_keep_their_replies_in_a_cleaned_log() {
+    assertCaught(
+        Mutant.KEY_HASH_TRUSTED,
+        mutant -> {
+          start(mutant, machines -> machines.settings = machines.settings.withKeyHashBits(0));
+          String first = await(caller.command(ID, "once", " k 0")).reply;
+          String second = await(caller.command(ID, "once", " l 0")).reply;
+          cleanAndRestartAll();
+          assertEquals(first, await(caller.command(ID, "once", " k 0")).reply);
+          assertEquals(second, await(caller.command(ID, "once", " l 0")).reply);
+        });
+  }
+
+  @Test
+  void expired_keys_leave_the_log_and_younger_ones_stay() {
+    assertCaught(
+        Mutant.YOUNG_KEYS_REMOVED,
+        mutant -> {
+          start(mutant, MachineWatch::expireKeysSoon);
+          await(caller.command(ID, "once", " k 0"));
+          pass(1_800);
+          String young = await(caller.command(ID, "once", " l 0")).reply;
+          assertEquals(2, keysInLog());
+          pass(700);
+          assertEquals(young, await(caller.command(ID, "once", " l 0")).reply);
+          assertEquals(null, await(caller.command(ID, "once", " k 1")).error);
+          pass(4_000);
+          clean(leader());
+          assertEquals(0, keysInLog());
+        });
+  }
+
+  private long keysInLog() {
+    long keys = 0;
+    for (long next = 0; next < sim.machines.history(ID).end(); ) {
+      List<ReplicaResponse> got = new ArrayList<>();
+      sim.askReplica(
+          0, leader().id, FetchRequest.reader(partition, -1, next, 0, 1 << 20), got::add);
+      sim.machines.until(() -> !got.isEmpty());
+      for (RecordBatch batch : RecordBatches.list(((FetchResponse) got.get(0)).records())) {
+        keys +=
+            batch.records().stream()
+                .filter(it -> MachineMutants.isKey(it) && it.value() != null)
+                .count();
+        next = batch.nextOffset();
+      }
+    }
+    return keys;
   }
 
   private void upgrade(Node node) {

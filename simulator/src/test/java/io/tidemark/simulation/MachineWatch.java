@@ -27,6 +27,7 @@ final class MachineWatch implements Workload {
   static final String TOPIC = TopicName.MACHINES + "tags";
   static final int MACHINES = 4;
 
+  final KeyAges keyAges;
   private final Simulation sim;
   private final Map<Integer, MachineHistory> histories = new HashMap<>();
   private final List<MachineCaller> callers = new ArrayList<>();
@@ -53,6 +54,7 @@ final class MachineWatch implements Workload {
 
   MachineWatch(Simulation sim) {
     this.sim = sim;
+    this.keyAges = new KeyAges(sim);
   }
 
   /** Before the nodes start. The journal has the same sessions and fetches. */
@@ -67,6 +69,17 @@ final class MachineWatch implements Workload {
         settings
             .withSnapshots(150, random.oneOf(List.of(12, 12, 1_000)))
             .withMaxInMemory(random.oneOf(List.of(1, MACHINES)));
+    if (sim.mix.has(Trait.MACHINES)) {
+      settings = settings.withKeyHashBits(random.oneOf(List.of(1, settings.keyHashBits())));
+      if (random.below(2) == 0) {
+        expireKeysSoon();
+      }
+    }
+  }
+
+  void expireKeysSoon() {
+    keyAges.areShort = true;
+    settings = settings.withIdempotencyMs(KeyAges.SHORT_RETENTION_MS);
   }
 
   @Override
@@ -242,7 +255,7 @@ final class MachineWatch implements Workload {
   private MachineHistory newHistory(PartitionId id) {
     LogOracle log = sim.invariants.partition(id).oracle();
     log.onRestart = histories::clear;
-    return new MachineHistory(log);
+    return new MachineHistory(log, keyAges);
   }
 
   /** The clients have ended with their nodes. New ones continue with the logs that are left. */

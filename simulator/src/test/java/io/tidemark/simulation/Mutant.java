@@ -177,6 +177,10 @@ enum Mutant {
   OWN_CLOCK_BELIEVED(MachineMutants.OwnClockBelieved::new, Profile.MACHINES),
   /** Any command with a used idempotency key gets the first one's reply. */
   KEY_FITS_ANY_COMMAND(MachineMutants.KeyFitsAnyCommand::new, Profile.MACHINES),
+  /** An idempotency key counts as used, because another one has its hash. */
+  KEY_HASH_TRUSTED(MachineMutants.KeyHashTrusted::new, Profile.MACHINES),
+  /** Young idempotency keys are removed with the expired ones. */
+  YOUNG_KEYS_REMOVED(MachineMutants.YoungKeysRemoved::new, Profile.MACHINES),
   /** A directory counts because it has the right ID. */
   OLD_COPY_ACCEPTED(HealingMutants.OldCopyAccepted::new, Profile.OPERATIONS),
   /** A node of another cluster counts as a member, because it knows the address. */

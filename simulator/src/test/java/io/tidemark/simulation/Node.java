@@ -222,6 +222,7 @@ final class Node {
   }
 
   void setClock(long jump, double rate) {
+    sim.machines.keyAges.clockJumped(jump);
     clockThen = Math.max(0, clock() + jump);
     clockSet = sim.now;
     clockRate = rate;

@@ -1,96 +1,119 @@
 package io.tidemark.machine.core;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.protocol.Parts;
+import io.tidemark.log.compaction.KeepFrom;
+import io.tidemark.memory.MemoryAccount;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.record.Record;
 import io.tidemark.standby.StateHost;
 import io.tidemark.standby.StateLog;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 
 /**
  * The replies to commands with an idempotency key (M7). A key belongs to its first command (M20).
- * The heap has only that command's digest. If a retry has other bytes, the command is read from the
- * log.
+ * Commands and replies stay in the log, and the heap has only a {@link KeyIndex}.
+ *
+ * <p>Invariant: a key leaves the index, and then the log, only by a committed record.
  */
 final class IdempotencyKeys {
-  private static final long MAX_BYTES = 128 << 20;
+  private static final int PERIODS_PER_RETENTION = 64;
+  private static final long MIN_PERIOD_MS = 1_000;
 
-  /** About what an entry takes in the heap besides its bytes. */
-  private static final int ENTRY_BYTES = 200;
+  /** Consecutive keys, which one record removes when all of them have expired. */
+  private static final class Period {
+    private final long firstMs;
+    private long latestMs;
+    private long endOffset;
 
-  private static final int MAX_EXPIRED_AT_ONCE = 2_000;
+    Period(long firstMs) {
+      this.firstMs = firstMs;
+    }
+  }
 
-  /**
-   * @param reply null for a tombstone
-   */
-  private record Kept(long offset, long usedMs, long digest, ByteBuffer reply) {}
-
-  /** The oldest first. */
-  private final Map<ByteBuffer, Kept> committed = new LinkedHashMap<>();
-
-  private final Map<ByteBuffer, Kept> uncommitted = new HashMap<>();
   private final MachineLogic<?> logic;
   private final StateHost host;
   private final Stopwatch stopwatch;
-  private final FirstCommands firstCommands;
-  private long bytes;
+  private final MemoryAccount memory;
+  private final KeyIndex index;
+  private final KeySearches searches;
 
-  IdempotencyKeys(MachineLogic<?> logic, StateHost host, Stopwatch stopwatch) {
+  /** The oldest first. */
+  private final Deque<Period> periods = new ArrayDeque<>();
+
+  /** The values of their records, by name. They do not expire, so a key has at most one. */
+  private final Map<ByteBuffer, ByteBuffer> uncommitted = new HashMap<>();
+
+  private boolean isRemoving;
+
+  IdempotencyKeys(MachineLogic<?> logic, StateHost host, Stopwatch stopwatch, UUID salt) {
     this.logic = logic;
     this.host = host;
     this.stopwatch = stopwatch;
-    this.firstCommands = new FirstCommands(host);
+    this.memory = host.memory(MemoryUse.KEYS);
+    this.index = new KeyIndex(salt, logic.settings().keyHashBits());
+    this.searches = new KeySearches(host, index);
   }
 
   void apply(Record record) {
-    Kept old = committed.remove(record.key());
-    bytes -= old == null ? 0 : bytesOf(record.key(), old.reply());
-    if (record.value() != null) {
-      KeyRecord use = KeyRecord.read(record.value());
-      stopwatch.applied(use.usedMs());
-      ByteBuffer reply = use.reply();
-      committed.put(
-          Parts.copyOf(record.key()), new Kept(record.offset(), use.usedMs(), use.digest(), reply));
-      bytes += bytesOf(record.key(), reply);
+    if (record.value() == null) {
+      long below = KeepFrom.of(record);
+      index.removeBelow(below);
+      periods.removeIf(it -> it.endOffset <= below);
+      isRemoving = false;
+    } else {
+      add(KeyRecord.read(record.value()), record.offset());
     }
-    uncommitted.computeIfPresent(
-        record.key(), (key, kept) -> kept.offset() == record.offset() ? null : kept);
+    memory.set(index.bytes());
   }
 
-  private static long bytesOf(ByteBuffer key, ByteBuffer reply) {
-    return (long) ENTRY_BYTES + key.remaining() + reply.remaining();
-  }
-
-  private Kept newest(ByteBuffer key) {
-    return uncommitted.getOrDefault(key, committed.get(key));
-  }
-
-  boolean isUsed(ByteBuffer key) {
-    Kept kept = newest(key);
-    return kept != null && kept.reply() != null;
+  private void add(KeyRecord use, long offset) {
+    stopwatch.applied(use.usedMs());
+    index.add(use.name(), offset);
+    if (!uncommitted.isEmpty()) {
+      uncommitted.remove(use.name());
+    }
+    long periodMs = Math.max(MIN_PERIOD_MS, retentionMs() / PERIODS_PER_RETENTION);
+    if (periods.isEmpty() || use.usedMs() - periods.getLast().firstMs >= periodMs) {
+      periods.add(new Period(use.usedMs()));
+    }
+    Period period = periods.getLast();
+    period.latestMs = Math.max(period.latestMs, use.usedMs());
+    period.endOffset = offset + 1;
   }
 
   /**
-   * Returns the first reply of a used key, or null while the call must wait.
-   *
-   * @throws CallFailure when the key belongs to another command
+   * Returns false if a command with this key may run. Otherwise ask {@link #replyTo}. It starts the
+   * reads that this needs.
    */
-  ByteBuffer replyTo(MachineCall call, ByteBuffer key) {
-    Kept kept = newest(key);
-    if (kept.digest() == KeyRecord.digestOf(call.message())) {
-      return kept.reply();
+  boolean mayBeUsed(ByteBuffer name) {
+    if (uncommitted.containsKey(name)) {
+      return true;
     }
-    KeyRecord use = firstCommands.find(kept.offset());
+    KeySearches.Result found = searches.find(name);
+    return found == null
+        || found.error() != ErrorCode.NONE
+        || (found.use() != null && !hasExpired(found.use().usedMs()));
+  }
+
+  /**
+   * Returns the first reply of a key that {@link #mayBeUsed}, or null while the call must wait.
+   *
+   * @throws CallFailure when the key belongs to another command, or its record is unreadable
+   */
+  ByteBuffer replyTo(MachineCall call, ByteBuffer name) {
+    KeyRecord use = lastUse(name);
     if (use == null) {
       return null;
     }
     Payload first = use.command();
-    if (first != null && isSame(first, call.message())) {
-      return kept.reply();
+    if (use.hasBytesOf(call.message()) || (first != null && isSame(first, call.message()))) {
+      return use.reply();
     }
     throw new CallFailure(
         ErrorCode.IDEMPOTENCY_KEY_REUSED,
@@ -102,6 +125,20 @@ final class IdempotencyKeys {
                     : first.type()));
   }
 
+  private KeyRecord lastUse(ByteBuffer name) {
+    if (uncommitted.containsKey(name)) {
+      return KeyRecord.read(uncommitted.get(name));
+    }
+    KeySearches.Result found = searches.find(name);
+    if (found != null && found.error() != ErrorCode.NONE) {
+      throw new CallFailure(
+          ErrorCode.MACHINE_UNAVAILABLE,
+          "an earlier command may have run with its idempotency key, and the leader cannot read that from its log: %s. Repeat the command later, with the same key"
+              .formatted(found.error()));
+    }
+    return found == null ? null : found.use();
+  }
+
   private boolean isSame(Payload first, Payload again) {
     try {
       return CallFailure.guarded(() -> logic.isSameCommand(first, again));
@@ -111,11 +148,8 @@ final class IdempotencyKeys {
   }
 
   void requireRoom() {
-    if (bytes >= MAX_BYTES) {
-      throw new CallFailure(
-          ErrorCode.MACHINE_UNAVAILABLE,
-          "its partition already keeps %d idempotency keys in %d MiB; lower withIdempotencyRetention, and raise the version"
-              .formatted(committed.size(), MAX_BYTES >> 20));
+    if (!memory.hasRoom(Long.BYTES * (uncommitted.size() + 1L))) {
+      throw new CallFailure(ErrorCode.MEMORY_FULL, memory.refusal());
     }
   }
 
@@ -123,44 +157,52 @@ final class IdempotencyKeys {
    * @param room the bytes that the command's group can still take
    * @return the room that is left
    */
-  long append(ByteBuffer key, Payload command, ByteBuffer reply, long room, StateLog log) {
+  long append(ByteBuffer name, Payload command, ByteBuffer reply, long room, StateLog log) {
     long left = room - 3L * command.type().length() - command.bytes().remaining();
-    KeyRecord use =
-        new KeyRecord(
-            stopwatch.read(), KeyRecord.digestOf(command), reply, left < 0 ? null : command);
-    long offset = log.append(key, use.value(), MachineRecords.ALONE, null);
-    uncommitted.put(key, new Kept(offset, use.usedMs(), use.digest(), reply));
+    KeyRecord use = new KeyRecord(name, stopwatch.read(), reply, 0, command);
+    ByteBuffer value = (left < 0 ? use.withDigestOnly() : use).value();
+    log.append(KeyRecord.KEY, value, KeyRecord.HEADERS, null);
+    uncommitted.put(name, value);
     return left < 0 ? room : left;
   }
 
   /** On the stopwatch. */
   long nextExpiry() {
-    return committed.isEmpty() ? Stopwatch.NEVER : expiryOf(committed.values().iterator().next());
+    return periods.isEmpty() ? Stopwatch.NEVER : periods.getFirst().latestMs + retentionMs();
   }
 
-  private long expiryOf(Kept kept) {
+  private boolean hasExpired(long usedMs) {
+    return stopwatch.read() > usedMs + retentionMs();
+  }
+
+  private long retentionMs() {
     // Another release may have promised its callers a longer time.
     long ms =
         Math.max(logic.settings().idempotencyMs(), host.hosting().retention().idempotencyMs());
-    return kept.usedMs() + Math.min(ms, Stopwatch.NEVER / 2);
+    return Math.min(ms, Stopwatch.NEVER / 2);
   }
 
-  void timePassed(StateLog log) {
-    firstCommands.timePassed();
-    int left = MAX_EXPIRED_AT_ONCE;
-    for (Map.Entry<ByteBuffer, Kept> each : committed.entrySet()) {
-      if (stopwatch.read() <= expiryOf(each.getValue()) || left-- == 0) {
-        return;
+  void timePassed() {
+    searches.timePassed();
+  }
+
+  void removeExpired(StateLog log) {
+    long below = 0;
+    for (Period period : periods) {
+      if (!hasExpired(period.latestMs)) {
+        break;
       }
-      if (!uncommitted.containsKey(each.getKey())) {
-        long offset = log.append(each.getKey(), null, List.of(), null);
-        uncommitted.put(each.getKey(), new Kept(offset, 0, 0, null));
-        log.endGroup();
-      }
+      below = period.endOffset;
+    }
+    if (below > 0 && !isRemoving) {
+      isRemoving = true;
+      log.append(KeyRecord.KEY, null, List.of(KeepFrom.header(below)), null);
+      log.endGroup();
     }
   }
 
   void stepDown() {
     uncommitted.clear();
+    isRemoving = false;
   }
 }

@@ -1,25 +1,50 @@
 package io.tidemark.machine.core;
 
-import io.tidemark.protocol.Parts;
+import io.tidemark.common.Header;
+import io.tidemark.log.compaction.KeepFrom;
 import io.tidemark.record.NewerVersionException;
 import io.tidemark.stream.FieldReader;
 import io.tidemark.stream.FieldWriter;
+import io.tidemark.stream.StreamLink;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.List;
 
 /**
  * The use of an idempotency key, as it is in the log.
  *
+ * @param name see {@link #nameOf}
  * @param usedMs on the partition's {@code Stopwatch}
- * @param digest of the command's bytes
+ * @param digest of the bytes of a command that is null here; otherwise 0
  * @param command null if it did not fit beside its events
  */
-record KeyRecord(long usedMs, long digest, ByteBuffer reply, Payload command) {
+record KeyRecord(ByteBuffer name, long usedMs, ByteBuffer reply, long digest, Payload command) {
   static final char KIND = 'i';
+
+  /**
+   * All uses share it, and replace nothing. So the cleaner needs no memory for them, and one record
+   * with a {@link KeepFrom} and no value removes any number.
+   */
+  static final ByteBuffer KEY = MachineRecords.key(KIND, "", "").asReadOnlyBuffer();
+
+  static final List<Header> HEADERS = List.of(new StreamLink(-1, 0).header(), KeepFrom.header(0));
   private static final int VERSION = 1;
 
-  static long digestOf(Payload command) {
+  /** The machine's ID and the key; null for a call without a key. No ID contains a zero. */
+  static ByteBuffer nameOf(MachineCall call) {
+    return call.key().isEmpty() ? null : MachineRecords.key(call.id() + "\0" + call.key());
+  }
+
+  KeyRecord withDigestOnly() {
+    return new KeyRecord(name, usedMs, reply, digestOf(command), null);
+  }
+
+  boolean hasBytesOf(Payload other) {
+    return command == null ? digest == digestOf(other) : command.equals(other);
+  }
+
+  private static long digestOf(Payload command) {
     try {
       MessageDigest sha = MessageDigest.getInstance("SHA-256");
       sha.update(command.end(new FieldWriter()));
@@ -30,18 +55,20 @@ record KeyRecord(long usedMs, long digest, ByteBuffer reply, Payload command) {
   }
 
   ByteBuffer value() {
-    FieldWriter out = new FieldWriter().number(VERSION).number(usedMs).number(digest).bytes(reply);
+    FieldWriter out =
+        new FieldWriter().number(VERSION).bytes(name).number(usedMs).bytes(reply).number(digest);
     return command == null ? out.toBuffer() : command.end(out);
   }
 
-  /** The command is a view of the value. */
+  /** The buffers are views of the value. */
   static KeyRecord read(ByteBuffer value) {
     FieldReader in = new FieldReader(value);
     NewerVersionException.check("idempotency key", (int) in.number(), VERSION);
     return new KeyRecord(
+        in.bytes(),
         in.number(),
+        in.bytes(),
         in.number(),
-        Parts.copyOf(in.bytes()),
         in.rest().hasRemaining() ? Payload.read(in) : null);
   }
 }

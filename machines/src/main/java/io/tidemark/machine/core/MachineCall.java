@@ -63,7 +63,7 @@ public record MachineCall(Operation operation, String id, String key, Payload me
   /**
    * @throws IllegalArgumentException when the bytes are no call
    */
-  static MachineCall decode(ByteBuffer bytes) {
+  public static MachineCall decode(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);
     NewerVersionException.check("call to a machine", (int) in.number(), VERSION);
     long operation = in.number();

@@ -65,7 +65,7 @@ public final class MachineHost<S> implements ReplicatedState {
     this.succession = new Succession(logic, host, store, problems);
     this.stopwatch = new Stopwatch(host);
     this.timers = new MachineTimers(stopwatch);
-    this.keys = new IdempotencyKeys(logic, host, stopwatch);
+    this.keys = new IdempotencyKeys(logic, host, stopwatch, salt);
   }
 
   @Override
@@ -136,9 +136,8 @@ public final class MachineHost<S> implements ReplicatedState {
       if (call.operation() != MachineCall.Operation.HANDLE) {
         return due.change(call);
       }
-      ByteBuffer key =
-          call.key().isEmpty() ? null : MachineRecords.key(KeyRecord.KIND, call.id(), call.key());
-      if (key != null && keys.isUsed(key)) {
+      ByteBuffer key = KeyRecord.nameOf(call);
+      if (key != null && keys.mayBeUsed(key)) {
         return keys.replyTo(call, key);
       }
       if (host.holdsWork() && logic.name().equals(JOBS)) {
@@ -177,7 +176,11 @@ public final class MachineHost<S> implements ReplicatedState {
   @Override
   public void prefetch(ByteBuffer command) {
     try {
-      newest(decode(command).id());
+      MachineCall call = decode(command);
+      ByteBuffer key = KeyRecord.nameOf(call);
+      if (key == null || !keys.mayBeUsed(key)) {
+        newest(call.id());
+      }
     } catch (CallFailure e) {
       // The command fails when it is its turn.
     }
@@ -326,12 +329,13 @@ public final class MachineHost<S> implements ReplicatedState {
   @Override
   public void timePassed() {
     store.timePassed();
+    keys.timePassed();
     problems.timePassed();
     succession.timePassed();
     if (log == null || log.isBusy()) {
       return;
     }
-    keys.timePassed(log);
+    keys.removeExpired(log);
     // The locks of the lost cluster must expire in a rehearsal, too.
     boolean isHeld = host.holdsWork() && !TopicName.LOCKS.equals(TopicName.MACHINES + logic.name());
     if (host.diskFull() == null && !isHeld) {

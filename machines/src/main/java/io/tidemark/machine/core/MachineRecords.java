@@ -19,7 +19,7 @@ public final class MachineRecords {
 
   private static final String SNAPSHOT = "tidemark.snapshot";
 
-  /** For a timer or a key: a stream of one record, which a replica can read back by its offset. */
+  /** For a timer: a stream of one record, which a replica can read back by its offset. */
   static final List<Header> ALONE = List.of(new StreamLink(-1, 0).header());
 
   /** A snapshot in one record, which replaces all before it. */

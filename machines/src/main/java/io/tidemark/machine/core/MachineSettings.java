@@ -7,25 +7,39 @@ package io.tidemark.machine.core;
  * @param idempotencyMs how long the reply of an idempotency key is kept
  * @param snapshotBytes a snapshot needs at least this size of events since the last one
  * @param chunkBytes a larger state is serialized on another thread, and written in such chunks
+ * @param keyHashBits of idempotency keys; simulations take few, so that keys collide
  */
 public record MachineSettings(
-    int version, int maxInMemory, long idempotencyMs, int snapshotBytes, int chunkBytes) {
+    int version,
+    int maxInMemory,
+    long idempotencyMs,
+    int snapshotBytes,
+    int chunkBytes,
+    int keyHashBits) {
   public static final MachineSettings DEFAULT =
-      new MachineSettings(1, 100_000, 86_400_000, 4 << 10, 128 << 10);
+      new MachineSettings(1, 100_000, 86_400_000, 4 << 10, 128 << 10, KeyIndex.HASH_BITS);
 
   public MachineSettings withVersion(int other) {
-    return new MachineSettings(other, maxInMemory, idempotencyMs, snapshotBytes, chunkBytes);
+    return new MachineSettings(
+        other, maxInMemory, idempotencyMs, snapshotBytes, chunkBytes, keyHashBits);
   }
 
   public MachineSettings withMaxInMemory(int other) {
-    return new MachineSettings(version, other, idempotencyMs, snapshotBytes, chunkBytes);
+    return new MachineSettings(
+        version, other, idempotencyMs, snapshotBytes, chunkBytes, keyHashBits);
   }
 
   public MachineSettings withIdempotencyMs(long other) {
-    return new MachineSettings(version, maxInMemory, other, snapshotBytes, chunkBytes);
+    return new MachineSettings(version, maxInMemory, other, snapshotBytes, chunkBytes, keyHashBits);
+  }
+
+  public MachineSettings withKeyHashBits(int other) {
+    return new MachineSettings(
+        version, maxInMemory, idempotencyMs, snapshotBytes, chunkBytes, other);
   }
 
   public MachineSettings withSnapshots(int afterBytes, int inChunksOf) {
-    return new MachineSettings(version, maxInMemory, idempotencyMs, afterBytes, inChunksOf);
+    return new MachineSettings(
+        version, maxInMemory, idempotencyMs, afterBytes, inChunksOf, keyHashBits);
   }
 }
