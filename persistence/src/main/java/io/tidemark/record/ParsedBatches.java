@@ -48,6 +48,11 @@ public final class ParsedBatches {
     return new ParsedBatches(buffer.flip(), stamped);
   }
 
+  /** Like {@link #stamp}, but changes the batch's own bytes. */
+  public static ParsedBatches stampInPlace(RecordBatch batch, long baseOffset, int leaderEpoch) {
+    return new ParsedBatches(batch.stamp(baseOffset, leaderEpoch), List.of(batch));
+  }
+
   /** The bytes; read them through {@link ByteBuffer#duplicate()}. */
   public ByteBuffer buffer() {
     return buffer;

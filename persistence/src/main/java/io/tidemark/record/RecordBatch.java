@@ -249,6 +249,17 @@ public final class RecordBatch {
     return new RecordBatch(copy.putLong(BASE_OFFSET, baseOffset).putInt(LEADER_EPOCH, leaderEpoch));
   }
 
+  /** Returns whether it may be changed, and keeps little else in memory. */
+  public boolean fillsItsArray() {
+    return bytes.hasArray() && bytes.array().length - sizeInBytes() < sizeInBytes() / 4;
+  }
+
+  /** Sets the offset and epoch in its own bytes, which no other view may share. */
+  ByteBuffer stamp(long baseOffset, int leaderEpoch) {
+    checkDelta();
+    return bytes.putLong(BASE_OFFSET, baseOffset).putInt(LEADER_EPOCH, leaderEpoch).duplicate();
+  }
+
   /** Returns the batch with the leader's time as the timestamp of all records (KIP-32). */
   public RecordBatch withLogAppendTime(long timestamp) {
     return withTime(attributes() | LOG_APPEND_TIME_BIT, timestamp);

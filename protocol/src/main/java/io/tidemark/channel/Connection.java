@@ -129,6 +129,11 @@ public final class Connection implements ChannelLoop.Selectable {
     }
   }
 
+  /** To be called before {@link #open}. */
+  void readInto(FramePool frames) {
+    inbox.takeArraysFrom(frames::take);
+  }
+
   /** Ends the greeting. The connection moves to the other loop after the current read. */
   void open(ChannelLoop serving, Handler next, int maxFrameBytes) {
     cancelDeadline.run();

@@ -11,6 +11,8 @@ import akka.actor.typed.ExtensionId;
 import akka.actor.typed.javadsl.Adapter;
 import akka.pattern.Patterns;
 import com.typesafe.config.Config;
+import io.tidemark.memory.MemoryUse;
+import io.tidemark.memory.NodeMemory;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.settings.SettingsReader;
 import io.tidemark.supervision.OnFailure;
@@ -67,6 +69,7 @@ public final class DataChannels implements Extension, MessageSender {
 
   private final Address self;
   private final int maxFrameBytes;
+  private final FramePool frames;
 
   /** Null when data connections are disabled. */
   private final Connections connections;
@@ -97,12 +100,18 @@ public final class DataChannels implements Extension, MessageSender {
         system.dispatchers().lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"));
     this.background = system.dispatchers().lookup(DISPATCHER);
     this.self = system.address();
+    this.frames = new FramePool(NodeMemory.of(system).open(MemoryUse.TAIL_CACHE, "spare frames"));
     this.connections = self.hasGlobalScope() && isEnabled(config) ? Connections.get(system) : null;
     this.maxFrameBytes = ArterySettings.frameBytes(config);
     if (connections != null) {
       askers.expireOn(connections.dataLoop());
       parkedFollowers.expireOn(connections.dataLoop());
     }
+  }
+
+  /** Takes back the array of a received message. Nobody may use any part of it afterwards. */
+  public void release(byte[] frame) {
+    frames.give(frame);
   }
 
   static boolean isEnabled(Config config) {
@@ -289,6 +298,7 @@ public final class DataChannels implements Extension, MessageSender {
             maxFrameBytes,
             request -> deliver(peer, request),
             (to, reply) -> deliver(peer, to, reply));
+    connection.readInto(frames);
     connection.open(connections.dataLoop(), toPeer, maxFrameBytes);
     synchronized (routes) {
       open.put(peer, toPeer);

@@ -4,6 +4,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 
 /**
  * Splits the data from one socket into frames. Each frame has its own buffer, which its messages
@@ -26,6 +27,7 @@ final class Inbox {
   private final ByteBuffer header = ByteBuffer.allocate(Frames.LENGTH_BYTES);
   private int maxFrameBytes;
   private long received;
+  private IntFunction<byte[]> arrays = byte[]::new;
   private volatile ByteBuffer frame;
 
   /**
@@ -39,6 +41,11 @@ final class Inbox {
   /** Changes the maximum size, from the next frame on. */
   void allow(int frameBytes) {
     maxFrameBytes = frameBytes;
+  }
+
+  /** From the next frame on. The arrays may be too large, and hold anything. */
+  void takeArraysFrom(IntFunction<byte[]> source) {
+    arrays = source;
   }
 
   /** The memory of an incomplete frame. Any thread may ask. */
@@ -91,7 +98,7 @@ final class Inbox {
     }
     int capacity = (int) Math.min(length, 2 * received);
     if (frame == null) {
-      frame = ByteBuffer.allocate(capacity);
+      frame = ByteBuffer.wrap(arrays.apply(capacity)).slice(0, capacity);
     } else if (frame.capacity() < length && frame.remaining() < buffer.remaining()) {
       frame = ByteBuffer.allocate(capacity).put(frame.flip());
     }

@@ -11,10 +11,13 @@ import java.nio.ByteBuffer;
  * @param leaderEpoch the only leader epoch in which the records may be written; −1 for any. A
  *     coordinator sets it, because its decisions are valid only in their epoch
  * @param acks the condition for the answer
- * @param batches whole v2 batches with base offset 0; the leader copies them
+ * @param batches whole v2 batches with base offset 0; the leader copies them, unless they were
+ *     received
  * @param transaction the producer of a transactional batch; null otherwise
  * @param checked whether a port of the leader's process has validated the batch. It is not part of
  *     the wire format
+ * @param received whether the batches are in a received frame that only this request uses. The
+ *     leader may then change and keep them
  */
 public record ProduceRequest(
     PartitionId partition,
@@ -22,7 +25,8 @@ public record ProduceRequest(
     Acks acks,
     ByteBuffer batches,
     TransactionalProducer transaction,
-    boolean checked)
+    boolean checked,
+    boolean received)
     implements ReplicaRequest<ProduceResponse> {
 
   public ProduceRequest(
@@ -31,7 +35,7 @@ public record ProduceRequest(
       Acks acks,
       ByteBuffer batches,
       TransactionalProducer transaction) {
-    this(partition, leaderEpoch, acks, batches, transaction, false);
+    this(partition, leaderEpoch, acks, batches, transaction, false, false);
   }
 
   /** A request outside of transactions. */
@@ -45,11 +49,15 @@ public record ProduceRequest(
   }
 
   public ProduceRequest withChecked(ByteBuffer batch) {
-    return new ProduceRequest(partition, leaderEpoch, acks, batch, transaction, true);
+    return new ProduceRequest(partition, leaderEpoch, acks, batch, transaction, true, false);
   }
 
   public ProduceRequest withBatches(ByteBuffer others) {
     return new ProduceRequest(partition, leaderEpoch, acks, others, transaction);
+  }
+
+  public ProduceRequest withReceived(ByteBuffer frame) {
+    return new ProduceRequest(partition, leaderEpoch, acks, frame, transaction, false, true);
   }
 
   @Override

@@ -60,7 +60,7 @@ record WireCodec<T>(
           of('f', FetchResponse.class, WireFormat::put, WireFormat::fetchResponse)
               .with(FetchResponse::records, FetchResponse::withRecords),
           of('P', ProduceRequest.class, WireFormat::put, WireFormat::produceRequest)
-              .with(ProduceRequest::batches, ProduceRequest::withBatches),
+              .with(ProduceRequest::batches, ProduceRequest::withReceived),
           of('p', ProduceResponse.class, WireFormat::put, WireFormat::produceResponse),
           of(
               'E',

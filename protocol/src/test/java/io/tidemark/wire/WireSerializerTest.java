@@ -96,7 +96,10 @@ class WireSerializerTest {
         new ReplicaMessage.Ask(2, FetchRequest.reader(ID, 1, 2, 3, 4), probe.ref().narrow()),
         new ReplicaMessage.Reply(3, response),
         new ReplicaMessage.Reply(4, FetchResponse.failed(ErrorCode.KAFKA_STORAGE_ERROR, 1, 2)),
-        new ReplicaMessage.Ask(5, new ProduceRequest(ID, 4, Acks.ALL, bytes), probe.ref().narrow()),
+        new ReplicaMessage.Ask(
+            5,
+            new ProduceRequest(ID, 4, Acks.ALL, bytes).withReceived(bytes),
+            probe.ref().narrow()),
         new ReplicaMessage.Reply(
             6, new ProduceResponse(ErrorCode.CORRUPT_MESSAGE, -1, -1, LEADER, "why, and \u20ac")),
         new ReplicaMessage.Ask(7, new OffsetsForLeaderEpochRequest(ID, 1, 2), probe.ref().narrow()),

@@ -107,7 +107,7 @@ final class PendingProduces {
 
   void appendMarker(long token, RecordBatch marker, Step step) {
     if (requireMinInsync(token, step)) {
-      accept(token, Acks.ALL, marker, -1, step);
+      accept(token, Acks.ALL, marker, false, -1, step);
     }
   }
 
@@ -167,24 +167,28 @@ final class PendingProduces {
               .formatted(batch.producerId(), batch.baseSequence());
       fail(token, ErrorCode.NOT_ENOUGH_REPLICAS, message, step);
     } else {
-      applyTimestampRules(token, acks, batch, ask.wallClockMs(), step);
+      applyTimestampRules(write, step);
     }
   }
 
-  private void applyTimestampRules(
-      long token, Acks acks, RecordBatch batch, long wallClockMs, Step step) {
+  private void applyTimestampRules(Write write, Step step) {
+    long token = write.ask().token();
+    long wallClockMs = write.ask().wallClockMs();
+    Acks acks = write.request().acks();
+    RecordBatch batch = write.batch();
     TimestampRules rules = isr.view().topic().timestamps();
     String problem = rules.problemOf(batch, wallClockMs);
     if (problem != null) {
       fail(token, ErrorCode.INVALID_TIMESTAMP, problem, step);
     } else if (rules.logAppendTime()) {
-      accept(token, acks, batch.withLogAppendTime(wallClockMs), wallClockMs, step);
+      accept(token, acks, batch.withLogAppendTime(wallClockMs), false, wallClockMs, step);
     } else {
-      accept(token, acks, batch, -1, step);
+      accept(token, acks, batch, write.request().received(), -1, step);
     }
   }
 
-  private void accept(long token, Acks acks, RecordBatch batch, long logAppendTimeMs, Step step) {
+  private void accept(
+      long token, Acks acks, RecordBatch batch, boolean received, long logAppendTimeMs, Step step) {
     // A batch above the limit passes alone. Otherwise it could never be written.
     if ((pendingBytes > 0 && pendingBytes + batch.sizeInBytes() > settings.pendingMaxBytes())
         || forAll.size() + forLeader.size() >= MAX_WAITING) {
@@ -197,7 +201,7 @@ final class PendingProduces {
     }
     long baseOffset = gathered.endOffset();
     producers = producers.append(batch, baseOffset, leader.highWatermark());
-    gathered.add(batch);
+    gathered.add(batch, received);
     pendingBytes += batch.sizeInBytes();
     long deadline = step.now() + ACKS_TIMEOUT_NANOS;
     waitFor(

@@ -10,7 +10,7 @@ import java.util.List;
 /**
  * Batches that wait for the disk, in order. All batches that arrive during a write become one
  * event. They get their offsets while they are copied into it, so their senders' bytes never
- * change.
+ * change. Only a received batch that is an event by itself needs no copy.
  */
 public final class PendingBatches {
   /**
@@ -18,8 +18,10 @@ public final class PendingBatches {
    */
   private static final int MAX_EVENT_BYTES = 1 << 20;
 
+  private record Waiting(RecordBatch batch, boolean inPlace) {}
+
   private final int leaderEpoch;
-  private final Deque<RecordBatch> waiting = new ArrayDeque<>();
+  private final Deque<Waiting> waiting = new ArrayDeque<>();
 
   /** The offset of the first waiting batch. */
   private long baseOffset;
@@ -44,7 +46,14 @@ public final class PendingBatches {
    * @param batch a validated batch, which nobody modifies
    */
   public void add(RecordBatch batch) {
-    waiting.add(batch);
+    add(batch, false);
+  }
+
+  /**
+   * @param received whether nobody else has its bytes
+   */
+  public void add(RecordBatch batch, boolean received) {
+    waiting.add(new Waiting(batch, received && batch.fillsItsArray()));
     endOffset += batch.lastOffsetDelta() + 1L;
   }
 
@@ -55,13 +64,17 @@ public final class PendingBatches {
   /** Returns the batches for the next event. At least one must be waiting. */
   public ParsedBatches take() {
     List<RecordBatch> parts = new ArrayList<>();
+    boolean inPlace = waiting.element().inPlace();
     int bytes = 0;
     while (!waiting.isEmpty()
-        && (bytes == 0 || bytes + waiting.peek().sizeInBytes() <= MAX_EVENT_BYTES)) {
-      bytes += waiting.peek().sizeInBytes();
-      parts.add(waiting.poll());
+        && (bytes == 0 || bytes + waiting.peek().batch().sizeInBytes() <= MAX_EVENT_BYTES)) {
+      bytes += waiting.peek().batch().sizeInBytes();
+      parts.add(waiting.poll().batch());
     }
-    ParsedBatches event = ParsedBatches.stamp(parts, baseOffset, leaderEpoch);
+    ParsedBatches event =
+        inPlace && parts.size() == 1
+            ? ParsedBatches.stampInPlace(parts.get(0), baseOffset, leaderEpoch)
+            : ParsedBatches.stamp(parts, baseOffset, leaderEpoch);
     baseOffset = event.list().get(parts.size() - 1).nextOffset();
     return event;
   }

@@ -2,6 +2,7 @@ package io.tidemark.replication;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Compression;
@@ -46,6 +47,19 @@ class PendingBatchesTest {
     assertNotSame(kept.array(), event.buffer().array());
     assertStamped(event, 40);
     assertEquals(produced(), kept);
+  }
+
+  @Test
+  void a_received_batch_is_not_copied_unless_it_would_keep_a_larger_frame() {
+    ByteBuffer frame = ByteBuffer.allocate(produced().remaining()).put(produced()).flip();
+    gathered.add(RecordBatch.at(frame, 0), true);
+    ParsedBatches event = gathered.take();
+    assertSame(frame.array(), event.buffer().array());
+    assertStamped(event, 40);
+
+    ByteBuffer padded = ByteBuffer.allocate(1 << 10).put(produced()).flip();
+    gathered.add(RecordBatch.at(padded, 0), true);
+    assertNotSame(padded.array(), gathered.take().buffer().array());
   }
 
   @Test

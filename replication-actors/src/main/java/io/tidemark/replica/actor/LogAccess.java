@@ -5,6 +5,7 @@ import akka.actor.typed.ChildFailed;
 import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Terminated;
 import akka.actor.typed.javadsl.ActorContext;
+import io.tidemark.channel.DataChannels;
 import io.tidemark.clock.actor.ClusterClock;
 import io.tidemark.log.BatchFinder;
 import io.tidemark.log.BatchReader;
@@ -64,6 +65,7 @@ public final class LogAccess {
   private final BatchReader reader;
   private final BatchFinder finder;
   private final TailCache cache;
+  private final FetchedFrame fetched;
   private final Executor blocking;
   private final Executor forClients;
   private final Supplier<String> diskFull;
@@ -86,6 +88,7 @@ public final class LogAccess {
     this.reader = new BatchReader(place.source(), persistenceId);
     this.finder = new BatchFinder(place.source(), persistenceId);
     this.cache = new TailCache(place.cacheBudget());
+    this.fetched = new FetchedFrame(DataChannels.get(context.getSystem())::release);
     this.diskFull = place.diskFull();
     this.clock = ClusterClock.get(context.getSystem());
     this.freeBytes = place.freeBytes();
@@ -119,6 +122,10 @@ public final class LogAccess {
     return new ReplicaInput.Disk(freeBytes.getAsLong(), diskFull.get());
   }
 
+  FetchedFrame fetched() {
+    return fetched;
+  }
+
   void recovered(LogState recovered) {
     state = recovered;
   }
@@ -141,7 +148,9 @@ public final class LogAccess {
   /** The event in flight is durable, so its records can be read. */
   public void persisted(LogState after) {
     state = after;
-    if (writing instanceof LogEvent.BatchesAppended appended) {
+    if (writing instanceof LogEvent.BatchesAppended appended && fetched.release(appended)) {
+      cache.clear();
+    } else if (writing instanceof LogEvent.BatchesAppended appended) {
       cache.append(appended.content().list(), System.nanoTime());
     } else if (writing instanceof LogEvent.LogTruncated) {
       cache.truncate(state.endOffset());
@@ -160,6 +169,7 @@ public final class LogAccess {
 
   /** Returns the batches if they are in memory; otherwise null. */
   public ByteBuffer cached(long from, long limit, int maxBytes) {
+    fetched.read(System.nanoTime());
     // The cache may still have batches that a pass has replaced.
     return from < state.cleaning().highWatermark() ? null : cache.read(from, limit, maxBytes);
   }

@@ -17,6 +17,7 @@ import io.tidemark.common.IsolationLevel;
 import io.tidemark.log.LogDamage;
 import io.tidemark.log.PartitionLog;
 import io.tidemark.log.compaction.CleanerProgress;
+import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
@@ -136,6 +137,9 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private final ActorRef<ReplicaMessage.ControllerAnswered> controllerAnswers;
 
   private boolean removed;
+
+  /** Not for internal topics: their records are pushed, and read on each replica. */
+  private boolean reusesFrames;
 
   /** Whether the broker has ordered the stop, or has been told of the failure. */
   private boolean isStopKnown;
@@ -273,6 +277,9 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   }
 
   private Behavior<ReplicaMessage> onReply(ReplicaMessage.Reply reply) {
+    if (reusesFrames && reply.response() instanceof FetchResponse fetched) {
+      log.fetched().received(fetched.records(), System.nanoTime());
+    }
     return run(new ReplicaInput.Answered(reply.requestId(), reply.response()));
   }
 
@@ -331,6 +338,8 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     }
     node.running().applies(partition, take.view().topic());
 
+    reusesFrames = !take.view().topic().internal();
+    log.fetched().viewChanged();
     wakeUps.all();
     node.broker().tell(new ViewTaken(partition, take.view()));
     run(new ReplicaInput.ViewChanged(take.view()));
