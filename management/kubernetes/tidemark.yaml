@@ -67,11 +67,9 @@ spec:
               valueFrom:
                 fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
             # The other half of the memory is for network buffers and the page cache.
-            # A JVM whose heap is full ends, so that the other nodes take over at once.
             - name: JDK_JAVA_OPTIONS
               value: >-
                 -XX:MaxRAMPercentage=50
-                -XX:+ExitOnOutOfMemoryError
                 -Dtidemark.management.principal=operator
                 -Dakka.management.http.bind-hostname=0.0.0.0
           args:

@@ -161,6 +161,7 @@ class SourcesTest {
         Set.of(
             "supervision.Supervisor",
             // Their pools replace a thread that has failed.
+            "dispatch.ElasticPool",
             "journal.SegmentSnapshotStore",
             "journal.StorageThreads",
             "kafka.admin.LogDirRequests",

@@ -1,6 +1,7 @@
 package io.tidemark.client;
 
 import io.tidemark.common.Acl;
+import io.tidemark.dispatch.ElasticPool;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
 import java.util.ArrayList;
@@ -15,28 +16,32 @@ import java.util.concurrent.CompletionStage;
  */
 public final class AclAdmin {
   private final MetadataClient metadata;
+  private final ElasticPool pool;
 
-  AclAdmin(MetadataClient metadata) {
+  AclAdmin(MetadataClient metadata, ElasticPool pool) {
+    this.pool = pool;
     this.metadata = metadata;
   }
 
   /** Adds up to {@value Acl#MAX_PER_MESSAGE} rules in one step. Existing ones are ignored. */
   public CompletionStage<Void> create(List<Acl> acls) {
-    return metadata
-        .require(null, new ControllerRequest.AlterAcls(acls, List.of()))
-        .thenApply(done -> null);
+    return pool.deliver(
+        metadata
+            .require(null, new ControllerRequest.AlterAcls(acls, List.of()))
+            .thenApply(done -> null));
   }
 
   /** Deletes up to {@value Acl#MAX_PER_MESSAGE} rules in one step. Unknown ones are ignored. */
   public CompletionStage<Void> delete(List<Acl> acls) {
-    return metadata
-        .require(null, new ControllerRequest.AlterAcls(List.of(), acls))
-        .thenApply(done -> null);
+    return pool.deliver(
+        metadata
+            .require(null, new ControllerRequest.AlterAcls(List.of(), acls))
+            .thenApply(done -> null));
   }
 
   /** All rules, sorted by principal. */
   public CompletionStage<List<Acl>> list() {
-    return list(new ArrayList<>());
+    return pool.deliver(list(new ArrayList<>()));
   }
 
   private CompletionStage<List<Acl>> list(List<Acl> known) {

@@ -5,6 +5,7 @@ import io.tidemark.common.BackupCheck;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.common.BackupStatus;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.dispatch.ElasticPool;
 import io.tidemark.protocol.BackupTask;
 import io.tidemark.protocol.BackupTask.Kind;
 import io.tidemark.protocol.ControllerRequest;
@@ -25,7 +26,7 @@ import java.util.function.Consumer;
  *
  * <p>All calls fail with {@link BackupException}. They have no time limit as long as the controller
  * answers. The work goes on when the client stops, and the same call then waits for it again. A
- * {@code progress} function is called about ten times a second, and must not block.
+ * {@code progress} function is called about ten times a second.
  */
 public final class BackupAdmin {
 
@@ -33,8 +34,10 @@ public final class BackupAdmin {
       CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
 
   private final MetadataClient metadata;
+  private final ElasticPool pool;
 
-  BackupAdmin(MetadataClient metadata) {
+  BackupAdmin(MetadataClient metadata, ElasticPool pool) {
+    this.pool = pool;
     this.metadata = metadata;
   }
 
@@ -46,7 +49,8 @@ public final class BackupAdmin {
    * {@code progress} gets, and {@link #status}, then name that partition.
    */
   public CompletionStage<Backup> take(Consumer<BackupProgress> progress) {
-    return run(new BackupTask(Kind.TAKE, ""), progress).thenApply(it -> it.backups().get(0));
+    return pool.deliver(
+        run(new BackupTask(Kind.TAKE, ""), progress).thenApply(it -> it.backups().get(0)));
   }
 
   /**
@@ -55,7 +59,8 @@ public final class BackupAdmin {
    * @param url empty for the cluster's own store
    */
   public CompletionStage<List<Backup>> list(String url) {
-    return run(new BackupTask(Kind.LIST, url), progress -> {}).thenApply(BackupTaskState::backups);
+    return pool.deliver(
+        run(new BackupTask(Kind.LIST, url), progress -> {}).thenApply(BackupTaskState::backups));
   }
 
   /**
@@ -65,7 +70,8 @@ public final class BackupAdmin {
    * @param url empty for the cluster's own store
    */
   public CompletionStage<BackupCheck> verify(String url, Consumer<BackupProgress> progress) {
-    return run(new BackupTask(Kind.VERIFY, url), progress).thenApply(BackupTaskState::check);
+    return pool.deliver(
+        run(new BackupTask(Kind.VERIFY, url), progress).thenApply(BackupTaskState::check));
   }
 
   /**
@@ -76,7 +82,7 @@ public final class BackupAdmin {
    * #finishRestore}.
    */
   public CompletionStage<Backup> restore(Restore restore, Consumer<BackupProgress> progress) {
-    return run(restore.task(), progress).thenApply(it -> it.backups().get(0));
+    return pool.deliver(run(restore.task(), progress).thenApply(it -> it.backups().get(0)));
   }
 
   /**
@@ -85,7 +91,7 @@ public final class BackupAdmin {
    * deleted.</b> Fails while a restore runs.
    */
   public CompletionStage<Void> finishRestore() {
-    return require(new ControllerRequest.FinishRestore()).thenApply(done -> null);
+    return pool.deliver(require(new ControllerRequest.FinishRestore()).thenApply(done -> null));
   }
 
   /**
@@ -94,13 +100,15 @@ public final class BackupAdmin {
    * directories.
    */
   public CompletionStage<Void> cancelRestore() {
-    return run(new BackupTask(Kind.CANCEL_RESTORE, ""), progress -> {}).thenApply(done -> null);
+    return pool.deliver(
+        run(new BackupTask(Kind.CANCEL_RESTORE, ""), progress -> {}).thenApply(done -> null));
   }
 
   /** Whether backups are on, and how old the last complete one is. */
   public CompletionStage<BackupStatus> status() {
-    return require(new ControllerRequest.DescribeBackups())
-        .thenApply(it -> ((ControllerResponse.BackupsDescribed) it).status());
+    return pool.deliver(
+        require(new ControllerRequest.DescribeBackups())
+            .thenApply(it -> ((ControllerResponse.BackupsDescribed) it).status()));
   }
 
   private CompletionStage<BackupTaskState> run(BackupTask task, Consumer<BackupProgress> progress) {
@@ -125,7 +133,7 @@ public final class BackupAdmin {
     private void poll() {
       Backup after = backups.isEmpty() ? null : backups.get(backups.size() - 1);
       require(new ControllerRequest.RunBackupTask(id, task, after))
-          .thenAccept(it -> answered((BackupTaskState) it))
+          .thenAcceptAsync(it -> answered((BackupTaskState) it), pool)
           .exceptionally(
               failure -> {
                 result.completeExceptionally(failure);

@@ -9,6 +9,7 @@ import akka.stream.RestartSettings;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.ConsumerActor.Commits;
 import io.tidemark.client.internal.FetchMemory;
+import io.tidemark.dispatch.ElasticPool;
 import io.tidemark.supervision.OnFailure;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -185,11 +186,13 @@ public final class Consumer {
                   .atShutdown()
                   .addConsumer(() -> ref.tell(new ConsumerActor.SystemStops()), ended));
     }
-    return new RunningConsumer(actor, ended);
+    return new RunningConsumer(actor, ended, settings.client().pool());
   }
 
   private record RunningConsumer(
-      CompletionStage<ActorRef<ConsumerActor.Command>> actor, CompletableFuture<Done> ended)
+      CompletionStage<ActorRef<ConsumerActor.Command>> actor,
+      CompletableFuture<Done> ended,
+      ElasticPool pool)
       implements Control {
 
     @Override
@@ -197,18 +200,18 @@ public final class Consumer {
       CompletableFuture<Done> stopped = new CompletableFuture<>();
       ended.thenAccept(stopped::complete);
       actor.thenAccept(ref -> ref.tell(new ConsumerActor.Stop(stopped)));
-      return stopped;
+      return pool.deliver(stopped);
     }
 
     @Override
     public CompletionStage<Done> shutdown() {
       actor.thenAccept(ref -> ref.tell(new ConsumerActor.Shutdown()));
-      return ended.copy();
+      return pool.deliver(ended);
     }
 
     @Override
     public CompletionStage<Done> isShutdown() {
-      return ended.copy();
+      return pool.deliver(ended);
     }
   }
 

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import akka.Done;
 import akka.actor.CoordinatedShutdown;
+import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
@@ -38,7 +39,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The actor of a consumer, which serves its stream and runs {@link GroupMember}. */
@@ -84,6 +88,10 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private record Tick() implements Command {}
 
+  /** The listener has returned, or has thrown the failure. */
+  private record Listened(Runnable next, @Nullable Throwable failure)
+      implements Command, DeadLetterSuppression {}
+
   /**
    * @param commits who commits offsets
    * @param feeds receives the partitions to read
@@ -119,6 +127,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private final Setup setup;
   private final GroupMember member;
+  private final Executor listening;
   private final TopicSearch search;
   private final String groupId;
 
@@ -165,6 +174,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     this.setup = setup;
     ConsumerSettings<?, ?> settings = setup.settings();
     this.groupId = settings.groupId();
+    this.listening = settings.client().pool().newOrderedLane();
     this.awaitsCommits = setup.commits() != Commits.NONE;
     this.descriptions = context.messageAdapter(TopicDescribed.class, Described::new);
     this.answers = context.messageAdapter(GroupAnswered.class, Answered::new);
@@ -190,6 +200,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       assignment
           .partitions()
           .forEach((partition, start) -> chosen.add(feed(partition, null, start)));
+      chosen.forEach(this::offer);
     }
     this.isGroupUsed = setup.commits() != Commits.NONE || !topics.isEmpty();
     if (isGroupUsed) {
@@ -211,6 +222,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
         .onMessage(Tick.class, this::onTick)
         .onMessage(Described.class, this::onDescribed)
         .onMessage(FeedEnded.class, this::onFeedEnded)
+        .onMessage(Listened.class, this::onListened)
         .onMessage(Stop.class, this::onStop)
         .onMessage(Shutdown.class, this::onShutdown)
         .onMessage(SystemStops.class, this::onSystemStops)
@@ -394,9 +406,9 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     } else if (effect instanceof MemberEffect.Start start) {
       start(start.partition());
     } else if (effect instanceof MemberEffect.Revoke revoke) {
-      tell(new ConsumerEvent.Revoked(end(revoke.partition())));
+      end(revoke.partition(), ConsumerEvent.Revoked::new);
     } else if (effect instanceof MemberEffect.Lost lost) {
-      tell(new ConsumerEvent.Lost(end(lost.partition())));
+      end(lost.partition(), ConsumerEvent.Lost::new);
     } else if (effect instanceof MemberEffect.Committed committed) {
       requireNonNull(commits.remove(committed.token())).complete(Done.getInstance());
     } else if (effect instanceof MemberEffect.CommitFailed failed) {
@@ -411,8 +423,31 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     }
   }
 
-  private void tell(ConsumerEvent event) {
-    setup.settings().listener().accept(event);
+  /** Heartbeats and commits continue while the listener runs. */
+  private void tell(ConsumerEvent event, Runnable next) {
+    ActorRef<Command> self = getContext().getSelf();
+    listening.execute(
+        () -> {
+          try {
+            setup.settings().listener().accept(event);
+            self.tell(new Listened(next, null));
+          } catch (Throwable e) {
+            self.tell(new Listened(next, e));
+          }
+        });
+  }
+
+  private Behavior<Command> onListened(Listened listened) {
+    if (listened.failure() != null) {
+      failStream(
+          new GroupException(
+                  ErrorCode.HANDLER_FAILED,
+                  groupId,
+                  "its listener has thrown " + listened.failure())
+              .initCause(listened.failure()));
+    }
+    listened.next().run();
+    return this;
   }
 
   private void start(AssignedPartition assigned) {
@@ -422,9 +457,10 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
         assigned.offset() < 0
             ? new Start.Uncommitted()
             : new Start.At(assigned.offset(), assigned.leaderEpoch());
-    // Must happen before the partition's first record.
-    tell(new ConsumerEvent.Assigned(partition));
-    reading.put(assigned.partition(), feed(partition, assigned.partition().topicId(), start));
+    PartitionFeed feed = feed(partition, assigned.partition().topicId(), start);
+    reading.put(assigned.partition(), feed);
+    // The listener comes before the partition's first record.
+    tell(new ConsumerEvent.Assigned(partition), () -> offer(feed));
   }
 
   private PartitionFeed feed(TopicPartition partition, @Nullable UUID topicId, Start start) {
@@ -438,12 +474,14 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     }
     boolean byHand = setup.subscription() instanceof Subscription.Assignment;
     boolean commitsAlone = byHand && setup.commits() != Commits.NONE;
-    PartitionFeed feed =
-        new PartitionFeed(
-            partition,
-            topicId,
-            start,
-            new PartitionFeed.Shared(handle, setup.memory(), byHand, commitsAlone));
+    return new PartitionFeed(
+        partition,
+        topicId,
+        start,
+        new PartitionFeed.Shared(handle, setup.memory(), byHand, commitsAlone));
+  }
+
+  private void offer(PartitionFeed feed) {
     if (!stopping && setup.feeds().offer(feed) != QueueOfferResult.enqueued()) {
       failStream(
           new GroupException(
@@ -451,14 +489,18 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
               groupId,
               "the stream does not accept the partitions that are assigned to it; run every partition source"));
     }
-    return feed;
   }
 
-  private TopicPartition end(PartitionId partition) {
+  private void end(PartitionId partition, Function<TopicPartition, ConsumerEvent> event) {
     PartitionFeed feed = requireNonNull(reading.get(partition));
     feed.stop();
-    getContext().getSelf().tell(new FeedEnded(partition, feed));
-    return feed.partition();
+    ActorRef<Command> self = getContext().getSelf();
+    CompletableFuture<Done> told = new CompletableFuture<>();
+    tell(event.apply(feed.partition()), () -> told.complete(Done.getInstance()));
+    // A listener that blocks must not keep the partition from the other members.
+    told.completeOnTimeout(
+            Done.getInstance(), setup.settings().drainTimeoutMs(), TimeUnit.MILLISECONDS)
+        .thenRun(() -> self.tell(new FeedEnded(partition, feed)));
   }
 
   private void completeStream() {

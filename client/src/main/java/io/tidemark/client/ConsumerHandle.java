@@ -56,7 +56,10 @@ record ConsumerHandle(
       return result;
     }
     consumer.commit(offsets, result);
-    return result.orTimeout(settings.commitTimeoutMs() + MARGIN_MS, TimeUnit.MILLISECONDS);
+    return settings
+        .client()
+        .pool()
+        .deliver(result.orTimeout(settings.commitTimeoutMs() + MARGIN_MS, TimeUnit.MILLISECONDS));
   }
 
   void transactionEnded(List<CommittedOffset> offsets, TransactionResult result) {

@@ -190,7 +190,10 @@ public final class ConsumerSettings<K, V> {
     return with("commit-timeout", timeout);
   }
 
-  /** Sets a listener for the consumer's events. Several threads call it, and it must not block. */
+  /**
+   * Sets a listener for the consumer's events. Several threads call it. The event's partition waits
+   * until it returns; a revoked one at most for the drain timeout. The stream fails if it throws.
+   */
   public ConsumerSettings<K, V> withListener(Consumer<ConsumerEvent> newListener) {
     return new ConsumerSettings<>(
         client, keys, values, config, Objects.requireNonNull(newListener, "listener"));

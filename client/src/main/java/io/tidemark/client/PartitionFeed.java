@@ -289,19 +289,23 @@ final class PartitionFeed {
     if (failure instanceof LogTruncationException truncated
         && settings.offsetReset() != ConsumerSettings.OffsetReset.FAIL) {
       long next = truncated.divergesAt();
-      settings.listener().accept(new ConsumerEvent.Truncated(partition, from.offset(), next));
-      return CompletableFuture.completedFuture(new Place(next, truncated.lastEpoch()));
+      return tell(
+          new ConsumerEvent.Truncated(partition, from.offset(), next),
+          new Place(next, truncated.lastEpoch()));
     }
     if (failure instanceof OffsetOutOfRangeException outOfRange) {
       return byPolicy(reader, outOfRange)
-          .thenApply(
-              next -> {
-                settings
-                    .listener()
-                    .accept(new ConsumerEvent.OutOfRange(partition, from.offset(), next));
-                return new Place(next, -1);
-              });
+          .thenCompose(
+              next ->
+                  tell(
+                      new ConsumerEvent.OutOfRange(partition, from.offset(), next),
+                      new Place(next, -1)));
     }
     return CompletableFuture.failedFuture(failure);
+  }
+
+  private CompletionStage<Place> tell(ConsumerEvent event, Place next) {
+    return CompletableFuture.runAsync(() -> settings.listener().accept(event), client.pool())
+        .thenApply(told -> next);
   }
 }

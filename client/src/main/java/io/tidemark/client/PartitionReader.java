@@ -7,6 +7,7 @@ import akka.japi.Pair;
 import akka.stream.ActorAttributes;
 import akka.stream.Supervision;
 import akka.stream.javadsl.Source;
+import io.tidemark.dispatch.ElasticPool;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsRequest.Position;
 import io.tidemark.record.RecordBatch;
@@ -38,6 +39,7 @@ public final class PartitionReader {
 
   private final String topic;
   private final int partition;
+  private final ElasticPool pool;
   private final @Nullable Duration timeout;
   private final ActorRef<ReaderActor.Command> actor;
   private final CompletableFuture<Done> ended;
@@ -51,7 +53,11 @@ public final class PartitionReader {
    * @param timeout time limit for a call; null for none
    */
   PartitionReader(
-      ReaderActor.Setup setup, @Nullable Duration timeout, ActorRef<ReaderActor.Command> actor) {
+      ReaderActor.Setup setup,
+      @Nullable Duration timeout,
+      ActorRef<ReaderActor.Command> actor,
+      ElasticPool pool) {
+    this.pool = pool;
     this.topic = setup.topic();
     this.partition = setup.partition();
     this.ended = setup.ended();
@@ -82,7 +88,7 @@ public final class PartitionReader {
 
   /** The first available offset. */
   public CompletionStage<Long> earliest() {
-    return find(Position.EARLIEST, -1);
+    return pool.deliver(find(Position.EARLIEST, -1));
   }
 
   /**
@@ -90,7 +96,7 @@ public final class PartitionReader {
    * transaction.
    */
   public CompletionStage<Long> latest() {
-    return find(Position.LATEST, -1);
+    return pool.deliver(find(Position.LATEST, -1));
   }
 
   /**
@@ -109,8 +115,9 @@ public final class PartitionReader {
                   .formatted(time),
               e));
     }
-    return find(Position.AT_TIME, timestamp)
-        .thenApply(offset -> offset < 0 ? OptionalLong.empty() : OptionalLong.of(offset));
+    return pool.deliver(
+        find(Position.AT_TIME, timestamp)
+            .thenApply(offset -> offset < 0 ? OptionalLong.empty() : OptionalLong.of(offset)));
   }
 
   private CompletionStage<Long> find(Position position, long timestamp) {
@@ -123,9 +130,11 @@ public final class PartitionReader {
    * {@link OffsetOutOfRangeException} or {@link ReadException}.
    */
   public CompletionStage<Batches> fetch(long offset) {
-    return fetch(offset, -1, FETCH_BYTES, timeout)
-        .thenApply(
-            served -> new Batches(served.response().records(), served.response().highWatermark()));
+    return pool.deliver(
+        fetch(offset, -1, FETCH_BYTES, timeout)
+            .thenApply(
+                served ->
+                    new Batches(served.response().records(), served.response().highWatermark())));
   }
 
   /**

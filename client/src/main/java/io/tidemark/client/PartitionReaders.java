@@ -3,6 +3,7 @@ package io.tidemark.client;
 import io.tidemark.client.internal.ClusterNodes;
 import io.tidemark.client.internal.Spawner;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.dispatch.ElasticPool;
 import io.tidemark.supervision.OnFailure;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -13,9 +14,11 @@ import org.jspecify.annotations.Nullable;
 final class PartitionReaders {
   private final ClusterNodes nodes;
   private final Spawner spawner;
+  private final ElasticPool pool;
   private final Duration apiTimeout;
 
-  PartitionReaders(ClusterNodes nodes, Spawner spawner, Duration apiTimeout) {
+  PartitionReaders(ClusterNodes nodes, Spawner spawner, ElasticPool pool, Duration apiTimeout) {
+    this.pool = pool;
     this.nodes = nodes;
     this.spawner = spawner;
     this.apiTimeout = apiTimeout;
@@ -42,6 +45,6 @@ final class PartitionReaders {
         new ReaderActor.Setup(topic, partition, source, nodes, new CompletableFuture<>());
     return spawner
         .spawn(OnFailure.OWNER_DECIDES.supervise(ReaderActor.create(setup)))
-        .thenApply(actor -> new PartitionReader(setup, timeout, actor));
+        .thenApply(actor -> new PartitionReader(setup, timeout, actor, pool));
   }
 }

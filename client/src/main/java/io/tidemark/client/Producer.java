@@ -13,7 +13,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each record uses memory until it is acknowledged or has failed, at most {@code buffer-memory}
  * in total. A record that is not acknowledged in time fails with a {@link ProducerException}. A key
- * or value that cannot be serialized fails with a {@link SerializationException}. An actor's thread
- * completes the results, so use the {@code Async} methods of a stage for slow work.
+ * or value that cannot be serialized fails with a {@link SerializationException}. A callback of a
+ * stage may block: the other results then pass it.
  */
 public final class Producer<K, V> {
 
@@ -97,7 +96,7 @@ public final class Producer<K, V> {
             1,
             message ->
                 then(
-                    sender.sendWithRoom(message.record(), UnaryOperator.identity(), null),
+                    sender.sendWithRoom(message.record(), null, null),
                     it -> new InFlight<>(message, it)))
         .mapAsync(
             settings.parallelism(),
@@ -127,7 +126,7 @@ public final class Producer<K, V> {
    * and try this record again.
    */
   public CompletionStage<RecordMetadata> send(ProducerRecord<K, V> record) {
-    PendingSend result = new PendingSend();
+    PendingSend result = sender.newStage(null);
     RuntimeException refusal = sender.offer(record, result, null);
     if (refusal != null) {
       result.completeExceptionally(refusal);
@@ -139,8 +138,7 @@ public final class Producer<K, V> {
    * Like {@link #send(ProducerRecord)}, but with a callback, for very high rates: a future costs
    * more than a small record. The callback is called exactly once. Callbacks of a partition are
    * called in the records' order, except for records that are rejected. The record's memory is
-   * released after its callback returns. This method calls the callback itself only if the actor
-   * system has ended.
+   * released after its callback returns.
    */
   public void send(ProducerRecord<K, V> record, SendCallback callback) {
     RuntimeException refusal =
@@ -179,7 +177,7 @@ public final class Producer<K, V> {
     CompletableFuture.completedFuture(transaction)
         .thenCompose(it -> body.apply(it).thenRun(() -> {}))
         .whenComplete((done, failure) -> transaction.close(Failures.cause(failure)));
-    return result;
+    return sender.stages.deliver(result);
   }
 
   /**

@@ -83,6 +83,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private final ActorRef<ReplicaMessage.Reply> answers;
   private final BufferMemory memory;
   private final SendQueue sends;
+  private final SendResults results;
   private final int ownMaxBatchBytes;
   private final Map<Long, CompletableFuture<Void>> flushes = new HashMap<>();
   private final long origin = System.nanoTime();
@@ -124,6 +125,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     this.lingering = new PreciseTimer<>(context.getSelf(), new Lingered());
     this.memory = setup.memory();
     this.sends = sends;
+    this.results = setup.results();
     int firstPartition = ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
     this.core = new ProducerCore(topic, setup.settings(), firstPartition);
 
@@ -136,12 +138,11 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     timers.startSingleTimer(new Refresh(), core.metadataMaxAge());
   }
 
-  /**
-   * Shared by all topics of a producer.
-   *
-   * @param memory each record's memory is released after its callback
-   */
-  record Setup(ProducerCoreSettings settings, ClusterNodes nodes, BufferMemory memory) {}
+  record Setup(
+      ProducerCoreSettings settings,
+      ClusterNodes nodes,
+      BufferMemory memory,
+      SendResults results) {}
 
   /**
    * @param sends the records to send
@@ -300,31 +301,18 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     } else if (effect instanceof ProducerEffect.AskProducerId ask) {
       nodes.sendToAny(new AskController(ask.requestId(), new InitProducerId(), ids));
     } else if (effect instanceof ProducerEffect.Flushed flushed) {
-      requireNonNull(flushes.remove(flushed.token())).complete(null);
+      results.flushed(requireNonNull(flushes.remove(flushed.token())));
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }
   }
 
-  /**
-   * Calls each callback before releasing its record's memory. So an empty buffer means that every
-   * result was reported. The memory is released before the next callback, which may need it to send
-   * again.
-   */
   private void tell(
       Settled records,
       IntFunction<@Nullable RecordMetadata> written,
       @Nullable ProducerException failure) {
-    int count = records.callbacks().size();
-    long left = records.reservedBytes();
-    long each = left / count;
-    for (int i = 0; i < count; i++) {
-      reported++;
-      Callbacks.tell((SendCallback) records.callbacks().get(i), written.apply(i), failure);
-      long released = i < count - 1 ? each : left;
-      left -= released;
-      memory.release(released);
-    }
+    reported += records.callbacks().size();
+    results.report(records, written, failure);
   }
 
   /**
@@ -338,23 +326,18 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     ProducerException failure =
         new ProducerException(ErrorCode.REQUEST_TIMED_OUT, topic, -1, false, reason);
     if (stumbledOn != null && reported < given) {
-      refuse(stumbledOn, failure);
+      results.fail(stumbledOn, failure);
     }
-    flushes.values().forEach(done -> done.complete(null));
+    flushes.values().forEach(results::flushed);
     sends.end(
         item -> {
           if (item instanceof OutgoingRecord record) {
-            refuse(record, failure);
+            results.fail(record, failure);
           } else if (item instanceof SendQueue.Flush flush) {
-            flush.done.complete(null);
+            results.flushed(flush.done);
           }
         });
     return this;
-  }
-
-  private void refuse(OutgoingRecord record, ProducerException failure) {
-    Callbacks.tell((SendCallback) record.callback, null, failure);
-    memory.release(record.bytes);
   }
 
   private long now() {

@@ -8,6 +8,7 @@ import io.tidemark.client.internal.BufferMemory;
 import io.tidemark.client.internal.RecordParts;
 import io.tidemark.client.internal.SendQueue;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.dispatch.ElasticPool;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.record.RecordReader;
 import io.tidemark.serialization.RecordPart;
@@ -16,9 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +28,7 @@ final class RecordSender<K, V> {
   private static final Executor LATER =
       CompletableFuture.delayedExecutor(1, TimeUnit.MILLISECONDS, Runnable::run);
 
-  record Topic(SendQueue sends, ActorRef<ProducerActor.Command> actor) {
+  record Topic(SendQueue sends, SendResults results, ActorRef<ProducerActor.Command> actor) {
     void add(QueueItem item) {
       if (sends.add(item)) {
         actor.tell(new ProducerActor.TakeSends());
@@ -52,11 +51,16 @@ final class RecordSender<K, V> {
   private final ProducerSettings<K, V> settings;
   private final TidemarkClient client;
   private final BufferMemory memory;
+
+  /** Completes all stages of the producer, so that a flush follows its records. */
+  final ElasticPool.Lane stages;
+
   private final Map<String, Topic> topics = new ConcurrentHashMap<>();
 
   RecordSender(ProducerSettings<K, V> settings) {
     this.settings = settings;
     this.client = settings.client();
+    this.stages = client.pool().newLane();
     this.memory = new BufferMemory(settings.bufferMemory());
   }
 
@@ -65,19 +69,20 @@ final class RecordSender<K, V> {
    * otherwise keep all threads busy, and the actor that frees the memory could not run.
    */
   void refuse(SendCallback callback, RuntimeException refusal) {
-    LATER.execute(
-        () -> {
-          try {
-            client.executor().execute(() -> Callbacks.tell(callback, null, refusal));
-          } catch (RejectedExecutionException e) {
-            Callbacks.tell(callback, null, refusal);
-          }
-        });
+    LATER.execute(() -> stages.execute(() -> SendResults.call(callback, null, refusal)));
   }
 
-  /** Returns null if the callback will be called, otherwise the reason why it will not. */
+  PendingSend newStage(@Nullable SendCallback counter) {
+    return new PendingSend(client.pool().currentTask(), memory, counter);
+  }
+
+  /**
+   * Returns null if the callback will be called, otherwise the reason why it will not.
+   *
+   * @param callback a {@link SendCallback} or a {@link PendingSend}
+   */
   @Nullable RuntimeException offer(
-      ProducerRecord<K, V> record, SendCallback callback, @Nullable OpenTransaction transaction) {
+      ProducerRecord<K, V> record, Object callback, @Nullable OpenTransaction transaction) {
     try {
       OutgoingRecord outgoing = serialized(record, callback);
       if (!memory.tryReserve(outgoing.bytes)) {
@@ -92,12 +97,12 @@ final class RecordSender<K, V> {
   /** Completes when the record is accepted; fails when it will never be sent. */
   CompletionStage<PendingSend> sendWithRoom(
       ProducerRecord<K, V> record,
-      UnaryOperator<SendCallback> decorate,
+      @Nullable SendCallback counter,
       @Nullable OpenTransaction transaction) {
-    PendingSend written = new PendingSend();
+    PendingSend written = newStage(counter);
     OutgoingRecord outgoing;
     try {
-      outgoing = serialized(record, decorate.apply(written));
+      outgoing = serialized(record, written);
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -122,7 +127,7 @@ final class RecordSender<K, V> {
     return result;
   }
 
-  private OutgoingRecord serialized(ProducerRecord<K, V> record, SendCallback callback) {
+  private OutgoingRecord serialized(ProducerRecord<K, V> record, Object callback) {
     String topic = record.topic();
     int partition = record.partition();
     if (record.headers().size() > RecordReader.MAX_HEADERS) {
@@ -163,12 +168,6 @@ final class RecordSender<K, V> {
     }
   }
 
-  /** Fails a record of a transaction that could not begin. */
-  void drop(OutgoingRecord record, Throwable reason) {
-    Callbacks.tell((SendCallback) record.callback, null, reason);
-    memory.release(record.bytes);
-  }
-
   private Topic topic(String topic) {
     Topic known = topics.get(topic);
     return known != null
@@ -182,7 +181,11 @@ final class RecordSender<K, V> {
                     ErrorCode.INVALID_TOPIC_EXCEPTION, name, -1, false, problem);
               }
               SendQueue sends = new SendQueue();
-              return new Topic(sends, client.startProducer(name, sends, settings.core(), memory));
+              SendResults results = new SendResults(client.pool(), stages, memory);
+              return new Topic(
+                  sends,
+                  results,
+                  client.startProducer(name, sends, results, settings.core(), memory));
             });
   }
 
@@ -218,14 +221,14 @@ final class RecordSender<K, V> {
               ? memory.close()
               : CompletableFuture.allOf(
                   topics.values().stream().map(Topic::flush).toArray(CompletableFuture[]::new));
-      return flushed.thenApply(nothing -> Done.getInstance());
+      return stages.deliver(flushed.thenApply(nothing -> Done.getInstance()));
     }
   }
 
   CompletionStage<Done> close() {
     CompletionStage<Void> empty = memory.close();
     topics.values().forEach(Topic::flush);
-    return empty.thenApply(nothing -> end());
+    return empty.thenApplyAsync(nothing -> end(), stages);
   }
 
   private Done end() {

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 public interface SendCallback {
 
   /**
-   * Must be fast and must not block, because the calling thread has other work.
+   * While it blocks, the later callbacks of its producer and topic wait. So do that producer's
+   * flushes, transactions and its close: never wait for those here.
    *
    * @param written null when the record failed
    * @param failure null when the record was written; otherwise a {@link ProducerException} or a

@@ -6,13 +6,13 @@ import akka.actor.typed.ActorRef;
 import akka.stream.ActorAttributes;
 import akka.stream.Supervision;
 import akka.stream.javadsl.Source;
+import io.tidemark.dispatch.ElasticPool;
 import io.tidemark.supervision.OnFailure;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 
 /**
  * The last value of each key of a topic, in this process's memory. A record with a null value
@@ -34,14 +34,17 @@ import java.util.function.Function;
  */
 public final class Table<K, V> implements AutoCloseable {
   private final TableView<K, V> view;
+  private final ElasticPool pool;
   private final CompletionStage<ActorRef<TableActor.Command>> actor;
 
   private Table(ConsumerSettings<K, V> settings, String topic) {
     this.view = new TableView<>(topic);
+    this.pool = settings.client().pool();
     this.actor =
         settings
             .client()
-            .spawn(OnFailure.OWNER_DECIDES.supervise(TableActor.create(settings, topic, view)));
+            .spawnInPool(
+                OnFailure.OWNER_DECIDES.supervise(TableActor.create(settings, topic, view)));
     actor.whenComplete(
         (started, failure) -> {
           if (failure != null) {
@@ -70,8 +73,7 @@ public final class Table<K, V> implements AutoCloseable {
     CompletableFuture<Done> done = new CompletableFuture<>();
     long call = view.awaitCatchUp(done);
     actor.thenAccept(it -> it.tell(new TableActor.CatchUp(call)));
-    // On another thread, because the application's code must not block the table.
-    return done.thenApplyAsync(Function.identity());
+    return pool.deliver(done.copy());
   }
 
   /** The key's value; empty when it has none. Never blocks. */

@@ -132,7 +132,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
       var rows =
           readers.decode(fetched.partition(), served, fetched.from().offset(), next.offset());
       return perform(core.fetched(rows));
-    } catch (SerializationException e) {
+    } catch (SerializationException | IllegalStateException e) {
       return fail(e);
     } catch (CorruptRecordException e) {
       return onReadFailed(e);

@@ -9,6 +9,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.GroupState;
 import io.tidemark.common.PartitionState;
 import io.tidemark.common.QuorumDescription;
+import io.tidemark.dispatch.ElasticPool;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.AddVoter;
 import io.tidemark.protocol.ControllerRequest.AlterPartitionReassignment;
@@ -55,6 +56,7 @@ public final class TidemarkAdmin {
   private final GroupAdmin groups;
   private final CompactionAdmin compaction;
   private final Duration apiTimeout;
+  private final ElasticPool pool;
 
   TidemarkAdmin(
       ClusterNodes nodes,
@@ -62,7 +64,9 @@ public final class TidemarkAdmin {
       PartitionReaders readers,
       GroupAdmin groups,
       CompactionAdmin compaction,
-      Duration apiTimeout) {
+      Duration apiTimeout,
+      ElasticPool pool) {
+    this.pool = pool;
     this.compaction = compaction;
     this.nodes = nodes;
     this.metadata = metadata;
@@ -73,12 +77,12 @@ public final class TidemarkAdmin {
 
   /** Creates, deletes and lists access rules. */
   public AclAdmin acls() {
-    return new AclAdmin(metadata);
+    return new AclAdmin(metadata, pool);
   }
 
   /** Takes, lists, checks and restores backups. */
   public BackupAdmin backups() {
-    return new BackupAdmin(metadata);
+    return new BackupAdmin(metadata, pool);
   }
 
   /**
@@ -86,32 +90,33 @@ public final class TidemarkAdmin {
    * no broker answers.
    */
   public CompletionStage<SortedMap<String, UUID>> listTopics() {
-    return metadata.listTopics();
+    return pool.deliver(metadata.listTopics());
   }
 
   /** Creates a topic, and returns its ID. */
   public CompletionStage<UUID> createTopic(NewTopic topic) {
     CreateTopic request = topic.request(false);
-    return change(topic.name(), request).thenApply(done -> request.topicId());
+    return pool.deliver(change(topic.name(), request).thenApply(done -> request.topicId()));
   }
 
   /** Fails as {@link #createTopic} would, but creates nothing. */
   public CompletionStage<Void> validateTopic(NewTopic topic) {
-    return change(topic.name(), topic.request(true));
+    return pool.deliver(change(topic.name(), topic.request(true)));
   }
 
   /** The partitions of a topic. Fails when the topic does not exist. */
   public CompletionStage<TopicDescription> describeTopic(String topic) {
-    return metadata
-        .describeTopic(topic)
-        .thenApply(
-            found -> {
-              if (found.topicId() == null) {
-                throw new TopicException(
-                    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topic, TopicSearch.NO_SUCH_TOPIC);
-              }
-              return found;
-            });
+    return pool.deliver(
+        metadata
+            .describeTopic(topic)
+            .thenApply(
+                found -> {
+                  if (found.topicId() == null) {
+                    throw new TopicException(
+                        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topic, TopicSearch.NO_SUCH_TOPIC);
+                  }
+                  return found;
+                }));
   }
 
   /**
@@ -122,8 +127,9 @@ public final class TidemarkAdmin {
    * complete, unless the topic's {@code retention-bytes} is 0.
    */
   public CompletionStage<Void> deleteTopic(String topic) {
-    return describeTopic(topic)
-        .thenCompose(found -> change(topic, new DeleteTopic(topic, found.topicId())));
+    return pool.deliver(
+        describeTopic(topic)
+            .thenCompose(found -> change(topic, new DeleteTopic(topic, found.topicId()))));
   }
 
   /**
@@ -137,9 +143,11 @@ public final class TidemarkAdmin {
    */
   public CompletionStage<Void> removeMachineType(String type) {
     String topic = TopicName.MACHINES + type;
-    return describeTopic(topic)
-        .thenCompose(
-            found -> change(topic, new ControllerRequest.RemoveMachineType(type, found.topicId())));
+    return pool.deliver(
+        describeTopic(topic)
+            .thenCompose(
+                found ->
+                    change(topic, new ControllerRequest.RemoveMachineType(type, found.topicId()))));
   }
 
   /**
@@ -151,14 +159,15 @@ public final class TidemarkAdmin {
    */
   public CompletionStage<Void> createPartitions(
       String topic, int total, List<List<Integer>> assignment) {
-    return change(topic, new CreatePartitions(topic, total, assignment, false));
+    return pool.deliver(change(topic, new CreatePartitions(topic, total, assignment, false)));
   }
 
   /** The settings of a topic, with the defaults that it got at its creation. */
   public CompletionStage<Map<String, String>> describeTopicConfigs(String topic) {
-    return metadata
-        .require(topic, new DescribeTopicConfigs(topic))
-        .thenApply(found -> ((TopicConfigs) found).configs());
+    return pool.deliver(
+        metadata
+            .require(topic, new DescribeTopicConfigs(topic))
+            .thenApply(found -> ((TopicConfigs) found).configs()));
   }
 
   /**
@@ -168,12 +177,12 @@ public final class TidemarkAdmin {
    */
   public CompletionStage<Void> alterTopicConfigs(
       String topic, Map<String, String> set, List<String> reset) {
-    return change(topic, new AlterTopicConfigs(topic, set, reset, false));
+    return pool.deliver(change(topic, new AlterTopicConfigs(topic, set, reset, false)));
   }
 
   /** Makes the partition's first replica its leader. Fails when that replica is not in sync. */
   public CompletionStage<Void> electPreferredLeader(String topic, int partition) {
-    return change(topic, new ElectLeader(topic, partition, false));
+    return pool.deliver(change(topic, new ElectLeader(topic, partition, false)));
   }
 
   /**
@@ -181,24 +190,25 @@ public final class TidemarkAdmin {
    * records can be lost.</b>
    */
   public CompletionStage<Void> electUncleanLeader(String topic, int partition) {
-    return change(topic, new ElectLeader(topic, partition, true));
+    return pool.deliver(change(topic, new ElectLeader(topic, partition, true)));
   }
 
   /** All registered brokers, sorted by ID. */
   public CompletionStage<List<BrokerDescription>> describeBrokers() {
-    return metadata
-        .describeTopic(null)
-        .thenApply(
-            cluster ->
-                cluster.brokers().keySet().stream()
-                    .sorted()
-                    .map(
-                        id ->
-                            new BrokerDescription(
-                                id,
-                                requireNonNull(cluster.brokers().get(id)),
-                                !cluster.unfenced().contains(id)))
-                    .toList());
+    return pool.deliver(
+        metadata
+            .describeTopic(null)
+            .thenApply(
+                cluster ->
+                    cluster.brokers().keySet().stream()
+                        .sorted()
+                        .map(
+                            id ->
+                                new BrokerDescription(
+                                    id,
+                                    requireNonNull(cluster.brokers().get(id)),
+                                    !cluster.unfenced().contains(id)))
+                        .toList()));
   }
 
   /**
@@ -206,22 +216,22 @@ public final class TidemarkAdmin {
    * after a restart. Fails when too few brokers would be left for a partition's replicas.
    */
   public CompletionStage<Void> drainBroker(int brokerId) {
-    return change(null, new DrainBroker(brokerId));
+    return pool.deliver(change(null, new DrainBroker(brokerId)));
   }
 
   /** Undoes {@link #drainBroker}: the broker gets its share of replicas again. */
   public CompletionStage<Void> activateBroker(int brokerId) {
-    return change(null, new ControllerRequest.ActivateBroker(brokerId));
+    return pool.deliver(change(null, new ControllerRequest.ActivateBroker(brokerId)));
   }
 
   /** The controller starts no moves of replicas until {@link #resumeMoves}. Running ones finish. */
   public CompletionStage<Void> pauseMoves() {
-    return change(null, ControllerRequest.AlterSettings.pauseMoves(true));
+    return pool.deliver(change(null, ControllerRequest.AlterSettings.pauseMoves(true)));
   }
 
   /** Undoes {@link #pauseMoves}. */
   public CompletionStage<Void> resumeMoves() {
-    return change(null, ControllerRequest.AlterSettings.pauseMoves(false));
+    return pool.deliver(change(null, ControllerRequest.AlterSettings.pauseMoves(false)));
   }
 
   /**
@@ -229,12 +239,12 @@ public final class TidemarkAdmin {
    * replicas were chosen by hand, for example with {@link #reassignPartition}.
    */
   public CompletionStage<Void> unpinTopic(String topic) {
-    return change(topic, new ControllerRequest.UnpinTopic(topic));
+    return pool.deliver(change(topic, new ControllerRequest.UnpinTopic(topic)));
   }
 
   /** Forgets a broker that has stopped, and has no replicas. */
   public CompletionStage<Void> unregisterBroker(int brokerId) {
-    return change(null, new UnregisterBroker(brokerId));
+    return pool.deliver(change(null, new UnregisterBroker(brokerId)));
   }
 
   /**
@@ -243,16 +253,18 @@ public final class TidemarkAdmin {
    * is down, or still runs an older version. At the highest level already, it changes nothing.
    */
   public CompletionStage<Integer> raiseFeatureLevel() {
-    return metadata
-        .require(null, new ControllerRequest.RaiseLevel())
-        .thenApply(answer -> ((ControllerResponse.LevelRaised) answer).level());
+    return pool.deliver(
+        metadata
+            .require(null, new ControllerRequest.RaiseLevel())
+            .thenApply(answer -> ((ControllerResponse.LevelRaised) answer).level()));
   }
 
   /** The leader and the voters of the controller quorum, and how far each has replicated. */
   public CompletionStage<QuorumDescription> describeQuorum() {
-    return metadata
-        .require(null, new DescribeQuorum())
-        .thenApply(found -> ((QuorumDescribed) found).quorum());
+    return pool.deliver(
+        metadata
+            .require(null, new DescribeQuorum())
+            .thenApply(found -> ((QuorumDescribed) found).quorum()));
   }
 
   private CompletionStage<Void> change(@Nullable String topic, ControllerRequest request) {
@@ -261,7 +273,7 @@ public final class TidemarkAdmin {
 
   /** All groups with members or offsets. Fails with {@link GroupException}. */
   public CompletionStage<SortedMap<String, GroupState>> listGroups() {
-    return groups.list();
+    return pool.deliver(groups.list());
   }
 
   /**
@@ -269,7 +281,7 @@ public final class TidemarkAdmin {
    * exist.
    */
   public CompletionStage<Void> deleteGroup(String groupId) {
-    return groups.delete(groupId);
+    return pool.deliver(groups.delete(groupId));
   }
 
   /**
@@ -277,7 +289,8 @@ public final class TidemarkAdmin {
    * that topic.
    */
   public CompletionStage<Void> deleteGroupOffsets(String groupId, String topic) {
-    return describeTopic(topic).thenCompose(found -> groups.deleteOffsets(groupId, found));
+    return pool.deliver(
+        describeTopic(topic).thenCompose(found -> groups.deleteOffsets(groupId, found)));
   }
 
   /**
@@ -286,7 +299,7 @@ public final class TidemarkAdmin {
    * with {@link ReadException} when the leader of one of its partitions does not.
    */
   public CompletionStage<GroupDescription> describeGroup(String groupId) {
-    return groups.describe(groupId);
+    return pool.deliver(groups.describe(groupId));
   }
 
   /**
@@ -302,7 +315,7 @@ public final class TidemarkAdmin {
    *     keep their offsets
    */
   public CompletionStage<Void> setGroupOffsets(String groupId, Map<TopicPartition, Long> offsets) {
-    return groups.setOffsets(groupId, offsets);
+    return pool.deliver(groups.setOffsets(groupId, offsets));
   }
 
   /**
@@ -314,10 +327,12 @@ public final class TidemarkAdmin {
    * @return the first offset of the leader's log, which may be higher than the one asked for
    */
   public CompletionStage<Long> deleteRecords(String topic, int partition, long offset) {
-    return readers
-        .ofLeader(topic, partition)
-        .thenCompose(
-            leader -> leader.deleteBefore(offset).whenComplete((start, failure) -> leader.close()));
+    return pool.deliver(
+        readers
+            .ofLeader(topic, partition)
+            .thenCompose(
+                leader ->
+                    leader.deleteBefore(offset).whenComplete((start, failure) -> leader.close())));
   }
 
   /**
@@ -330,19 +345,20 @@ public final class TidemarkAdmin {
    * or a pass fails, and with {@link ReadException} when a partition has no leader.
    */
   public CompletionStage<CompactionResult> compact(String topic) {
-    return describeTopicConfigs(topic)
-        .thenCompose(
-            configs -> {
-              String policy = configs.getOrDefault("cleanup-policy", "delete");
-              if (!policy.contains("compact")) {
-                throw new TopicException(
-                    ErrorCode.INVALID_CONFIG,
-                    topic,
-                    "its cleanup-policy is '%s'; set it to 'compact' first".formatted(policy));
-              }
-              return describeTopic(topic);
-            })
-        .thenCompose(found -> compaction.compact(topic, found));
+    return pool.deliver(
+        describeTopicConfigs(topic)
+            .thenCompose(
+                configs -> {
+                  String policy = configs.getOrDefault("cleanup-policy", "delete");
+                  if (!policy.contains("compact")) {
+                    throw new TopicException(
+                        ErrorCode.INVALID_CONFIG,
+                        topic,
+                        "its cleanup-policy is '%s'; set it to 'compact' first".formatted(policy));
+                  }
+                  return describeTopic(topic);
+                })
+            .thenCompose(found -> compaction.compact(topic, found)));
   }
 
   /**
@@ -354,7 +370,7 @@ public final class TidemarkAdmin {
    */
   public CompletionStage<Void> reassignPartition(
       String topic, int partition, @Nullable List<Integer> brokers) {
-    return change(topic, new AlterPartitionReassignment(topic, partition, brokers));
+    return pool.deliver(change(topic, new AlterPartitionReassignment(topic, partition, brokers)));
   }
 
   /**
@@ -363,7 +379,7 @@ public final class TidemarkAdmin {
    * with {@link VoterException}.
    */
   public CompletionStage<Void> addVoter(int brokerId) {
-    return changeVoters(new AddVoter(brokerId), brokerId);
+    return pool.deliver(changeVoters(new AddVoter(brokerId), brokerId));
   }
 
   /**
@@ -371,7 +387,7 @@ public final class TidemarkAdmin {
    * VoterException}.
    */
   public CompletionStage<Void> removeVoter(int brokerId) {
-    return changeVoters(new RemoveVoter(brokerId), brokerId);
+    return pool.deliver(changeVoters(new RemoveVoter(brokerId), brokerId));
   }
 
   /** Sends the request to one broker only, because a completed change cannot be repeated. */
@@ -423,18 +439,19 @@ public final class TidemarkAdmin {
       return CompletableFuture.failedFuture(new TopicException(error, topic.topic(), reason));
     }
     PartitionId id = new PartitionId(topic.topicId(), partition);
-    return RequestRetrier.orFail(
-            nodes.ask(
-                address,
-                ReplicaMessage.Described.class,
-                replyTo -> new BrokerMessage.DescribeReplica(id, replyTo),
-                RequestRetrier.least(DESCRIBE, apiTimeout)),
-            silence ->
-                new TopicException(
-                    ErrorCode.REQUEST_TIMED_OUT,
-                    topic.topic(),
-                    "broker %d did not describe its replica of partition %d: %s"
-                        .formatted(broker, partition, silence.getMessage())))
-        .thenApply(ReplicaDescription::of);
+    return pool.deliver(
+        RequestRetrier.orFail(
+                nodes.ask(
+                    address,
+                    ReplicaMessage.Described.class,
+                    replyTo -> new BrokerMessage.DescribeReplica(id, replyTo),
+                    RequestRetrier.least(DESCRIBE, apiTimeout)),
+                silence ->
+                    new TopicException(
+                        ErrorCode.REQUEST_TIMED_OUT,
+                        topic.topic(),
+                        "broker %d did not describe its replica of partition %d: %s"
+                            .formatted(broker, partition, silence.getMessage())))
+            .thenApply(ReplicaDescription::of));
   }
 }

@@ -5,6 +5,7 @@ import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
+import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Props;
 import com.typesafe.config.Config;
 import io.tidemark.channel.DataChannels;
@@ -19,6 +20,8 @@ import io.tidemark.client.internal.SendQueue;
 import io.tidemark.client.internal.Spawner;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
+import io.tidemark.dispatch.ApplicationDispatcher;
+import io.tidemark.dispatch.ElasticPool;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
 import io.tidemark.protocol.NodeTag;
 import io.tidemark.security.SecuritySettings;
@@ -32,7 +35,6 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +51,7 @@ public final class TidemarkClient {
   private final Duration apiTimeout;
   private final RequestRetrier retrier;
   private final Spawner spawner;
+  private final ElasticPool pool;
   private final MetadataClient metadata;
   private final PartitionReaders readers;
   private final ClientShutdown shutdown = new ClientShutdown();
@@ -61,11 +64,12 @@ public final class TidemarkClient {
     DataChannels.get(system);
     this.apiTimeout = apiTimeout(config);
     this.system = system;
+    this.pool = ApplicationDispatcher.pool(system);
     this.nodes = nodes;
     this.retrier = new RequestRetrier(nodes, apiTimeout);
     this.spawner = new Spawner(system, CLIENTS + "-" + UUID.randomUUID());
     this.metadata = new MetadataClient(retrier);
-    this.readers = new PartitionReaders(nodes, spawner, apiTimeout);
+    this.readers = new PartitionReaders(nodes, spawner, pool, apiTimeout);
     CoordinatedShutdown.get(system)
         .addTask(CoordinatedShutdown.PhaseServiceStop(), CLIENTS, shutdown::run);
   }
@@ -132,17 +136,22 @@ public final class TidemarkClient {
   }
 
   ActorRef<ProducerActor.Command> startProducer(
-      String topic, SendQueue sends, ProducerCoreSettings settings, BufferMemory memory) {
+      String topic,
+      SendQueue sends,
+      SendResults results,
+      ProducerCoreSettings settings,
+      BufferMemory memory) {
     return system.systemActorOf(
         OnFailure.OWNER_DECIDES.supervise(
-            ProducerActor.create(topic, sends, new ProducerActor.Setup(settings, nodes, memory))),
+            ProducerActor.create(
+                topic, sends, new ProducerActor.Setup(settings, nodes, memory, results))),
         "tidemark-producer-" + UUID.randomUUID(),
         Props.empty());
   }
 
   /** Creates a reader that reads from the partition's leader. */
   public CompletionStage<PartitionReader> reader(String topic, int partition) {
-    return readers.ofLeader(topic, partition);
+    return pool.deliver(readers.ofLeader(topic, partition));
   }
 
   /**
@@ -151,11 +160,12 @@ public final class TidemarkClient {
    */
   public CompletionStage<PartitionReader> reader(
       String topic, int partition, IsolationLevel isolation) {
-    return readers.open(
-        topic,
-        partition,
-        new ReaderActor.Source(-1, "", Objects.requireNonNull(isolation, "isolation")),
-        apiTimeout);
+    return pool.deliver(
+        readers.open(
+            topic,
+            partition,
+            new ReaderActor.Source(-1, "", Objects.requireNonNull(isolation, "isolation")),
+            apiTimeout));
   }
 
   /**
@@ -165,7 +175,8 @@ public final class TidemarkClient {
    * @param rack the value of {@code tidemark.broker.rack} on these brokers
    */
   public CompletionStage<PartitionReader> reader(String topic, int partition, String rack) {
-    return readers.open(topic, partition, new ReaderActor.Source(-1, rack), apiTimeout);
+    return pool.deliver(
+        readers.open(topic, partition, new ReaderActor.Source(-1, rack), apiTimeout));
   }
 
   /**
@@ -187,8 +198,9 @@ public final class TidemarkClient {
     return system;
   }
 
-  Executor executor() {
-    return system.executionContext();
+  /** Runs the application's code, and completes each stage that the application gets. */
+  ElasticPool pool() {
+    return pool;
   }
 
   /**
@@ -197,11 +209,17 @@ public final class TidemarkClient {
    * leader, so the replica may reach them a little later.
    */
   public CompletionStage<PartitionReader> replicaReader(String topic, int partition, int broker) {
-    return readers.open(topic, partition, new ReaderActor.Source(broker, ""), apiTimeout);
+    return pool.deliver(
+        readers.open(topic, partition, new ReaderActor.Source(broker, ""), apiTimeout));
   }
 
   <T> CompletionStage<ActorRef<T>> spawn(Behavior<T> behavior) {
     return spawner.spawn(behavior);
+  }
+
+  /** For an actor that calls the application. */
+  <T> CompletionStage<ActorRef<T>> spawnInPool(Behavior<T> behavior) {
+    return spawner.spawn(behavior, DispatcherSelector.fromConfig(ApplicationDispatcher.ID));
   }
 
   /** Returns the API for administration: groups, replicas, and the controller quorum's voters. */
@@ -209,7 +227,7 @@ public final class TidemarkClient {
     GroupAdmin groups =
         new GroupAdmin(system, metadata, readers, new GroupCoordinatorClient(nodes, retrier));
     CompactionAdmin compaction = new CompactionAdmin(system, nodes, spawner, readers, apiTimeout);
-    return new TidemarkAdmin(nodes, metadata, readers, groups, compaction, apiTimeout);
+    return new TidemarkAdmin(nodes, metadata, readers, groups, compaction, apiTimeout, pool);
   }
 
   /**
@@ -226,7 +244,7 @@ public final class TidemarkClient {
     }
     CreateTopic request =
         new CreateTopic(UUID.randomUUID(), name, partitions, replicationFactor, configs);
-    return metadata.require(name, request).thenApply(created -> request.topicId());
+    return pool.deliver(metadata.require(name, request).thenApply(created -> request.topicId()));
   }
 
   /**
@@ -238,7 +256,7 @@ public final class TidemarkClient {
    * @return the ID of the new or existing topic
    */
   public CompletionStage<UUID> ensureTopic(NewTopic topic) {
-    return metadata.ensureTopic(topic.request(false));
+    return pool.deliver(metadata.ensureTopic(topic.request(false)));
   }
 
   /**
@@ -246,7 +264,7 @@ public final class TidemarkClient {
    * partitions. Fails with {@link TopicException} when no broker answers.
    */
   public CompletionStage<TopicDescription> describeTopic(String topic) {
-    return metadata.describeTopic(topic);
+    return pool.deliver(metadata.describeTopic(topic));
   }
 
   /**
@@ -254,8 +272,10 @@ public final class TidemarkClient {
    * TopicException} when no broker answers.
    */
   public CompletionStage<ClusterDescription> describeCluster() {
-    return metadata
-        .describeTopic(null)
-        .thenApply(it -> new ClusterDescription(it.brokers(), it.unfenced(), it.controllerId()));
+    return pool.deliver(
+        metadata
+            .describeTopic(null)
+            .thenApply(
+                it -> new ClusterDescription(it.brokers(), it.unfenced(), it.controllerId())));
   }
 }

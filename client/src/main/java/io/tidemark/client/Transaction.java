@@ -31,6 +31,7 @@ public final class Transaction<K, V> {
 
   private final RecordSender<K, V> sender;
   private final RecordSender.OpenTransaction adding = this::add;
+  private final SendCallback counter = this::count;
   private final Set<RecordSender.Topic> topics = Collections.newSetFromMap(new IdentityHashMap<>());
   private final IdentityHashMap<ConsumerHandle, Map<PartitionId, CommittedOffset>> offsets =
       new IdentityHashMap<>();
@@ -56,8 +57,12 @@ public final class Transaction<K, V> {
    * for it.
    */
   public CompletionStage<RecordMetadata> send(ProducerRecord<K, V> record) {
-    PendingSend result = new PendingSend();
-    send(record, result);
+    PendingSend result = sender.newStage(counter);
+    RuntimeException refusal = sender.offer(record, result, adding);
+    if (refusal != null) {
+      fail(refusal);
+      sender.refuse((written, failed) -> result.completeExceptionally(refusal), refusal);
+    }
     return result;
   }
 
@@ -97,18 +102,22 @@ public final class Transaction<K, V> {
 
   /** Completes when the record has its memory and is accepted; fails when it will never be sent. */
   CompletionStage<PendingSend> sendWithRoom(ProducerRecord<K, V> record) {
-    return sender.sendWithRoom(record, this::counting, adding);
+    return sender.sendWithRoom(record, counter, adding);
   }
 
   private SendCallback counting(SendCallback callback) {
     return (written, failed) -> {
-      if (failed == null) {
-        acknowledged.incrementAndGet();
-      } else {
-        fail(failed);
-      }
+      count(written, failed);
       callback.onCompletion(written, failed);
     };
+  }
+
+  private void count(@Nullable RecordMetadata written, @Nullable Throwable failed) {
+    if (written != null) {
+      acknowledged.incrementAndGet();
+    } else {
+      fail(failed);
+    }
   }
 
   void fail(@Nullable Throwable reason) {
@@ -130,7 +139,7 @@ public final class Transaction<K, V> {
   private void pass(RecordSender.Topic topic, OutgoingRecord record) {
     Throwable failed = failure.get();
     if (failed != null) {
-      sender.drop(record, failed);
+      topic.results().fail(record, failed);
       return;
     }
     if (topics.add(topic)) {

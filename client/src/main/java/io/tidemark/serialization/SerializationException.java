@@ -16,7 +16,7 @@ public final class SerializationException extends TidemarkException {
    * @param offset −1 for a record that is not written yet
    */
   public SerializationException(
-      RecordPart part, String topic, int partition, long offset, Exception cause) {
+      RecordPart part, String topic, int partition, long offset, Throwable cause) {
     super(
         offset < 0 ? ErrorCode.INVALID_REQUEST : ErrorCode.CORRUPT_MESSAGE,
         "the %s of a record %s cannot be %s: %s"

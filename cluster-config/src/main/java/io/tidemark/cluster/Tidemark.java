@@ -9,6 +9,7 @@ import com.typesafe.config.Config;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.cluster.internal.Node;
 import io.tidemark.cluster.internal.TidemarkSettings;
+import io.tidemark.dispatch.ApplicationDispatcher;
 import io.tidemark.supervision.Supervisor;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -123,7 +124,7 @@ public final class Tidemark implements Extension {
    * {@link IllegalStateException} if the actor system ends before.
    */
   public CompletionStage<Done> whenReady() {
-    return node.whenReady();
+    return ApplicationDispatcher.pool(system()).deliver(node.whenReady());
   }
 
   /** Whether this node is the active controller, as far as it knows. Never waits. */

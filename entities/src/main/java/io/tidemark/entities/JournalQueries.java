@@ -27,6 +27,7 @@ import io.tidemark.cluster.journal.ScanFilter;
 import io.tidemark.cluster.journal.StoredEvent;
 import io.tidemark.cluster.journal.StreamId;
 import io.tidemark.cluster.journal.Term;
+import io.tidemark.dispatch.ApplicationDispatcher;
 import io.tidemark.entities.journal.Envelopes;
 import io.tidemark.entities.journal.Stores;
 import io.tidemark.entities.query.FromSnapshots;
@@ -302,10 +303,12 @@ public final class JournalQueries
   @Override
   public CompletionStage<Optional<Instant>> timestampOf(String persistenceId, long sequenceNr) {
     StreamId id = StreamId.Kind.EVENTS.of(persistenceId);
-    return sources
-        .untilPurge(id, end -> sources.events(id, end, sequenceNr, sequenceNr, false))
-        .map(it -> Instant.ofEpochMilli(it.timestamp()))
-        .runWith(Sink.headOption(), system);
+    return ApplicationDispatcher.pool(system)
+        .deliver(
+            sources
+                .untilPurge(id, end -> sources.events(id, end, sequenceNr, sequenceNr, false))
+                .map(it -> Instant.ofEpochMilli(it.timestamp()))
+                .runWith(Sink.headOption(), system));
   }
 
   /** Fails with a {@link NoSuchElementException} if the event does not exist, or is deleted. */
@@ -313,9 +316,11 @@ public final class JournalQueries
   public <E> CompletionStage<akka.persistence.query.typed.EventEnvelope<E>> loadEnvelope(
       String persistenceId, long sequenceNr) {
     String missing = "Entity %s has no event %d".formatted(persistenceId, sequenceNr);
-    return this.<E>byId(persistenceId, sequenceNr, sequenceNr, false)
-        .runWith(Sink.headOption(), system)
-        .thenApply(found -> found.orElseThrow(() -> new NoSuchElementException(missing)));
+    return ApplicationDispatcher.pool(system)
+        .deliver(
+            this.<E>byId(persistenceId, sequenceNr, sequenceNr, false)
+                .runWith(Sink.headOption(), system)
+                .thenApply(found -> found.orElseThrow(() -> new NoSuchElementException(missing))));
   }
 
   private static EventEnvelope untyped(akka.persistence.query.typed.EventEnvelope<Object> it) {

@@ -154,7 +154,12 @@ public final class Outbox {
   /** The same for a further journal; see {@link ReplicatedJournal#get(ActorSystem, String)}. */
   public static CompletionStage<Done> remove(ActorSystem<?> system, String block, String name) {
     Holds holds = holdsOf(system, block, name);
-    return deleteGroup(holds, REMOVE_ATTEMPTS).thenCompose(deleted -> holds.holdAll(Hold.RELEASE));
+    return holds
+        .stores()
+        .pool()
+        .deliver(
+            deleteGroup(holds, REMOVE_ATTEMPTS)
+                .thenCompose(deleted -> holds.holdAll(Hold.RELEASE)));
   }
 
   private static CompletionStage<Done> deleteGroup(Holds holds, int attempts) {

@@ -23,6 +23,7 @@ import io.tidemark.entities.query.SharedReader;
 import io.tidemark.stream.Head;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -77,16 +78,20 @@ public final class ReplicatedJournal {
    * erases the bytes later. After a failure, call it again.
    */
   public CompletionStage<Done> purge(String persistenceId) {
-    return stores.call(
-        it ->
-            it.states()
-                .get(persistenceId)
-                .thenCompose(
-                    state ->
-                        it.events()
-                            .purge(persistenceId, state.map(JournalRecord.State::tag).orElse("")))
-                .thenCompose(done -> SharedReader.of(stores).outwaitLeases())
-                .thenApplyAsync(done -> done, system.executionContext()));
+    return stores
+        .pool()
+        .deliver(
+            stores.call(
+                it ->
+                    it.states()
+                        .get(persistenceId)
+                        .thenCompose(
+                            state ->
+                                it.events()
+                                    .purge(
+                                        persistenceId,
+                                        state.map(JournalRecord.State::tag).orElse("")))
+                        .thenCompose(done -> SharedReader.of(stores).outwaitLeases())));
   }
 
   /**
@@ -101,8 +106,14 @@ public final class ReplicatedJournal {
   public <E, S> CompletionStage<S> stateAt(
       String persistenceId, Instant moment, S emptyState, BiFunction<S, E, S> eventHandler) {
     Past<E, S> past = new Past<>(StreamId.Kind.EVENTS.of(persistenceId), moment, eventHandler);
-    return stores.call(
-        it -> it.events().head(persistenceId).thenCompose(head -> past.of(it, head, emptyState)));
+    return stores
+        .pool()
+        .deliver(
+            stores.call(
+                it ->
+                    it.events()
+                        .head(persistenceId)
+                        .thenCompose(head -> past.of(it, head, emptyState))));
   }
 
   /**
@@ -122,26 +133,37 @@ public final class ReplicatedJournal {
         "Entity %s: the projection has not handled its events within %s; check that it runs"
             .formatted(persistenceId, timeout);
     return stores
-        .call(it -> it.events().lastEventOffset(persistenceId))
-        .thenCompose(
-            last ->
-                Source.tick(Duration.ZERO, POLL, last)
-                    .mapAsync(1, tick -> storedOffset.get())
-                    .filter(
-                        stored ->
-                            last < 0
-                                || stored.orElse(null) instanceof JournalOffset offset
-                                    && offset.isAfter(partition, last))
-                    .takeWithin(timeout)
-                    .runWith(Sink.headOption(), system))
-        .thenApply(
-            seen ->
-                seen.map(it -> Done.getInstance())
-                    .orElseThrow(() -> new JournalException(ErrorCode.REQUEST_TIMED_OUT, late)));
+        .pool()
+        .deliver(
+            stores
+                .call(it -> it.events().lastEventOffset(persistenceId))
+                .thenCompose(
+                    last ->
+                        Source.tick(Duration.ZERO, POLL, last)
+                            .mapAsync(
+                                1,
+                                tick ->
+                                    CompletableFuture.supplyAsync(storedOffset, stores.pool())
+                                        .thenCompose(it -> it))
+                            .filter(
+                                stored ->
+                                    last < 0
+                                        || stored.orElse(null) instanceof JournalOffset offset
+                                            && offset.isAfter(partition, last))
+                            .takeWithin(timeout)
+                            .runWith(Sink.headOption(), system))
+                .thenApply(
+                    seen ->
+                        seen.map(it -> Done.getInstance())
+                            .orElseThrow(
+                                () -> new JournalException(ErrorCode.REQUEST_TIMED_OUT, late))));
   }
 
   /** The fold of an entity's events up to a moment. */
   private final class Past<E, S> {
+    private static final int EVENTS_PER_TASK = 16;
+
+    private final Envelopes envelopes = new Envelopes(stores);
     private final StreamId id;
     private final Instant moment;
     private final BiFunction<S, E, S> handler;
@@ -174,7 +196,7 @@ public final class ReplicatedJournal {
       return started
           .snapshots()
           .load(entity, new SnapshotRange(deletedTo, Long.MAX_VALUE, 0, moment.toEpochMilli()))
-          .thenCompose(
+          .thenComposeAsync(
               found -> {
                 Snapshot snapshot =
                     found.orElseThrow(
@@ -183,20 +205,33 @@ public final class ReplicatedJournal {
                 return fold(
                     (S) new Payloads(system).read(entity, snapshot.state()),
                     JournalSources.of(started.events().replay(entity, head, from, Long.MAX_VALUE)));
-              });
+              },
+              stores.serializers());
     }
 
     private CompletionStage<S> fold(S start, Source<StoredEvent, NotUsed> events) {
-      Envelopes envelopes = new Envelopes(stores);
+
       // Streams allow no null, which is a usual empty state.
       return events
           .takeWhile(it -> !Instant.ofEpochMilli(it.timestamp()).isAfter(moment))
-          .mapConcat(it -> envelopes.<E>numbered(id, it))
-          .runFold(
+          .grouped(EVENTS_PER_TASK)
+          .runFoldAsync(
               Pair.create(start, 0),
-              (state, it) -> Pair.create(handler.apply(state.first(), it.event()), 0),
+              (state, some) ->
+                  CompletableFuture.supplyAsync(
+                      () -> Pair.create(after(state.first(), some), 0), stores.pool()),
               system)
           .thenApply(Pair::first);
+    }
+
+    private S after(S start, List<StoredEvent> events) {
+      S state = start;
+      for (StoredEvent stored : events) {
+        for (var it : envelopes.<E>numbered(id, stored)) {
+          state = handler.apply(state, it.event());
+        }
+      }
+      return state;
     }
   }
 }

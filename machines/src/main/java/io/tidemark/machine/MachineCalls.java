@@ -37,8 +37,8 @@ final class MachineCalls {
   /** Null outside of the cluster, where a type declares nothing. */
   private final @Nullable Declaration declared;
 
-  /** Why the last call was not routed. Only for the client's thread. */
-  private String conflict = "";
+  /** Why the last call was not routed. */
+  private volatile String conflict = "";
 
   MachineCalls(TypeLogic<?> logic, SessionClient client, @Nullable Declaration declared) {
     this.declared = declared;
@@ -61,12 +61,12 @@ final class MachineCalls {
         nameOf(id) + " replied with null, which is no message for an actor; reply with Done");
   }
 
-  <R> void start(Call call, CompletableFuture<Reply<R>> result) {
+  <R> void start(Call call, SessionCall.Delivery delivery, CompletableFuture<Reply<R>> result) {
     Objects.requireNonNull(call.message(), "message");
     ByteBuffer body;
     try {
       body = new MachineCall(call.id(), call.key(), logic.encodeCall(call.message())).encode();
-    } catch (RuntimeException e) {
+    } catch (Throwable e) {
       result.completeExceptionally(
           failure(call, ErrorCode.HANDLER_FAILED, false, e.toString()).initCause(e));
       return;
@@ -79,6 +79,11 @@ final class MachineCalls {
             call.position(),
             call.timeout().toNanos(),
             new SessionCall.Callback() {
+              @Override
+              public SessionCall.Delivery delivery() {
+                return delivery;
+              }
+
               @Override
               public void replied(ByteBuffer reply, long position) {
                 complete(call, reply, position, result);
@@ -114,7 +119,7 @@ final class MachineCalls {
             failure(call, reply.error(), false, reply.reason())
                 .initCause(Thrown.toException(reply.thrown())));
       }
-    } catch (Exception | LinkageError e) {
+    } catch (Throwable e) {
       boolean hasRun = call.kind() == Kind.COMMANDS;
       result.completeExceptionally(
           failure(call, ErrorCode.HANDLER_FAILED, hasRun, "its reply cannot be read: " + e)
@@ -140,7 +145,10 @@ final class MachineCalls {
    */
   <R> CompletionStage<Optional<Reply<R>>> awaitChange(String id, Query<?, R> query, long position) {
     CompletableFuture<Reply<R>> result = new CompletableFuture<>();
-    start(new Call(Kind.WATCH, id, "", query, position, WATCH_TIMEOUT), result);
+    start(
+        new Call(Kind.WATCH, id, "", query, position, WATCH_TIMEOUT),
+        SessionCall.Delivery.POOLED,
+        result);
     return result.handle(
         (reply, failure) -> {
           if (failure instanceof MachineException it && it.error() != ErrorCode.REQUEST_TIMED_OUT) {

@@ -6,6 +6,7 @@ import akka.japi.Pair;
 import akka.pattern.StatusReply;
 import akka.stream.javadsl.Flow;
 import akka.stream.javadsl.Source;
+import io.tidemark.client.core.SessionCall.Delivery;
 import io.tidemark.machine.core.MachineCall;
 import io.tidemark.protocol.SessionRequest.Kind;
 import java.nio.ByteBuffer;
@@ -21,8 +22,8 @@ import java.util.concurrent.atomic.AtomicReference;
  * One machine, wherever it runs. A ref is cheap, immutable and thread-safe.
  *
  * <p>Each command runs once, through retries and fail-overs. The commands of one {@code MachineSet}
- * to one machine run in the order of the calls. Calls fail with {@link MachineException}. Their
- * stages complete on an actor's thread: do not block in a callback.
+ * to one machine run in the order of the calls. Calls fail with {@link MachineException}. A
+ * callback of a stage may block: the other results then pass it.
  *
  * @param <S> type of the state
  */
@@ -98,7 +99,10 @@ public final class MachineRef<S> {
                 failure == null && reply.value() != null
                     ? StatusReply.success(reply.value())
                     : StatusReply.error(failure == null ? calls.nullReply(id) : failure)));
-    calls.start(new MachineCalls.Call(Kind.COMMANDS, id, "", command, 0, timeout), result);
+    calls.start(
+        new MachineCalls.Call(Kind.COMMANDS, id, "", command, 0, timeout),
+        Delivery.ORDERED,
+        result);
   }
 
   /**
@@ -169,7 +173,8 @@ public final class MachineRef<S> {
   private <R> CompletionStage<R> call(Kind kind, String key, Object message, long position) {
     CompletableFuture<MachineCalls.Reply<R>> result = new CompletableFuture<>();
     CompletionStage<R> value = result.thenApply(MachineCalls.Reply::value);
-    calls.start(new MachineCalls.Call(kind, id, key, message, position, timeout), result);
+    calls.start(
+        new MachineCalls.Call(kind, id, key, message, position, timeout), Delivery.POOLED, result);
     return value;
   }
 

@@ -10,6 +10,7 @@ import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.Declaration;
 import io.tidemark.cluster.internal.Node;
 import io.tidemark.cluster.internal.Standbys;
+import io.tidemark.dispatch.ApplicationDispatcher;
 import io.tidemark.machine.core.MachineHost;
 import io.tidemark.machine.internal.PayloadCodec;
 import io.tidemark.machine.internal.TypeLogic;
@@ -34,7 +35,6 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  */
 public final class Machines implements Extension {
-  private static final String DISPATCHER = "tidemark.machine-dispatcher";
 
   /** Short, because a replica that has missed a tombstone notices it, and loads again. */
   private static final Duration TOMBSTONE_RETENTION = Duration.ofMinutes(10);
@@ -144,7 +144,10 @@ public final class Machines implements Extension {
                 logic.settings().version(),
                 type.storage().eventRetention().toMillis(),
                 logic.settings().idempotencyMs()));
-    standbys.host(declared, DISPATCHER, host -> new MachineHost<>(logic, host, UUID.randomUUID()));
+    standbys.host(
+        declared,
+        ApplicationDispatcher.ID,
+        host -> new MachineHost<>(logic, host, UUID.randomUUID()));
     return new MachineSet<>(logic, clients.apply(type.topic()), declared, timeout);
   }
 }

@@ -97,6 +97,11 @@ public final class ParkedTimers {
     SessionCall.Callback callback =
         new SessionCall.Callback() {
           @Override
+          public SessionCall.Delivery delivery() {
+            return SessionCall.Delivery.POOLED;
+          }
+
+          @Override
           public void replied(ByteBuffer bytes, long position) {
             MachineReply reply = MachineReply.decode(bytes);
             if (reply.error() == ErrorCode.NONE) {

@@ -3,7 +3,6 @@ package io.tidemark.recipes;
 import akka.Done;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
-import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.PostStop;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
@@ -18,7 +17,6 @@ import java.time.Duration;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -55,12 +53,6 @@ final class ClaimActor {
   private final FencedLock lock;
   private final LockClaim claim;
 
-  /** The application's callbacks run on it, so that they cannot delay a renewal. */
-  private final Executor callbacks;
-
-  /** Reports the end of the claim, also while the application blocks its dispatcher. */
-  private final Executor notices;
-
   private @Nullable Throwable rejection;
 
   private ClaimActor(ActorContext<Message> context, TimerScheduler<Message> timers, Setup setup) {
@@ -69,12 +61,6 @@ final class ClaimActor {
     this.setup = setup;
     this.lock = setup.lock();
     this.claim = new LockClaim(setup.acquire(), setup.renewal().toNanos());
-    this.callbacks = context.getSystem().executionContext();
-    this.notices =
-        context
-            .getSystem()
-            .dispatchers()
-            .lookup(DispatcherSelector.fromConfig("tidemark.lock-dispatcher"));
   }
 
   static Behavior<Message> create(Setup setup) {
@@ -144,7 +130,7 @@ final class ClaimActor {
       long token = claim.token();
       lock.token = token;
       lock.heldUntil = claim.heldUntil();
-      callbacks.execute(() -> lock.granted.complete(token));
+      lock.granted.complete(token);
     }
     if (claim.nextAt() != LockClaim.NEVER) {
       timers.startSingleTimer(
@@ -164,15 +150,13 @@ final class ClaimActor {
         rejection != null
             ? rejection
             : new CancellationException(lock + " ended before it was granted");
-    callbacks.execute(
-        () -> {
-          if (token == LockMachine.NO_TOKEN) {
-            lock.granted.completeExceptionally(cause);
-          } else {
-            lock.granted.complete(token);
-          }
-        });
-    notices.execute(() -> lock.ended.complete(Done.done()));
+
+    if (token == LockMachine.NO_TOKEN) {
+      lock.granted.completeExceptionally(cause);
+    } else {
+      lock.granted.complete(token);
+    }
+    lock.ended.complete(Done.done());
     release(setup.acquire().waits() || token != LockMachine.NO_TOKEN ? RELEASE_RETRIES : 0);
     return Behaviors.same();
   }
@@ -182,7 +166,7 @@ final class ClaimActor {
     setup
         .machine()
         .ask(new LockMachine.Release(setup.acquire().claim()))
-        .whenCompleteAsync(
+        .whenComplete(
             (wasQueued, failure) -> {
               if (failure == null) {
                 lock.released.complete(Done.done());
@@ -195,7 +179,6 @@ final class ClaimActor {
               } else {
                 lock.released.completeExceptionally(failure);
               }
-            },
-            callbacks);
+            });
   }
 }

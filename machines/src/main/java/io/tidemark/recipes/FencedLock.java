@@ -1,6 +1,7 @@
 package io.tidemark.recipes;
 
 import akka.Done;
+import io.tidemark.dispatch.ElasticPool;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -8,8 +9,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * One claim to a lock. It waits, holds the lock, and ends; it never holds the lock a second time.
- * It renews itself until it is released, or its actor system shuts down. Thread-safe. Its stages
- * complete on the actor system's default dispatcher, except for {@link #ended}.
+ * It renews itself until it is released, or its actor system shuts down. Thread-safe. Callbacks of
+ * its stages may block.
  *
  * <p>A holder can pause between {@link #isHeld} and its next step, and lose the lock meanwhile. So
  * send the fencing token with each write, and let the resource reject a token below the highest one
@@ -17,8 +18,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 public final class FencedLock {
   private final String name;
+  private final ElasticPool pool;
   private final long origin = System.nanoTime();
 
+  // The claim's actor completes these, so the application gets them only through the pool.
   final CompletableFuture<Long> granted = new CompletableFuture<>();
   final CompletableFuture<Done> ended = new CompletableFuture<>();
   final CompletableFuture<Done> releaseWanted = new CompletableFuture<>();
@@ -29,7 +32,8 @@ public final class FencedLock {
   /** A wait for the grant has timed out, and the caller has not used the claim since. */
   final AtomicBoolean isAbandoned = new AtomicBoolean();
 
-  FencedLock(String name) {
+  FencedLock(String name, ElasticPool pool) {
+    this.pool = pool;
     this.name = name;
   }
 
@@ -43,7 +47,7 @@ public final class FencedLock {
    * nobody takes is not renewed.
    */
   public CompletionStage<Long> granted() {
-    return awaited(granted.copy());
+    return awaited(pool.deliver(granted.copy()));
   }
 
   /**
@@ -70,7 +74,7 @@ public final class FencedLock {
    * completes on a thread of Tidemark, so that a busy application cannot delay it.
    */
   public CompletionStage<Done> ended() {
-    return ended.copy();
+    return pool.urgent().deliver(ended);
   }
 
   /**
@@ -81,7 +85,7 @@ public final class FencedLock {
    */
   public CompletionStage<Done> release() {
     releaseWanted.complete(Done.done());
-    return released.copy();
+    return pool.deliver(released.copy());
   }
 
   /** Returns the stage for a caller, with whose wait the claim ends. */

@@ -90,7 +90,7 @@ public final class LeaderElection {
    */
   public CompletionStage<Done> resign() {
     resigning.complete(Done.done());
-    return resigned.copy();
+    return locks.pool.deliver(resigned.copy());
   }
 
   private Behavior<Message> candidate(ActorContext<Message> context) {

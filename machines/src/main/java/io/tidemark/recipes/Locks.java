@@ -10,6 +10,8 @@ import akka.actor.typed.ExtensionId;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.internal.Spawner;
 import io.tidemark.cluster.internal.Node;
+import io.tidemark.dispatch.ApplicationDispatcher;
+import io.tidemark.dispatch.ElasticPool;
 import io.tidemark.machine.MachineRef;
 import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.Machines;
@@ -42,6 +44,7 @@ public final class Locks implements Extension {
   final ActorSystem<?> system;
   final Machines machines;
   final Spawner spawner;
+  final ElasticPool pool;
   private final MachineSet<LockMachine.Queue> locks;
   private final OpenClaims callers;
   private final LockWaiters waiters;
@@ -55,6 +58,7 @@ public final class Locks implements Extension {
   private Locks(ActorSystem<?> system, Machines machines, CompletionStage<Done> released) {
     this.released = released;
     this.system = system;
+    this.pool = ApplicationDispatcher.pool(system);
     this.machines = machines;
     this.locks = machines.init(LockMachine.TYPE);
     this.spawner =
@@ -104,7 +108,7 @@ public final class Locks implements Extension {
    */
   public CompletionStage<Optional<FencedLock>> tryAcquire(String name, Duration timeToLive) {
     FencedLock lock = claim(name, timeToLive, timeToLive.dividedBy(RENEWALS), false, callers);
-    return lock.awaited(outcome(lock));
+    return lock.awaited(pool.deliver(outcome(lock)));
   }
 
   static CompletionStage<Optional<FencedLock>> outcome(FencedLock lock) {
@@ -136,16 +140,17 @@ public final class Locks implements Extension {
    * @return the former holder, when it has lost the lock; empty if the lock was free
    */
   public CompletionStage<Optional<LockHolder>> forceRelease(String name) {
-    return locks
-        .refFor(name)
-        .ask(new LockMachine.Revoke())
-        .thenApply(Locks::holderOf)
-        .thenCompose(
-            former ->
-                watch(name)
-                    .takeWhile(it -> it.isPresent() && it.equals(former))
-                    .run(system)
-                    .thenApply(done -> former));
+    return pool.deliver(
+        locks
+            .refFor(name)
+            .ask(new LockMachine.Revoke())
+            .thenApply(Locks::holderOf)
+            .thenCompose(
+                former ->
+                    watch(name)
+                        .takeWhile(it -> it.isPresent() && it.equals(former))
+                        .run(system)
+                        .thenApply(done -> former)));
   }
 
   private static Optional<LockHolder> holderOf(LockMachine.Head head) {
@@ -160,7 +165,7 @@ public final class Locks implements Extension {
     check(name, timeToLive);
     MachineRef<LockMachine.Queue> machine = locks.refFor(name);
     String id = system.address() + " " + UUID.randomUUID();
-    FencedLock lock = new FencedLock(name);
+    FencedLock lock = new FencedLock(name, pool);
     var acquire = new LockMachine.Acquire(id, timeToLive.toMillis(), waits);
     open.add(lock);
     spawner

@@ -78,7 +78,7 @@ public final class ScheduledJob {
     this.name = name;
     this.schedule = Objects.requireNonNull(schedule, "schedule");
     this.job = Objects.requireNonNull(job, "job");
-    this.executor = locks.system.executionContext();
+    this.executor = locks.pool;
     this.machine = locks.machines.init(JobMachine.TYPE).refFor(name);
     this.parked = locks.machines.parkedTimers(JobMachine.TYPE.name());
   }
@@ -109,7 +109,7 @@ public final class ScheduledJob {
     stopped = true;
     atShutdown.cancel();
     leaveQueue();
-    return round.handle((result, failure) -> Done.done());
+    return locks.pool.deliver(round.handle((result, failure) -> Done.done()));
   }
 
   private void leaveQueue() {

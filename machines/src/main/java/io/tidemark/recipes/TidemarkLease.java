@@ -69,7 +69,7 @@ public final class TidemarkLease extends Lease {
     result.whenComplete(
         (acquired, failure) -> {
           if (failure == null && acquired) {
-            lock.ended().thenRun(() -> lost(lock));
+            lock.ended.thenRunAsync(() -> lost(lock), locks.pool.urgent());
           } else {
             // A late grant would be renewed, although its caller does not know of it.
             forget(lock);
@@ -118,16 +118,17 @@ public final class TidemarkLease extends Lease {
 
   private CompletionStage<Boolean> limited(CompletionStage<Boolean> result, String operation) {
     long millis = times.getOperationTimeout().toMillis();
-    return result
-        .toCompletableFuture()
-        .orTimeout(millis, TimeUnit.MILLISECONDS)
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedFuture(
-                    failure instanceof TimeoutException
-                        ? new LeaseTimeoutException(
-                            "cannot %s lease '%s' within its lease-operation-timeout of %d ms"
-                                .formatted(operation, settings.leaseName(), millis))
-                        : failure));
+    return locks.pool.deliver(
+        result
+            .toCompletableFuture()
+            .orTimeout(millis, TimeUnit.MILLISECONDS)
+            .exceptionallyCompose(
+                failure ->
+                    CompletableFuture.failedFuture(
+                        failure instanceof TimeoutException
+                            ? new LeaseTimeoutException(
+                                "cannot %s lease '%s' within its lease-operation-timeout of %d ms"
+                                    .formatted(operation, settings.leaseName(), millis))
+                            : failure)));
   }
 }

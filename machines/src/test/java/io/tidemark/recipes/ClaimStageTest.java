@@ -11,8 +11,9 @@ import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 
 class ClaimStageTest {
-  private final FencedLock lock = new FencedLock("a");
-  private final CompletableFuture<Long> impatient = lock.granted().toCompletableFuture();
+  private final FencedLock lock = new FencedLock("a", null);
+  private final CompletableFuture<Long> impatient =
+      lock.awaited(lock.granted).toCompletableFuture();
 
   private void grantAfterTimeOut() {
     assertThrows(TimeoutException.class, () -> impatient.get(1, NANOSECONDS));
@@ -21,7 +22,7 @@ class ClaimStageTest {
 
   @Test
   void work_keeps_its_claim_when_another_wait_has_timed_out() {
-    lock.granted().thenRun(() -> {});
+    lock.awaited(lock.granted).thenRun(() -> {});
 
     grantAfterTimeOut();
 

@@ -1,5 +1,6 @@
 /**
- * An executor and a timer that shorten the delays between actors on the data path. They know
- * nothing about logs or replication. Start with {@code TrampolineExecutor}.
+ * Executors and a timer. {@code TrampolineExecutor} shortens the delays between actors on the data
+ * path, and {@code ElasticPool} runs the application's code. They know nothing about logs or
+ * replication.
  */
 package io.tidemark.dispatch;

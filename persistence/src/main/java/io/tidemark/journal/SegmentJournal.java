@@ -1,6 +1,5 @@
 package io.tidemark.journal;
 
-import akka.actor.ActorCell;
 import akka.actor.ActorRef;
 import akka.actor.ExtendedActorSystem;
 import akka.persistence.AtomicWrite;
@@ -11,6 +10,9 @@ import akka.persistence.PersistentRepr;
 import akka.persistence.journal.japi.AsyncWriteJournal;
 import com.typesafe.config.Config;
 import io.tidemark.common.StorageException;
+import io.tidemark.dispatch.ApplicationDispatcher;
+import io.tidemark.dispatch.ElasticPool;
+import io.tidemark.dispatch.InOrder;
 import io.tidemark.journal.commit.FlushPolicy;
 import io.tidemark.journal.commit.JournalWriter;
 import io.tidemark.journal.commit.JournalWriters;
@@ -23,16 +25,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import scala.PartialFunction;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.FutureConverters;
 import scala.runtime.BoxedUnit;
 
 /**
- * The journal plugin. Its actor serializes events and never blocks. Its writers write and flush
- * them, and the blocking dispatcher replays them.
+ * The journal plugin. Its actor never blocks: the application's serializers run in the {@link
+ * ElasticPool}, and writers write and flush the events.
  *
  * <p>The journal rejects an event that cannot be serialized; its sequence number stays used. Any
  * other error fails the write and stops the persistent actor. The actor's recovery then finds out
@@ -49,7 +53,12 @@ public final class SegmentJournal extends AsyncWriteJournal {
   private final Storage storage;
   private final EventCodec codec;
   private final JournalWriters writers;
-  private final Executor blocking;
+  private final Executor replays;
+  private final ElasticPool.Lane serializers;
+
+  /** A recovery or a deletion must not pass a write that is being serialized. */
+  private final InOrder order = new InOrder();
+
   private final Object answering = new Object();
 
   /**
@@ -57,9 +66,6 @@ public final class SegmentJournal extends AsyncWriteJournal {
    * of a full disk.
    */
   private final boolean ownLogs;
-
-  private int waiting;
-  private int writesUntilCount;
 
   /** Akka calls this; {@code path} is the path of this instance's configuration. */
   public SegmentJournal(Config config, String path) {
@@ -85,7 +91,9 @@ public final class SegmentJournal extends AsyncWriteJournal {
       }
     }
     writers = storage.writers(sharing, PluginSettings.writerCount(settings, sharing), policy);
-    blocking = system.dispatchers().lookup(BLOCKING);
+    ElasticPool pool = ApplicationDispatcher.pool(system);
+    serializers = pool.newLane();
+    replays = ownLogs ? system.dispatchers().lookup(BLOCKING) : pool.newParallelLane();
   }
 
   @Override
@@ -103,8 +111,18 @@ public final class SegmentJournal extends AsyncWriteJournal {
       WriteRequest write = new WriteRequest(request, self(), answering);
       if (isRefused(request.persistentActor())) {
         write.failed(refusal(request.persistentActor()));
-      } else {
+      } else if (ownLogs || write.writes().isEmpty()) {
         write(write);
+      } else {
+        order
+            .run(
+                write.writes().get(0).persistenceId(),
+                () -> CompletableFuture.runAsync(() -> write(write), serializers))
+            .exceptionally(
+                failure -> {
+                  write.failed(failure);
+                  return null;
+                });
       }
     } else if (message instanceof ReplayMessages replay && isRefused(replay.persistentActor())) {
       ActorRef actor = replay.persistentActor();
@@ -133,13 +151,13 @@ public final class SegmentJournal extends AsyncWriteJournal {
       return;
     }
     List<AtomicEntries> entries = new ArrayList<>();
-    List<Exception> rejections = new ArrayList<>();
+    List<Throwable> rejections = new ArrayList<>();
     boolean rejected = false;
     for (AtomicWrite write : request.writes()) {
       try {
         entries.add(codec.encode(write, this::adaptToJournal));
         rejections.add(null);
-      } catch (Exception e) {
+      } catch (Throwable e) {
         rejected = true;
         entries.add(
             new AtomicEntries(
@@ -147,16 +165,21 @@ public final class SegmentJournal extends AsyncWriteJournal {
         rejections.add(e);
       }
     }
+    if (!ownLogs) {
+      // An interrupt that a serializer has left would close the file.
+      Thread.interrupted();
+    }
     if (entries.isEmpty()) {
       request.succeeded(List.of());
       return;
     }
-    List<Exception> results = rejected ? rejections : List.of();
+    List<Throwable> results = rejected ? rejections : List.of();
     JournalWriter writer = writers.of(entries.get(0).persistenceId());
     boolean done;
     try {
       done =
-          (ownLogs || !hasBacklog()) && writer.commitNow(entries, () -> request.succeeded(results));
+          (ownLogs || serializers.waiting() <= BACKLOG)
+              && writer.commitNow(entries, () -> request.succeeded(results));
     } catch (IOException | RuntimeException | Error e) {
       request.failed(e);
       return;
@@ -175,13 +198,13 @@ public final class SegmentJournal extends AsyncWriteJournal {
     }
   }
 
-  /** Counts rarely, because counting walks through the mailbox. */
-  private boolean hasBacklog() {
-    if (--writesUntilCount < 0) {
-      waiting = ((ActorCell) context()).numberOfMessages();
-      writesUntilCount = 4 * Math.max(BACKLOG, waiting);
-    }
-    return waiting > BACKLOG;
+  /** Starts a call when the writer has all earlier writes of the ID, and none of the later ones. */
+  private <T> CompletionStage<T> inTurn(
+      String persistenceId, Function<JournalWriter, CompletionStage<T>> call) {
+    JournalWriter writer = writers.of(persistenceId);
+    return order
+        .run(persistenceId, () -> CompletableFuture.completedFuture(call.apply(writer)))
+        .thenCompose(started -> started);
   }
 
   @Override
@@ -194,18 +217,14 @@ public final class SegmentJournal extends AsyncWriteJournal {
     SegmentLog log = storage.logs().log(persistenceId);
     // Never deletes events that are written after this call, even if the given number is higher.
     return FutureConverters.asScala(
-        writers
-            .of(persistenceId)
-            .run(() -> Math.min(toSequenceNr, log.acknowledged()))
+        inTurn(persistenceId, it -> it.run(() -> Math.min(toSequenceNr, log.acknowledged())))
             .thenCompose(to -> storage.delete(log, to)));
   }
 
   @Override
   public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
     return FutureConverters.asScala(
-        writers
-            .of(persistenceId)
-            .recover(persistenceId)
+        inTurn(persistenceId, it -> it.recover(persistenceId))
             .thenApply(highest -> atLeast(persistenceId, fromSequenceNr, highest)));
   }
 
@@ -225,12 +244,12 @@ public final class SegmentJournal extends AsyncWriteJournal {
       long max,
       Consumer<PersistentRepr> replay) {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    blocking.execute(
+    replays.execute(
         () -> {
           try {
             replay(persistenceId, fromSequenceNr, toSequenceNr, max, replay);
             done.complete(null);
-          } catch (Exception | LinkageError e) {
+          } catch (Throwable e) {
             done.completeExceptionally(e);
           }
         });

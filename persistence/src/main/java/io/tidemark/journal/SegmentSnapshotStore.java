@@ -1,7 +1,10 @@
 package io.tidemark.journal;
 
+import akka.actor.ActorRef;
 import akka.actor.ActorSystem;
+import akka.actor.NoSerializationVerificationNeeded;
 import akka.dispatch.Futures;
+import akka.japi.pf.ReceiveBuilder;
 import akka.persistence.SelectedSnapshot;
 import akka.persistence.SnapshotMetadata;
 import akka.persistence.SnapshotSelectionCriteria;
@@ -11,6 +14,8 @@ import akka.serialization.SerializationExtension;
 import akka.serialization.Serializer;
 import akka.serialization.Serializers;
 import com.typesafe.config.Config;
+import io.tidemark.dispatch.ApplicationDispatcher;
+import io.tidemark.dispatch.InOrder;
 import io.tidemark.journal.snapshot.SnapshotFiles;
 import io.tidemark.journal.snapshot.SnapshotFiles.Content;
 import io.tidemark.log.LogState;
@@ -19,25 +24,43 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import scala.PartialFunction;
 import scala.concurrent.ExecutionContext;
 import scala.concurrent.Future;
+import scala.concurrent.Promise;
+import scala.runtime.BoxedUnit;
 
 /**
- * The snapshot store plugin. It handles one request at a time, on a dispatcher that may block. A
- * snapshot becomes visible only after the journal is flushed up to it, so recovery never finds a
- * snapshot of lost events.
+ * The snapshot store plugin. Its actor reads and writes one file at a time, on a dispatcher that
+ * may block. The application's serializers run beside it. A snapshot becomes visible only after the
+ * journal is flushed up to it, so recovery never finds a snapshot of lost events.
  */
 public final class SegmentSnapshotStore extends SnapshotStore {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentSnapshotStore.class);
 
   /** Limits how many logs recover at the same time, and so the memory for it. Idle threads end. */
   private static final ThreadPoolExecutor RECOVERIES = recoveries();
+
+  private record FileStep(Runnable work) implements NoSerializationVerificationNeeded {}
+
+  private record Stored(SnapshotMetadata metadata, Content content) {}
+
+  private final InOrder order = new InOrder();
+  private final Executor serializers;
+
+  /** Runs in the actor, so that no file changes after it has stopped. */
+  private final Executor disk;
 
   private final int keep;
   private final Storage storage;
@@ -56,6 +79,14 @@ public final class SegmentSnapshotStore extends SnapshotStore {
     serialization = SerializationExtension.get(system);
     logStates =
         path.equals(PluginSettings.LOG_SNAPSHOTS) ? new LogStates(storage.logs(), files) : null;
+    ActorRef self = self();
+    serializers = logStates == null ? ApplicationDispatcher.pool(system).newLane() : Runnable::run;
+    disk = logStates == null ? work -> self.tell(new FileStep(work), self) : Runnable::run;
+  }
+
+  @Override
+  public PartialFunction<Object, BoxedUnit> receivePluginInternal() {
+    return ReceiveBuilder.create().match(FileStep.class, it -> it.work().run()).build().onMessage();
   }
 
   private static ThreadPoolExecutor recoveries() {
@@ -85,9 +116,13 @@ public final class SegmentSnapshotStore extends SnapshotStore {
   public Future<Optional<SelectedSnapshot>> doLoadAsync(
       String persistenceId, SnapshotSelectionCriteria criteria) {
     return logStates == null
-        ? now(() -> load(persistenceId, criteria))
+        ? inOrder(
+            persistenceId,
+            () ->
+                on(disk, () -> load(persistenceId, criteria))
+                    .thenApplyAsync(it -> it.map(this::deserialize), serializers))
         : Futures.future(
-            () -> upToDate(persistenceId, load(persistenceId, criteria)),
+            () -> upToDate(persistenceId, load(persistenceId, criteria).map(this::deserialize)),
             ExecutionContext.fromExecutor(RECOVERIES));
   }
 
@@ -105,18 +140,20 @@ public final class SegmentSnapshotStore extends SnapshotStore {
     return Optional.of(SelectedSnapshot.create(metadata(persistenceId, key), state));
   }
 
-  private Optional<SelectedSnapshot> load(String persistenceId, SnapshotSelectionCriteria criteria)
+  private SelectedSnapshot deserialize(Stored stored) {
+    Content it = stored.content();
+    return SelectedSnapshot.create(
+        stored.metadata(),
+        serialization.deserialize(it.payload(), it.serializerId(), it.manifest()).get());
+  }
+
+  private Optional<Stored> load(String persistenceId, SnapshotSelectionCriteria criteria)
       throws IOException {
     List<SnapshotFiles.Key> candidates = select(persistenceId, matching(criteria));
     for (SnapshotFiles.Key key : candidates) {
       Optional<Content> content = files.load(persistenceId, key);
       if (content.isPresent()) {
-        Object snapshot =
-            serialization
-                .deserialize(
-                    content.get().payload(), content.get().serializerId(), content.get().manifest())
-                .get();
-        return Optional.of(SelectedSnapshot.create(metadata(persistenceId, key), snapshot));
+        return Optional.of(new Stored(metadata(persistenceId, key), content.get()));
       }
       LOG.warn(
           "Snapshot of [{}] in {} is damaged; trying the previous one",
@@ -153,15 +190,24 @@ public final class SegmentSnapshotStore extends SnapshotStore {
 
   @Override
   public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object snapshot) {
-    return now(
+    return inOrder(
+        metadata.persistenceId(),
+        () -> on(serializers, () -> serialize(snapshot)).thenCompose(it -> save(metadata, it)));
+  }
+
+  private Content serialize(Object snapshot) throws IOException {
+    Serializer serializer = serialization.serializerFor(snapshot.getClass());
+    return new Content(
+        serializer.identifier(),
+        Serializers.manifestFor(serializer, snapshot),
+        serialization.serialize(snapshot).get());
+  }
+
+  private CompletionStage<Void> save(SnapshotMetadata metadata, Content content) {
+    return on(
+        disk,
         () -> {
           storage.logs().files().check();
-          Serializer serializer = serialization.serializerFor(snapshot.getClass());
-          Content content =
-              new Content(
-                  serializer.identifier(),
-                  Serializers.manifestFor(serializer, snapshot),
-                  serialization.serialize(snapshot).get());
           String id = metadata.persistenceId();
           SnapshotFiles.Key key =
               new SnapshotFiles.Key(metadata.sequenceNr(), metadata.timestamp());
@@ -193,18 +239,33 @@ public final class SegmentSnapshotStore extends SnapshotStore {
   }
 
   private Future<Void> delete(String persistenceId, Predicate<SnapshotFiles.Key> predicate) {
-    return now(
+    Callable<Void> deletion =
         () -> {
           files.delete(persistenceId, select(persistenceId, predicate));
           return null;
-        });
+        };
+    return inOrder(persistenceId, () -> on(disk, deletion));
   }
 
-  private static <T> Future<T> now(Callable<T> action) {
-    try {
-      return Futures.successful(action.call());
-    } catch (Exception e) {
-      return Futures.failed(e);
-    }
+  private <T> Future<T> inOrder(String persistenceId, Supplier<CompletionStage<T>> call) {
+    Promise<T> result = Futures.promise();
+    order
+        .run(persistenceId, call)
+        .handle(
+            (value, wrapper) ->
+                wrapper == null ? result.success(value) : result.failure(wrapper.getCause()));
+    return result.future();
+  }
+
+  private static <T> CompletionStage<T> on(Executor executor, Callable<T> action) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try {
+            return action.call();
+          } catch (Exception e) {
+            throw new CompletionException(e);
+          }
+        },
+        executor);
   }
 }

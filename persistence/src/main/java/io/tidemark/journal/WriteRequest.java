@@ -57,13 +57,13 @@ final class WriteRequest {
    * @param rejections for each write, null or why it cannot be stored; an empty list when all were
    *     stored
    */
-  void succeeded(List<Exception> rejections) {
+  void succeeded(List<Throwable> rejections) {
     synchronized (answering) {
       tell(WriteMessagesSuccessful$.MODULE$, journal);
       int write = 0;
       for (PersistentEnvelope message : messages) {
         if (message instanceof AtomicWrite atomic) {
-          Exception rejection = rejections.isEmpty() ? null : rejections.get(write);
+          Throwable rejection = rejections.isEmpty() ? null : rejections.get(write);
           write++;
           for (Iterator<PersistentRepr> all = atomic.payload().iterator(); all.hasNext(); ) {
             PersistentRepr event = all.next();

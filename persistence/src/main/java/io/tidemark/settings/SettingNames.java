@@ -32,7 +32,7 @@ public final class SettingNames {
               "tidemark\\.(journal\\.(\"[^\"]*\"|[^.\"]+)|journal-plugin)\\.",
               List.of("tidemark.journal.quorum.", "akka.persistence.journal-plugin-fallback.")),
           new Plugins(
-              "tidemark\\.(client-|control-|disk-|machine-|entities\\.journal-)?dispatcher\\.",
+              "tidemark\\.(client-|control-|disk-|entities\\.journal-)?dispatcher\\.",
               List.of("akka.actor.default-dispatcher.")),
           new Plugins(
               "tidemark\\.entities\\.(journal|snapshot-store|state-store)\\.",

@@ -100,6 +100,8 @@ final class ApplicationNodes {
     SettingNames.check(given);
     List<String> options = new ArrayList<>(faults(id).jvmOptions());
     options.addAll(Application.properties(ConfigFactory.parseMap(own).withFallback(given)));
+    // An oversized array in a handler must fail only its call.
+    options.add("-XX:-ExitOnOutOfMemoryError");
     options.addAll(application.jvmOptions());
     return options;
   }

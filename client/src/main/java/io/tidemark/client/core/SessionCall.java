@@ -28,8 +28,22 @@ public record SessionCall(
     return new SessionCall(kind, partitionOf, body, position, timeoutNanos, other);
   }
 
-  /** Gets exactly one result, on the client's thread. It must not block or throw. */
+  /** Where a callback runs. */
+  public enum Delivery {
+    /** On the client's thread. It must not block, and runs none of the application's code. */
+    DIRECT,
+    /** On the application's threads. Later results pass it if it blocks. */
+    POOLED,
+    /** On the application's threads, after the earlier results of this kind. */
+    ORDERED
+  }
+
+  /** Gets exactly one result. It must not throw. */
   public interface Callback {
+    default Delivery delivery() {
+      return Delivery.DIRECT;
+    }
+
     /**
      * @param position the reply reflects all records below this offset
      */

@@ -26,7 +26,7 @@ public final class RecordParts {
     }
     try {
       return Objects.requireNonNull(with.serialize(topic, data), "the serializer returned null");
-    } catch (Exception e) {
+    } catch (Throwable e) {
       throw new SerializationException(part, topic, partition, -1, e);
     }
   }
@@ -49,6 +49,12 @@ public final class RecordParts {
       return with.deserialize(topic, data);
     } catch (Exception e) {
       throw new SerializationException(part, topic, partition, offset, e);
+    } catch (Throwable e) {
+      // A missing class or a full heap does not show that the record is bad, so nobody may skip it.
+      throw new IllegalStateException(
+          "the deserializer has failed at offset %d of %s-%d: %s"
+              .formatted(offset, topic, partition, e),
+          e);
     }
   }
 }

@@ -14,6 +14,7 @@ import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.client.core.SessionCall;
 import io.tidemark.client.core.SessionCore;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.dispatch.ApplicationDispatcher;
 import io.tidemark.memory.MemoryAccount;
 import io.tidemark.memory.MemoryUse;
 import io.tidemark.memory.NodeMemory;
@@ -62,6 +63,7 @@ public final class SessionClient {
   private final AtomicLong bytes = new AtomicLong();
   private final MemoryAccount memory;
   private final boolean isJournal;
+  private final CallResults results;
   private final ActorRef<Object> actor;
   private volatile AtomicLongArray positions = new AtomicLongArray(0);
   private volatile boolean hasEnded;
@@ -78,6 +80,7 @@ public final class SessionClient {
             SessionRequest.SESSION_TIMEOUT_NANOS);
     this.memory = NodeMemory.of(system).open(MemoryUse.WRITES, topic);
     this.isJournal = TopicName.isOfJournal(topic);
+    this.results = new CallResults(ApplicationDispatcher.pool(system));
     this.actor =
         system.systemActorOf(
             OnFailure.FAIL_NODE.supervise(
@@ -127,11 +130,16 @@ public final class SessionClient {
     for (SessionCall call = queue.poll(); call != null; call = queue.poll()) {
       call.callback().failed(ErrorCode.PRODUCER_CLOSED, false, ENDED);
     }
+    results.deliver();
   }
 
-  private final class Counted implements SessionCall.Callback {
+  /** A call counts until its callback begins, which bounds the results that wait. */
+  private final class Counted implements SessionCall.Callback, Runnable {
     private final SessionCall.Callback callback;
     private final int size;
+    private final long caller = results.caller();
+    private ByteBuffer reply;
+    private long position;
 
     Counted(SessionCall.Callback callback, int size) {
       this.callback = callback;
@@ -140,14 +148,25 @@ public final class SessionClient {
 
     @Override
     public void replied(ByteBuffer reply, long position) {
+      this.reply = reply;
+      this.position = position;
+      results.add(this, callback.delivery(), caller);
+    }
+
+    @Override
+    public void run() {
       bytes.addAndGet(-size);
       callback.replied(reply, position);
     }
 
     @Override
     public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
-      bytes.addAndGet(-size);
-      callback.failed(error, outcomeUnknown, reason);
+      Runnable fail =
+          () -> {
+            bytes.addAndGet(-size);
+            callback.failed(error, outcomeUnknown, reason);
+          };
+      results.add(fail, callback.delivery(), caller);
     }
   }
 
@@ -212,6 +231,7 @@ public final class SessionClient {
               described.maxBatchBytes(),
               described.partitions()),
           now());
+      results.deliver();
       return this;
     }
 
@@ -234,6 +254,7 @@ public final class SessionClient {
       }
       memory.set(bytes.get());
       core.flush(now);
+      results.deliver();
       Duration wanted = bytes.get() > 0 ? TICK : IDLE_TICK;
       if (tick == null || wanted.compareTo(tick) < 0) {
         tick = wanted;

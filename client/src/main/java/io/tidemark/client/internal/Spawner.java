@@ -21,13 +21,15 @@ import java.util.function.Function;
  * Spawning fails only when the actor system terminates.
  */
 public final class Spawner {
-  private record Spawn<T>(Behavior<T> behavior, CompletableFuture<ActorRef<T>> started) {
-    void in(ActorContext<?> context, Props props) {
+  private record Spawn<T>(
+      Behavior<T> behavior, Props props, CompletableFuture<ActorRef<T>> started) {
+    void in(ActorContext<?> context) {
       started.complete(context.spawnAnonymous(behavior, props));
     }
   }
 
   private final String systemName;
+  private final Props props;
   private final ActorRef<Spawn<?>> parent;
   private final Set<CompletableFuture<?>> pending = ConcurrentHashMap.newKeySet();
   private volatile boolean hasEnded;
@@ -41,10 +43,11 @@ public final class Spawner {
    */
   public Spawner(ActorSystem<?> system, String name, Props props) {
     this.systemName = system.name();
+    this.props = props;
     Behavior<Spawn<?>> behavior =
         Behaviors.receive(
             (context, spawn) -> {
-              spawn.in(context, props);
+              spawn.in(context);
               return Behaviors.same();
             },
             (context, signal) -> {
@@ -58,15 +61,19 @@ public final class Spawner {
         system.systemActorOf(OnFailure.FAIL_NODE.supervise(behavior), name, Props.empty());
   }
 
-  @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
   public <T> CompletionStage<ActorRef<T>> spawn(Behavior<T> behavior) {
+    return spawn(behavior, props);
+  }
+
+  @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
+  public <T> CompletionStage<ActorRef<T>> spawn(Behavior<T> behavior, Props own) {
     CompletableFuture<ActorRef<T>> started = new CompletableFuture<>();
     pending.add(started);
     started.whenComplete((actor, failure) -> pending.remove(started));
     if (hasEnded) {
       fail(started);
     } else {
-      parent.tell(new Spawn<>(behavior, started));
+      parent.tell(new Spawn<>(behavior, own, started));
     }
     // On another thread, because the application's code must not block the parent.
     return started.thenApplyAsync(Function.identity());

@@ -16,9 +16,12 @@ import akka.cluster.typed.Cluster;
 import akka.cluster.typed.Join;
 import io.tidemark.cluster.internal.ClusterChoice.Decision;
 import io.tidemark.cluster.internal.ClusterChoice.JoinState;
+import io.tidemark.dispatch.ApplicationDispatcher;
+import io.tidemark.supervision.Supervisor;
 import io.tidemark.wire.ControlMessage;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -126,7 +129,14 @@ final class ClusterJoin extends AbstractBehavior<ClusterJoin.Command> {
           .warn(
               "{} is in another Akka cluster than the controller, and restarts its actor system",
               self);
-      node.restartNode().run();
+      Supervisor supervisor = Supervisor.get(getContext().getSystem());
+      CompletableFuture.runAsync(
+              node.restartNode(), ApplicationDispatcher.pool(getContext().getSystem()))
+          .exceptionally(
+              failure -> {
+                supervisor.failed("restart of the node", failure);
+                return null;
+              });
       return Behaviors.stopped();
     }
     choice.toAsk(joinState).forEach(this::ask);

@@ -4,6 +4,7 @@ import io.tidemark.cluster.journal.JournalCommand.Entry;
 import io.tidemark.cluster.journal.JournalRecord.SnapshotPart;
 import io.tidemark.cluster.journal.JournalRecord.SnapshotRange;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.dispatch.InOrder;
 import io.tidemark.record.Record;
 import io.tidemark.stream.FieldReader;
 import io.tidemark.stream.FieldWriter;

@@ -3,6 +3,7 @@ package io.tidemark.cluster.journal;
 import io.tidemark.cluster.journal.JournalCommand.Entry;
 import io.tidemark.cluster.journal.JournalRecord.State;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.dispatch.InOrder;
 import io.tidemark.stream.Head;
 import io.tidemark.stream.StreamWalk;
 import java.util.List;

@@ -38,7 +38,7 @@ public final class Payloads {
     try {
       Serializer serializer = serialization.findSerializerFor(value);
       return payloadOf(serializer, value, serialization.serialize(value).get());
-    } catch (Exception e) {
+    } catch (Throwable e) {
       throw unwritable(persistenceId, value, e);
     }
   }
@@ -57,7 +57,7 @@ public final class Payloads {
       }
       return CompletableFuture.completedFuture(
           payloadOf(serializer, value, serialization.serialize(value).get()));
-    } catch (Exception e) {
+    } catch (Throwable e) {
       return CompletableFuture.failedFuture(unwritable(persistenceId, value, e));
     }
   }
@@ -67,7 +67,7 @@ public final class Payloads {
       return serialization
           .deserialize(bytesOf(payload), payload.serializerId(), payload.manifest())
           .get();
-    } catch (Exception e) {
+    } catch (Throwable e) {
       throw unreadable(persistenceId, payload, e);
     }
   }

@@ -2,9 +2,9 @@ package io.tidemark.entities.journal;
 
 import akka.Done;
 import akka.persistence.state.javadsl.GetObjectResult;
-import io.tidemark.cluster.journal.InOrder;
 import io.tidemark.cluster.journal.JournalRecord.State;
 import io.tidemark.cluster.journal.StateStore;
+import io.tidemark.dispatch.InOrder;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -22,13 +22,16 @@ public final class StateCalls {
   }
 
   public CompletionStage<GetObjectResult<Object>> get(String id) {
-    return stores.call(
-        order,
-        id,
-        it ->
-            it.states()
-                .recover(id)
-                .thenComposeAsync(state -> read(id, state), stores.serializers()));
+    return stores
+        .pool()
+        .deliver(
+            stores.call(
+                order,
+                id,
+                it ->
+                    it.states()
+                        .recover(id)
+                        .thenComposeAsync(state -> read(id, state), stores.serializers())));
   }
 
   private CompletionStage<GetObjectResult<Object>> read(String id, Optional<State> state) {
@@ -44,26 +47,26 @@ public final class StateCalls {
 
   public CompletionStage<Done> put(String id, long revision, Object value, String tag) {
     long now = System.currentTimeMillis();
-    return done(
-        id,
-        it ->
-            payloads
-                .writeAsync(id, value)
-                .thenCompose(bytes -> it.put(id, revision, now, tag, bytes)));
+    return stores
+        .pool()
+        .deliver(
+            done(
+                id,
+                it ->
+                    payloads
+                        .writeAsync(id, value)
+                        .thenCompose(bytes -> it.put(id, revision, now, tag, bytes))));
   }
 
   public CompletionStage<Done> delete(String id, long revision) {
-    return done(id, it -> it.delete(id, revision, System.currentTimeMillis()));
+    return stores
+        .pool()
+        .deliver(done(id, it -> it.delete(id, revision, System.currentTimeMillis())));
   }
 
   private CompletionStage<Done> done(
       String id, Function<StateStore, CompletionStage<Void>> change) {
     return stores.call(
-        order,
-        id,
-        it ->
-            change
-                .apply(it.states())
-                .thenApplyAsync(done -> Done.getInstance(), stores.system().executionContext()));
+        order, id, it -> change.apply(it.states()).thenApply(done -> Done.getInstance()));
   }
 }

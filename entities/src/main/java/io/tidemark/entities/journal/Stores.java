@@ -12,13 +12,15 @@ import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.Node;
 import io.tidemark.cluster.internal.NodeJournal;
 import io.tidemark.cluster.journal.EventStore;
-import io.tidemark.cluster.journal.InOrder;
 import io.tidemark.cluster.journal.Incarnation;
 import io.tidemark.cluster.journal.Journal;
 import io.tidemark.cluster.journal.JournalCommand;
 import io.tidemark.cluster.journal.SnapshotStore;
 import io.tidemark.cluster.journal.StateStore;
 import io.tidemark.cluster.journal.Streams;
+import io.tidemark.dispatch.ApplicationDispatcher;
+import io.tidemark.dispatch.ElasticPool;
+import io.tidemark.dispatch.InOrder;
 import io.tidemark.protocol.TopicName;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -56,6 +58,7 @@ public final class Stores {
   private final ActorSystem<?> system;
   private final String block;
   private final Journal journal;
+  private final ElasticPool pool;
   private final Executor serializers;
   private final Map<ActorRef, Incarnation> incarnations = new ConcurrentHashMap<>();
   private final CompletableFuture<Started> started;
@@ -64,10 +67,8 @@ public final class Stores {
     this.system = system;
     this.block = block;
     this.journal = journalOf(system.settings().config(), block);
-    this.serializers =
-        system
-            .dispatchers()
-            .lookup(DispatcherSelector.fromConfig("tidemark.entities.journal-dispatcher"));
+    this.pool = ApplicationDispatcher.pool(system);
+    this.serializers = pool.newParallelLane();
     this.started =
         CompletableFuture.supplyAsync(
             this::start,
@@ -138,6 +139,11 @@ public final class Stores {
   /** For the application's serializers and event adapters, which may block. */
   public Executor serializers() {
     return serializers;
+  }
+
+  /** Runs the application's handlers, and completes each stage that the application gets. */
+  public ElasticPool pool() {
+    return pool;
   }
 
   /** Of the running actors. The journal plugin adds and removes them. */

@@ -73,16 +73,19 @@ public final class EventHandling<E, R> {
     this.filter = ScanFilter.of(Term.type(StreamId.Kind.EVENTS, entityType));
     this.handler = handler;
     this.envelopes = new Envelopes(stores);
-    this.calls = new HandlerCalls(stores.system().executionContext(), MAX_CALL);
+    this.calls = new HandlerCalls(stores.pool(), MAX_CALL);
     this.failures = BackgroundFailures.get(stores.system());
   }
 
   public CompletionStage<Done> skip(String persistenceId, long sequenceNr) {
-    return stores.call(
-        it ->
-            new Skips(it.streams(), name)
-                .skip(persistenceId, sequenceNr)
-                .thenApplyAsync(done -> Done.getInstance(), stores.system().executionContext()));
+    return stores
+        .pool()
+        .deliver(
+            stores.call(
+                it ->
+                    new Skips(it.streams(), name)
+                        .skip(persistenceId, sequenceNr)
+                        .thenApply(done -> Done.getInstance())));
   }
 
   /** Never ends by itself. Run it only once. */
@@ -207,8 +210,9 @@ public final class EventHandling<E, R> {
 
     /** The result is null after a purge. */
     private CompletionStage<List<R>> call(StoredEvent stored) {
-      return purge
-          .isPurged()
+      return stores
+          .pool()
+          .deliver(purge.isPurged())
           .thenCompose(
               isPurged -> isPurged ? CompletableFuture.completedFuture(null) : handle(stored));
     }

@@ -40,7 +40,10 @@ final class CallFailure extends RuntimeException {
     }
   }
 
-  /** Runs the application's code. Akka would end the JVM for some of these errors. */
+  /**
+   * Runs the application's code. It also catches an {@code OutOfMemoryError}: one oversized array
+   * would otherwise end each node that gets the call.
+   */
   static <T> T guarded(Supplier<T> code) {
     try {
       return code.get();
@@ -48,7 +51,7 @@ final class CallFailure extends RuntimeException {
       throw e;
     } catch (UnreadableException e) {
       throw new CallFailure(ErrorCode.HANDLER_FAILED, e.getMessage());
-    } catch (Exception | AssertionError | LinkageError | StackOverflowError e) {
+    } catch (Throwable e) {
       List<Thrown> chain = Thrown.chainOf(e);
       String root = chain.size() == 1 ? "" : "; caused by " + chain.get(chain.size() - 1).summary();
       throw new CallFailure(ErrorCode.HANDLER_FAILED, chain.get(0).summary() + root, null, chain);

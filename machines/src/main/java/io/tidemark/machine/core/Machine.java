@@ -156,9 +156,15 @@ final class Machine<S> {
       return snapshot;
     }
     try {
-      S state = CallFailure.guarded(() -> logic.restore(snapshot.payload()));
+
       set(
-          MachineState.of(tip.id(), offset, all.begin().number(), state)
+          CallFailure.guarded(
+                  () ->
+                      MachineState.of(
+                          tip.id(),
+                          offset,
+                          all.begin().number(),
+                          logic.restore(snapshot.payload())))
               .withSizes(0, snapshot.bytes()));
       all.events().forEach(it -> applyEvent(it.payload(), it.check(), it.offset()));
     } catch (CallFailure e) {

@@ -1,7 +1,6 @@
 package io.tidemark.machine.core;
 
 import io.tidemark.machine.reflect.Fingerprint;
-import java.util.ConcurrentModificationException;
 
 /**
  * A machine after one of its records. Immutable.
@@ -48,7 +47,9 @@ record MachineState<S>(
   boolean isIntact() {
     try {
       return state == null || Fingerprint.of(state, number) == fingerprint;
-    } catch (ConcurrentModificationException byAnotherPartition) {
+    } catch (Throwable e) {
+      // It had a fingerprint before. So a handler has broken it, or changes it in another
+      // partition.
       return false;
     }
   }

@@ -28,10 +28,14 @@ public record Thrown(String text, List<StackTraceElement> frames) {
 
   /** The exception and its causes. */
   static List<Thrown> chainOf(Throwable first) {
-    return Stream.iterate(first, Objects::nonNull, Throwable::getCause)
-        .limit(MAX_CAUSES)
-        .map(it -> new Thrown("%.700s".formatted(it), framesOf(it)))
-        .toList();
+    try {
+      return Stream.iterate(first, Objects::nonNull, Throwable::getCause)
+          .limit(MAX_CAUSES)
+          .map(it -> new Thrown("%.700s".formatted(it), framesOf(it)))
+          .toList();
+    } catch (Throwable fromItsOwnMethods) {
+      return List.of(new Thrown(first.getClass().getName(), List.of()));
+    }
   }
 
   /** Of a long trace, the application's own frames matter most. */

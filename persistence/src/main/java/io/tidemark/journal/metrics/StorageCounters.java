@@ -85,7 +85,7 @@ public final class StorageCounters implements StorageMetrics {
   private void passOn(Runnable call) {
     try {
       call.run();
-    } catch (RuntimeException | LinkageError e) {
+    } catch (Throwable e) {
       LOG.error(
           "Storage metrics listener {} failed and receives no more events; the storage continues",
           next.getClass().getName(),

@@ -199,8 +199,9 @@ public final class NodeProcesses implements AutoCloseable {
     for (Port port : Port.values()) {
       command.add("-D" + port.setting() + "=" + portOf(id, port));
     }
+    command.add("-XX:+ExitOnOutOfMemoryError");
     command.addAll(launch.jvm().apply(id));
-    command.addAll(List.of("-XX:+ExitOnOutOfMemoryError", launch.main().getName()));
+    command.add(launch.main().getName());
     command.addAll(mainArguments);
     processes.put(
         id,

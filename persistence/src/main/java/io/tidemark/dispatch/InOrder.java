@@ -1,4 +1,4 @@
-package io.tidemark.cluster.journal;
+package io.tidemark.dispatch;
 
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

@@ -1,0 +1,46 @@
+package io.tidemark.client.internal;
+
+import io.tidemark.client.core.SessionCall.Delivery;
+import io.tidemark.dispatch.ElasticPool;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Gathers the results of a session's calls, so that a batch changes its thread once. Thread-safe.
+ */
+final class CallResults {
+  private final ElasticPool pool;
+  private final ElasticPool.Lane pooledLane;
+  private final ElasticPool.Lane orderedLane;
+  private final List<Runnable> urgent = new ArrayList<>();
+  private final List<Runnable> pooled = new ArrayList<>();
+  private final List<Runnable> ordered = new ArrayList<>();
+
+  CallResults(ElasticPool pool) {
+    this.pool = pool;
+    this.pooledLane = pool.newLane();
+    this.orderedLane = pool.newOrderedLane();
+  }
+
+  /** See {@link ElasticPool#currentTask}. */
+  long caller() {
+    return pool.currentTask();
+  }
+
+  void add(Runnable result, Delivery delivery, long caller) {
+    if (delivery == Delivery.DIRECT) {
+      result.run();
+      return;
+    }
+    synchronized (this) {
+      (delivery == Delivery.ORDERED ? ordered : pool.isRunning(caller) ? urgent : pooled)
+          .add(result);
+    }
+  }
+
+  synchronized void deliver() {
+    pool.urgent().drain(urgent);
+    pooledLane.drain(pooled);
+    orderedLane.drain(ordered);
+  }
+}
