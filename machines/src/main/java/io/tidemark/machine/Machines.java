@@ -12,7 +12,9 @@ import io.tidemark.cluster.internal.Node;
 import io.tidemark.cluster.internal.Standbys;
 import io.tidemark.dispatch.ApplicationDispatcher;
 import io.tidemark.machine.core.MachineHost;
+import io.tidemark.machine.core.TimerGuard;
 import io.tidemark.machine.internal.PayloadCodec;
+import io.tidemark.machine.internal.RunningTimers;
 import io.tidemark.machine.internal.TypeLogic;
 import io.tidemark.metadata.TopicConfig;
 import io.tidemark.protocol.Retention;
@@ -25,6 +27,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * The entry point for replicated state machines. Thread-safe.
@@ -59,6 +62,7 @@ public final class Machines implements Extension {
   private final @Nullable Standbys standbys;
   private final Function<String, SessionClient> clients;
   private final PayloadCodec codec;
+  private final TimerGuard guard;
   private final Duration timeout;
   private final Map<String, Started> started = new HashMap<>();
 
@@ -66,6 +70,13 @@ public final class Machines implements Extension {
       ActorSystem<?> system, @Nullable Standbys standbys, Function<String, SessionClient> clients) {
     this.standbys = standbys;
     this.clients = clients;
+    this.guard =
+        standbys == null
+            ? TimerGuard.NONE
+            : new RunningTimers(
+                system.settings().config(),
+                Node.of(system).storage().directory().path(),
+                LoggerFactory.getLogger(Machines.class)::warn);
     this.codec = new PayloadCodec(system);
     this.timeout = system.settings().config().getDuration("tidemark.client.api-timeout");
   }
@@ -147,7 +158,7 @@ public final class Machines implements Extension {
     standbys.host(
         declared,
         ApplicationDispatcher.ID,
-        host -> new MachineHost<>(logic, host, UUID.randomUUID()));
+        host -> new MachineHost<>(logic, host, UUID.randomUUID(), guard));
     return new MachineSet<>(logic, clients.apply(type.topic()), declared, timeout);
   }
 }

@@ -4,13 +4,15 @@ import io.tidemark.log.compaction.KeyHash;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.LongBinaryOperator;
 
 /**
  * The heads of a partition's streams. It stores a salted 128-bit hash instead of each key, so an
  * entry has 32 bytes, and a write needs no read of the log. Not thread-safe.
  *
  * <p>It is a table with linear probing. It grows by a quarter when it is 85 % full, so a stream
- * takes at most 48 bytes.
+ * takes at most 48 bytes while it grows. It halves when it is a quarter full.
  */
 public final class StreamIndex {
   /** The longs of an entry: two of the hash, the number, and the offset + 1. All 0 when free. */
@@ -78,6 +80,27 @@ public final class StreamIndex {
     }
     Arrays.fill(table, gap, gap + WORDS, 0);
     size--;
+    if (size < slots() / 4 && slots() >= 2 * LEAST_SLOTS) {
+      resize(slots() / 2);
+    }
+  }
+
+  /** Visits all entries, in no order. */
+  public void forEach(Consumer<Head> visitor) {
+    for (int at = 0; at < table.length; at += WORDS) {
+      if (!isFree(at)) {
+        visitor.accept(new Head(table[at + NUMBER], table[at + END] - 1));
+      }
+    }
+  }
+
+  /** Computes each entry's number from its old number and its offset. */
+  public void updateNumbers(LongBinaryOperator update) {
+    for (int at = 0; at < table.length; at += WORDS) {
+      if (!isFree(at)) {
+        table[at + NUMBER] = update.applyAsLong(table[at + NUMBER], table[at + END] - 1);
+      }
+    }
   }
 
   /** The number of streams. */
@@ -121,8 +144,12 @@ public final class StreamIndex {
     if (slots() == MAX_SLOTS) {
       throw new IllegalStateException("the index of a partition is full: " + size + " streams");
     }
+    resize(Math.min(MAX_SLOTS, slots() + slots() / 4));
+  }
+
+  private void resize(int slots) {
     long[] old = table;
-    table = new long[Math.min(MAX_SLOTS, slots() + slots() / 4) * WORDS];
+    table = new long[slots * WORDS];
     for (int at = 0; at < old.length; at += WORDS) {
       if (old[at + END] != 0) {
         System.arraycopy(old, at, table, find(old[at], old[at + 1]), WORDS);

@@ -107,6 +107,16 @@ final class RecordGroups implements StateLog {
   }
 
   @Override
+  public long uncommittedBytes() {
+    return uncommittedBytes;
+  }
+
+  @Override
+  public Turn newTurn(Runnable resumed) {
+    return new Turn(calls, resumed);
+  }
+
+  @Override
   public long timestamp() {
     return clock.next(calls.time, calls.now);
   }

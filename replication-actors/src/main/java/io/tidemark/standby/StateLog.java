@@ -36,6 +36,12 @@ public interface StateLog {
   /** Returns whether so much is uncommitted that work in the background should wait. */
   boolean isBusy();
 
+  /** The size of the ended groups that are not committed yet. */
+  long uncommittedBytes();
+
+  /** Gives work in the background its own share of the thread. */
+  Turn newTurn(Runnable resumed);
+
   /** The timestamp of the next record: the agreed time, in ms since the epoch (M18). */
   long timestamp();
 

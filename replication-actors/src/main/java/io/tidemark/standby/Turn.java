@@ -17,14 +17,14 @@ public final class Turn {
   /**
    * @param resumed runs when the next turn is due
    */
-  Turn(CoordinatorCalls calls, Runnable resumed) {
+  public Turn(CoordinatorCalls calls, Runnable resumed) {
     this.calls = calls;
     this.resumed = resumed;
   }
 
   /** Measures work, which must ask {@link #isOver} before each step. */
-  void run(Runnable work) {
-    boolean hasYielded = used >= NANOS;
+  public void run(Runnable work) {
+    boolean hasYielded = isPaused();
     beganAt = now();
     work.run();
     used += now() - beganAt;
@@ -35,6 +35,11 @@ public final class Turn {
             resumed.run();
           });
     }
+  }
+
+  /** For work of single steps, which asks before each {@link #run}. */
+  public boolean isPaused() {
+    return used >= NANOS;
   }
 
   /** The time of the input, and what the work has taken since. */

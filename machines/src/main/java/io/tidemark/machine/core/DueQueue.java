@@ -1,42 +1,49 @@
 package io.tidemark.machine.core;
 
-import java.nio.ByteBuffer;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 
-/** The keys of records, each with the time at which it is due on one clock. */
+/**
+ * A priority queue that holds only its earliest timers. When those are gone, it searches all timers
+ * for the next ones. So most timers cost it no memory.
+ */
 final class DueQueue {
-  private record Due(ByteBuffer key, long atMs, long order) {}
+  private final Consumer<Consumer<Due>> all;
+  private final IntSupplier capacity;
+  private final NavigableSet<Due> earliest = new TreeSet<>();
 
-  private final Map<ByteBuffer, Due> byKey = new HashMap<>();
-  private final NavigableSet<Due> byTime =
-      new TreeSet<>(Comparator.comparingLong(Due::atMs).thenComparingLong(Due::order));
-  private long order;
+  /** Invariant: {@link #earliest} has exactly the timers before this one; all, if it is null. */
+  private Due horizon = new Due(Long.MIN_VALUE, -1);
 
-  void put(ByteBuffer key, long atMs) {
-    remove(key);
-    Due due = new Due(key, atMs, order++);
-    byKey.put(key, due);
-    byTime.add(due);
+  /**
+   * @param all visits each timer of this queue
+   */
+  DueQueue(Consumer<Consumer<Due>> all, IntSupplier capacity) {
+    this.all = all;
+    this.capacity = capacity;
   }
 
-  void remove(ByteBuffer key) {
-    Due old = byKey.isEmpty() ? null : byKey.remove(key);
-    if (old != null) {
-      byTime.remove(old);
+  void add(Due due) {
+    if (horizon == null || due.compareTo(horizon) < 0) {
+      earliest.add(due);
+      if (earliest.size() > capacity.getAsInt()) {
+        horizon = earliest.pollLast();
+      }
     }
   }
 
-  /** The earliest first. They stay in the queue. */
-  List<ByteBuffer> due(long nowMs, int limit) {
-    return byTime.stream().takeWhile(it -> it.atMs() <= nowMs).limit(limit).map(Due::key).toList();
+  void remove(Due due) {
+    earliest.remove(due);
   }
 
-  long nextMs() {
-    return byTime.isEmpty() ? Stopwatch.NEVER : byTime.first().atMs();
+  /** Null without timers. */
+  Due first() {
+    if (earliest.isEmpty() && horizon != null) {
+      horizon = null;
+      all.accept(this::add);
+    }
+    return earliest.isEmpty() ? null : earliest.first();
   }
 }

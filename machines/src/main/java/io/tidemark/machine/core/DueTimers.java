@@ -2,177 +2,242 @@ package io.tidemark.machine.core;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.machine.core.MachineCall.Operation;
+import io.tidemark.machine.core.TimerReads.Read;
 import io.tidemark.protocol.Parts;
-import io.tidemark.retry.Backoff;
+import io.tidemark.record.Record;
 import io.tidemark.standby.StateHost;
 import io.tidemark.standby.StateLog;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /**
- * A leader's timers, including uncommitted changes. It fires them (M13), and parks those that fail
- * (M19). It lives for one epoch. A failed attempt writes nothing, so each new leader tries again.
+ * Appends a leader's timers, fires them (M13), and parks those that fail (M19). It lives for one
+ * epoch. A failed attempt writes nothing, so each new leader tries again.
  *
- * <p>Invariant: each timer is in exactly one of the three queues.
+ * <p>Invariant: a timer fires only while its record is the last appended one of its key.
  */
 final class DueTimers {
-  private static final int MAX_AT_ONCE = 2_000;
+  /** So that a mass of parked timers does not keep the node busy. */
+  private static final int RETRIES_PER_TICK = 100;
 
-  /** Lower, because failures are slow, and commands wait meanwhile. */
-  private static final int MAX_RETRIES_AT_ONCE = 200;
-
-  private static final int MAX_LISTED = 1_000;
   private static final long SOON_MS = 2_000;
   private static final long FIRST_RETRY_MS = 1_000;
   private static final long MAX_RETRY_MS = 60_000;
-  private static final long WARN_MS = 10_000;
+  private static final List<Due.Kind> KINDS = List.of(Due.Kind.values());
 
   /** Runs the commands of timers. */
   interface Runner {
+    boolean mayFire();
+
+    /** Returns whether the timer can fire now. Otherwise its machine starts to load. */
+    boolean prepare(TimerRecord timer);
+
+    /** Returns false if no load runs, and {@code then} will not either. */
+    boolean afterLoad(TimerRecord timer, Runnable then);
+
     /**
      * Appends the timer's cancellation together with the effects of its command.
      *
-     * @return false if its machine must be loaded first; {@code loaded} may then run later
      * @throws CallFailure when nothing was changed
      */
-    boolean fire(TimerRecord timer, Runnable loaded);
+    void fire(TimerRecord timer);
   }
 
-  private record Failing(Parked shown, Backoff backoff) {}
+  private record Change(long offset, boolean starts) {}
 
+  final ParkedList parked;
+  private final TimerPace pace;
   private final StateHost host;
   private final StateLog log;
   private final Stopwatch stopwatch;
+  private final MachineTimers timers;
   private final Runner runner;
-  private final Map<ByteBuffer, TimerRecord> timers = new HashMap<>();
-  private final Map<ByteBuffer, Failing> parked = new LinkedHashMap<>();
-  private final DueQueue byDelay = new DueQueue();
-  private final DueQueue byTime = new DueQueue();
-  private final DueQueue retries = new DueQueue();
-  private String lastReason = "";
-  private long warnAtMs;
+  private final TimerReads reads;
 
-  DueTimers(StateHost host, StateLog log, Stopwatch stopwatch, Runner runner) {
+  /** The last one of each key. */
+  private final Map<ByteBuffer, Change> uncommitted = new HashMap<>();
+
+  private int nextKind;
+  private int retriesLeft;
+  private boolean awaitsLoad;
+  private boolean isClosed;
+
+  DueTimers(
+      StateHost host, StateLog log, Stopwatch stopwatch, MachineTimers timers, Runner runner) {
     this.host = host;
     this.log = log;
     this.stopwatch = stopwatch;
+    this.timers = timers;
     this.runner = runner;
+    this.parked = new ParkedList(host);
+    this.pace = new TimerPace(host, log, this::fireDue);
+    this.reads = new TimerReads(host, this::wasRead);
   }
 
-  /** Takes a timer that is in the log. */
-  void schedule(ByteBuffer key, TimerRecord timer) {
-    timers.put(key, timer);
-    (hasTime(timer) ? byTime : byDelay).put(key, dueMs(timer));
+  private boolean exists(ByteBuffer key) {
+    Change last = uncommitted.get(key);
+    return last == null ? timers.find(key) != null : last.starts();
   }
 
-  private static boolean hasTime(TimerRecord it) {
-    return it.timer().atMs() >= 0;
-  }
-
-  /** The start was rounded down, and a delay must never end early. */
-  private static long dueMs(TimerRecord it) {
-    return hasTime(it) ? it.timer().atMs() : it.startedMs() + 1 + it.timer().delayMs();
+  /** Only changes that leave more timers than before need room. */
+  void requireRoom(List<TimerRecord> changes) {
+    Map<ByteBuffer, Boolean> starts = new HashMap<>();
+    changes.forEach(it -> starts.put(it.key(), it.timer().command() != null));
+    int more = 0;
+    for (Map.Entry<ByteBuffer, Boolean> it : starts.entrySet()) {
+      more += Boolean.compare(it.getValue(), exists(it.getKey()));
+    }
+    if (more > 0) {
+      timers.requireRoom(more + uncommitted.size());
+    }
   }
 
   /** Appends a start or a cancellation. Both end an older timer with the key, also a parked one. */
   void append(TimerRecord change) {
     ByteBuffer key = change.key();
-    boolean existed = timers.remove(key) != null;
-    parked.remove(key);
-    dequeue(key);
     if (change.timer().command() != null) {
-      log.append(key, change.value(), MachineRecords.ALONE, null);
-      schedule(key, change);
-    } else if (existed) {
-      log.append(key, null, List.of(), null);
+      long offset = log.append(key, change.value(), MachineRecords.ALONE, null);
+      uncommitted.put(key, new Change(offset, true));
+    } else if (exists(key)) {
+      cancel(key);
     }
   }
 
-  private void dequeue(ByteBuffer key) {
-    byDelay.remove(key);
-    byTime.remove(key);
-    retries.remove(key);
+  private void cancel(ByteBuffer key) {
+    uncommitted.put(key, new Change(log.append(key, null, List.of(), null), false));
   }
 
-  private void retryAfter(ByteBuffer key, long delayMs) {
-    dequeue(key);
-    retries.put(key, stopwatch.read() + delayMs);
+  /**
+   * @param ended the timer that the record has replaced; or null
+   */
+  void committed(Record record, Due ended) {
+    uncommitted.remove(record.key(), new Change(record.offset(), record.value() != null));
+    if (ended != null) {
+      parked.remove(ended);
+    }
   }
 
-  void fireDue() {
-    Stream.of(
-            byDelay.due(stopwatch.read(), MAX_AT_ONCE),
-            byTime.due(log.timestamp(), MAX_AT_ONCE),
-            retries.due(stopwatch.read(), MAX_RETRIES_AT_ONCE))
-        .flatMap(List::stream)
-        .map(timers::get)
-        .toList()
-        .forEach(this::fire);
+  void afterApply() {
+    if (!reads.isEmpty()) {
+      fireDue();
+    }
   }
 
-  @SuppressWarnings("ReferenceEquality") // An equal timer that was started later has its own turn.
-  private void fire(TimerRecord due) {
-    ByteBuffer key = due.key();
-    if (timers.get(key) != due || log.isBusy()) {
+  void timePassed() {
+    retriesLeft = RETRIES_PER_TICK;
+    reads.timePassed();
+    fireDue();
+  }
+
+  private long nowMs(Due.Kind kind) {
+    return kind == Due.Kind.TIME ? log.timestamp() : stopwatch.read();
+  }
+
+  private void fireDue() {
+    if (isClosed || !runner.mayFire()) {
       return;
     }
-    log.endGroup();
-    try {
-      // It fires at once after a load, because the machine may soon leave the heap again.
-      if (!runner.fire(due, () -> fire(due))) {
-        retryAfter(key, FIRST_RETRY_MS);
-      }
-    } catch (CallFailure e) {
-      park(due, "%.4000s".formatted(e.getMessage()));
+    boolean goesOn = !awaitsLoad;
+    while (goesOn && reads.first() != null && pace.allowsMore()) {
+      goesOn = attempt(reads.first());
     }
-    log.endGroup();
+    readDue();
   }
 
-  private void park(TimerRecord due, String reason) {
-    // Many timers usually fail for one reason, and share its text.
-    lastReason = reason.equals(lastReason) ? lastReason : reason;
-    ByteBuffer key = due.key();
-    Failing before = parked.get(key);
-    Backoff backoff = before == null ? new Backoff(FIRST_RETRY_MS, MAX_RETRY_MS) : before.backoff();
-    long attempts = before == null ? 1 : before.shown().attempts() + 1;
-    String name = due.timer().key();
-    Parked shown = new Parked(due.id(), name, due.timer().command().type(), attempts, lastReason);
-    parked.put(key, new Failing(shown, backoff));
-    retryAfter(key, backoff.next());
-    if (before == null && stopwatch.read() >= warnAtMs) {
-      warnAtMs = stopwatch.read() + WARN_MS;
-      host.warn(
-          "timer '%s' of machine '%s' failed. It is parked and retried; 'tidemark timers' lists all such timers: %s"
-              .formatted(name, due.id(), reason));
+  /** The kinds take turns, so that a mass of one holds up no other. */
+  private void readDue() {
+    for (int idle = 0; idle < KINDS.size() && reads.hasRoom(); ) {
+      Due.Kind kind = KINDS.get(nextKind);
+      nextKind = (nextKind + 1) % KINDS.size();
+      idle++;
+      if (timers.nextMs(kind) <= nowMs(kind) && (kind != Due.Kind.RETRY || retriesLeft-- > 0)) {
+        reads.start(timers.take(kind));
+        idle = 0;
+      }
     }
+  }
+
+  private void wasRead(Read read) {
+    if (!isClosed && read.timer != null) {
+      runner.prepare(read.timer);
+    }
+    fireDue();
+  }
+
+  /** Returns false if the first timer, and so all others, must wait for its machine. */
+  private boolean attempt(Read read) {
+    TimerRecord timer = read.timer;
+    if (timers.isTaken(read.due) && (timer == null || !uncommitted.containsKey(timer.key()))) {
+      if (timer != null && !runner.prepare(timer)) {
+        awaitsLoad = runner.afterLoad(timer, this::loaded);
+        return false;
+      }
+      pace.run(() -> fire(read));
+    }
+    reads.removeFirst();
+    return true;
+  }
+
+  /** The timer fires without waiting for a turn, because its machine may soon leave the heap. */
+  private void loaded() {
+    awaitsLoad = false;
+    if (!isClosed && runner.mayFire()) {
+      attempt(reads.first());
+      fireDue();
+    }
+  }
+
+  private void fire(Read read) {
+    Due due = read.due;
+    if (read.timer == null) {
+      park(read, "its record at offset %d cannot be read: %s".formatted(due.offset(), read.error));
+      return;
+    }
+    Due stored = Due.of(read.timer, due.offset(), due.bytes());
+    if (due.failures() == 0 && stored.atMs() > nowMs(stored.kind())) {
+      // Its clock has gone back since it was due.
+      timers.move(read.timer.key(), due, stored);
+      return;
+    }
+    try {
+      runner.fire(read.timer);
+    } catch (CallFailure e) {
+      park(read, e.getMessage());
+    }
+  }
+
+  private void park(Read read, String reason) {
+    Due due = read.due;
+    long atMs = stopwatch.read() + Math.min(FIRST_RETRY_MS << due.failures(), MAX_RETRY_MS);
+    ByteBuffer key = read.timer == null ? null : read.timer.key();
+    timers.move(key, due, due.movedTo(atMs, due.failures() + 1));
+    parked.failed(due, read.timer, reason);
   }
 
   /** Retries or discards a parked timer. The reply says whether there was one. */
   ByteBuffer change(MachineCall call) {
     boolean discards = call.operation() == Operation.DISCARD_TIMER;
     require(discards || call.operation() == Operation.RETRY_TIMER, call);
-    TimerRecord found = overdue(call.id(), call.key());
-    if (found != null && discards) {
-      append(found.cancellation());
+    ByteBuffer key = TimerRecord.keyOf(call.id(), call.key());
+    Due due = uncommitted.containsKey(key) ? null : timers.find(key);
+    // An earlier leader may have parked a timer that this one has not tried yet.
+    boolean isFound = due != null && (due.failures() > 0 || due.atMs() <= nowMs(due.kind()));
+    if (isFound && discards) {
+      cancel(key);
       host.warn(
           "discards the parked timer '%s' of machine '%s' on request"
               .formatted(call.key(), call.id()));
-    } else if (found != null) {
-      retryAfter(found.key(), 0);
+    } else if (isFound && !timers.isTaken(due)) {
+      timers.move(key, due, due.movedTo(0, due.failures()));
     }
-    return MachineReply.of(new Payload(String.valueOf(found != null), Parts.NONE));
+    return MachineReply.of(new Payload(String.valueOf(isFound), Parts.NONE));
   }
 
   ByteBuffer list(MachineCall call) {
     require(call.operation() == Operation.LIST_PARKED, call);
-    return MachineReply.of(
-        Parked.encode(
-            parked.values().stream().limit(MAX_LISTED).map(Failing::shown).toList(),
-            host.maxBytes()));
+    return MachineReply.of(parked.encode());
   }
 
   /** Commands and queries need different permissions. */
@@ -183,37 +248,19 @@ final class DueTimers {
     }
   }
 
-  /** Includes a timer that an earlier leader has parked, and this one has not tried yet. */
-  private TimerRecord overdue(String id, String name) {
-    ByteBuffer key = TimerRecord.keyOf(id, name);
-    TimerRecord found = timers.get(key);
-    if (found == null || parked.containsKey(key)) {
-      return found;
-    }
-    return dueMs(found) <= (hasTime(found) ? log.timestamp() : stopwatch.read()) ? found : null;
-  }
-
-  /** Null without one. */
-  Parked oldestParked() {
-    return parked.isEmpty() ? null : parked.values().iterator().next().shown();
-  }
-
-  int parkedCount() {
-    return parked.size();
-  }
-
   /** On the stopwatch. */
   long nextDelayEnd() {
-    return byDelay.nextMs();
+    return timers.nextMs(Due.Kind.DELAY);
   }
 
   boolean isDueSoon() {
-    return Math.min(byDelay.nextMs(), retries.nextMs()) <= stopwatch.read() + SOON_MS
-        || byTime.nextMs() <= log.timestamp() + SOON_MS;
+    return !reads.isEmpty()
+        || KINDS.stream().anyMatch(it -> timers.nextMs(it) <= nowMs(it) + SOON_MS);
   }
 
-  /** Timers that wait for a load no longer fire. */
+  /** Timers that wait for a read or a load no longer fire. */
   void close() {
-    timers.clear();
+    isClosed = true;
+    timers.reset();
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.machine.core;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.record.NewerVersionException;
 import io.tidemark.record.Record;
@@ -42,6 +43,7 @@ public final class MachineHost<S> implements ReplicatedState {
   private final Succession succession;
   private final Stopwatch stopwatch;
   private final MachineTimers timers;
+  private final TimerGuard guard;
   private final IdempotencyKeys keys;
 
   /** Null unless it leads; so are the next two. */
@@ -57,6 +59,11 @@ public final class MachineHost<S> implements ReplicatedState {
    * @param salt secret, so that nobody can choose IDs that collide in the index
    */
   public MachineHost(MachineLogic<S> logic, StateHost host, UUID salt) {
+    this(logic, host, salt, TimerGuard.NONE);
+  }
+
+  public MachineHost(MachineLogic<S> logic, StateHost host, UUID salt, TimerGuard guard) {
+    this.guard = guard;
     this.logic = logic;
     this.host = host;
     this.firstRevision = host.hosting().firstRevision();
@@ -64,7 +71,7 @@ public final class MachineHost<S> implements ReplicatedState {
     this.store = new MachineStore<>(logic, host, problems, salt);
     this.succession = new Succession(logic, host, store, problems);
     this.stopwatch = new Stopwatch(host);
-    this.timers = new MachineTimers(stopwatch);
+    this.timers = new MachineTimers(stopwatch, host.memory(MemoryUse.TIMERS), salt);
     this.keys = new IdempotencyKeys(logic, host, stopwatch, salt);
   }
 
@@ -80,7 +87,10 @@ public final class MachineHost<S> implements ReplicatedState {
     } else if (kind == 0) {
       store.apply(record);
     } else if (kind == TimerRecord.KIND) {
-      timers.apply(record);
+      Due ended = timers.apply(record);
+      if (due != null) {
+        due.committed(record, ended);
+      }
     } else if (kind == KeyRecord.KIND) {
       keys.apply(record);
     } else if (kind == Stopwatch.KIND) {
@@ -93,6 +103,9 @@ public final class MachineHost<S> implements ReplicatedState {
   @Override
   public void afterApply() {
     store.afterApply();
+    if (due != null) {
+      due.afterApply();
+    }
   }
 
   @Override
@@ -103,8 +116,7 @@ public final class MachineHost<S> implements ReplicatedState {
     store.empty.lead(log, host.maxBytes() - RESERVE_BYTES);
     succession.lead(id -> Optional.ofNullable(newest(id)).ifPresent(writer::repair));
     stopwatch.setLeading(true);
-    due = new DueTimers(host, log, stopwatch, this::fire);
-    timers.scheduleAll(due);
+    due = new DueTimers(host, log, stopwatch, timers, new TimerRunner());
   }
 
   @Override
@@ -200,6 +212,9 @@ public final class MachineHost<S> implements ReplicatedState {
     CallFailure.requireFits(bytes, host.maxBytes() - RESERVE_BYTES, "its events, timers and reply");
     if (key != null) {
       keys.requireRoom();
+    }
+    if (!changes.isEmpty()) {
+      due.requireRoom(changes);
     }
     MachineState<S> after = append(tip, outcome);
     long room = host.maxBytes() - RESERVE_BYTES - bytes;
@@ -336,30 +351,56 @@ public final class MachineHost<S> implements ReplicatedState {
       return;
     }
     keys.removeExpired(log);
-    // The locks of the lost cluster must expire in a rehearsal, too.
-    boolean isHeld = host.holdsWork() && !TopicName.LOCKS.equals(TopicName.MACHINES + logic.name());
-    if (host.diskFull() == null && !isHeld) {
-
-      due.fireDue();
+    if (timersRun()) {
+      due.timePassed();
       stopwatch.checkpointIfDue(Math.min(due.nextDelayEnd(), keys.nextExpiry()), log);
     }
   }
 
-  /** The timer is removed in the group of the events that it causes, so it fires once. */
-  private boolean fire(TimerRecord timer, Runnable loaded) {
-    MachineState<S> tip = newest(timer.id());
-    if (tip == null) {
-      store.load(timer.id(), loaded);
-      return false;
+  private boolean timersRun() {
+    // The locks of the lost cluster must expire in a rehearsal, too.
+    boolean isHeld = host.holdsWork() && !TopicName.LOCKS.equals(TopicName.MACHINES + logic.name());
+    return host.diskFull() == null && !isHeld && !log.isBusy();
+  }
+
+  private final class TimerRunner implements DueTimers.Runner {
+    @Override
+    public boolean mayFire() {
+      return timersRun();
     }
-    try {
-      run(tip, timer.timer().command(), timer.cancellation(), null);
-      return true;
-    } catch (CallFailure e) {
-      commands++;
-      failedCommands++;
-      succession.seek(e);
-      throw e;
+
+    @Override
+    public boolean prepare(TimerRecord timer) {
+      return guard.holds(nameOf(timer)) || newest(timer.id()) != null;
+    }
+
+    @Override
+    public boolean afterLoad(TimerRecord timer, Runnable then) {
+      return store.load(timer.id(), then);
+    }
+
+    /** The timer is removed in the group of the events that it causes, so it fires once. */
+    @Override
+    public void fire(TimerRecord timer) {
+      String name = nameOf(timer);
+      if (guard.holds(name)) {
+        throw new CallFailure(
+            ErrorCode.HANDLER_FAILED, "its leader's setting " + TimerGuard.SETTING + " holds it");
+      }
+      try {
+        guard.run(
+            name,
+            () -> run(newest(timer.id()), timer.timer().command(), timer.cancellation(), null));
+      } catch (CallFailure e) {
+        commands++;
+        failedCommands++;
+        succession.seek(e);
+        throw e;
+      }
+    }
+
+    private String nameOf(TimerRecord timer) {
+      return logic.name() + "/" + timer.id() + "/" + timer.timer().key();
     }
   }
 
@@ -385,8 +426,8 @@ public final class MachineHost<S> implements ReplicatedState {
         store.size(),
         store.inMemory(),
         timers.size(),
-        due == null ? 0 : due.parkedCount(),
-        due == null ? null : due.oldestParked(),
+        timers.parked(),
+        due == null ? null : due.parked.oldest(),
         commands,
         failedCommands,
         earlierSnapshots + (writer == null ? 0 : writer.snapshots()),

@@ -1,36 +1,159 @@
 package io.tidemark.machine.core;
 
-import io.tidemark.protocol.Parts;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.memory.MemoryAccount;
 import io.tidemark.record.Record;
+import io.tidemark.stream.Head;
+import io.tidemark.stream.StreamIndex;
 import java.nio.ByteBuffer;
-import java.util.LinkedHashMap;
+import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
 
 /**
- * The committed timers of a partition (M13). They stay in the heap when their machines leave it.
+ * The committed timers of a partition (M13). They stay in the log, and an index has a {@link Due}
+ * for each.
+ *
+ * <p>Invariant: each timer is either in the queue of its kind, or the leader has taken it.
  */
 final class MachineTimers {
-  private final Map<ByteBuffer, TimerRecord> committed = new LinkedHashMap<>();
-  private final Stopwatch stopwatch;
+  /** At most, while the index grows. It includes the queues. */
+  private static final int TIMER_BYTES = 50;
 
-  MachineTimers(Stopwatch stopwatch) {
+  /** A queue holds one timer for this much of the index, so searches cost the same at any size. */
+  private static final int SEARCHED_BYTES = 4 << 10;
+
+  private final StreamIndex index;
+  private final Stopwatch stopwatch;
+  private final MemoryAccount memory;
+
+  /** They stay empty until a leader asks them. */
+  private final Map<Due.Kind, DueQueue> queues = new EnumMap<>(Due.Kind.class);
+
+  /** By offset. */
+  private final Set<Long> taken = new HashSet<>();
+
+  private int parked;
+
+  MachineTimers(Stopwatch stopwatch, MemoryAccount memory, UUID salt) {
+    this.index = new StreamIndex(salt);
     this.stopwatch = stopwatch;
+    this.memory = memory;
+    reset();
   }
 
-  void apply(Record record) {
-    committed.remove(record.key());
-    if (record.value() != null) {
-      TimerRecord timer = TimerRecord.read(record.value());
-      committed.put(Parts.copyOf(record.key()), timer);
-      stopwatch.applied(timer.startedMs());
+  /** Forgets what a leader has taken and parked, so that the next one tries all at once. */
+  void reset() {
+    taken.clear();
+    for (Due.Kind kind : Due.Kind.values()) {
+      queues.put(
+          kind,
+          new DueQueue(it -> forEach(kind, it), () -> 1 + (int) (index.bytes() / SEARCHED_BYTES)));
+    }
+    if (parked > 0) {
+      parked = 0;
+      index.updateNumbers(
+          (bits, offset) -> {
+            Due due = new Due(bits, offset);
+            return due.failures() == 0 ? bits : due.movedTo(0, 0).bits();
+          });
     }
   }
 
-  void scheduleAll(DueTimers leader) {
-    committed.forEach(leader::schedule);
+  private void forEach(Due.Kind kind, Consumer<Due> visitor) {
+    index.forEach(
+        entry -> {
+          Due due = Due.of(entry);
+          if (due.kind() == kind && !isTaken(due)) {
+            visitor.accept(due);
+          }
+        });
+  }
+
+  /** Returns the timer that the record ends; or null. */
+  Due apply(Record record) {
+    Due old = find(record.key());
+    if (old != null) {
+      dequeue(old);
+    }
+    if (record.value() == null) {
+      index.remove(record.key());
+    } else {
+      TimerRecord timer = TimerRecord.read(record.value());
+      Due due = Due.of(timer, record.offset(), record.value().remaining());
+      index.put(record.key(), new Head(due.bits(), due.offset()));
+      enqueue(due);
+      stopwatch.applied(timer.startedMs());
+    }
+    memory.set(Math.max(index.bytes(), (long) TIMER_BYTES * size()));
+    return old;
+  }
+
+  private void dequeue(Due due) {
+    queues.get(due.kind()).remove(due);
+    taken.remove(due.offset());
+    parked -= Integer.signum(due.failures());
+  }
+
+  private void enqueue(Due due) {
+    queues.get(due.kind()).add(due);
+    parked += Integer.signum(due.failures());
+  }
+
+  /** Null without one. */
+  Due find(ByteBuffer key) {
+    return Due.of(index.get(key));
+  }
+
+  /** When the next timer of this kind is due, on its clock. */
+  long nextMs(Due.Kind kind) {
+    Due first = queues.get(kind).first();
+    return first == null ? Stopwatch.NEVER : first.atMs();
+  }
+
+  /** Takes the next timer from its queue, until it is moved or a committed record ends it. */
+  Due take(Due.Kind kind) {
+    Due first = queues.get(kind).first();
+    queues.get(kind).remove(first);
+    taken.add(first.offset());
+    return first;
+  }
+
+  boolean isTaken(Due due) {
+    return taken.contains(due.offset());
+  }
+
+  /**
+   * Gives a timer another turn.
+   *
+   * @param key null if its record is unreadable; that costs a search
+   */
+  void move(ByteBuffer key, Due from, Due to) {
+    dequeue(from);
+    if (key == null) {
+      index.updateNumbers((bits, offset) -> offset == to.offset() ? to.bits() : bits);
+    } else {
+      index.put(key, new Head(to.bits(), to.offset()));
+    }
+    enqueue(to);
+  }
+
+  void requireRoom(int more) {
+    if (!memory.hasRoom((long) TIMER_BYTES * more)) {
+      throw new CallFailure(
+          ErrorCode.MEMORY_FULL,
+          "its partition has %d timers, and %s".formatted(size(), memory.refusal()));
+    }
   }
 
   int size() {
-    return committed.size();
+    return index.size();
+  }
+
+  int parked() {
+    return parked;
   }
 }

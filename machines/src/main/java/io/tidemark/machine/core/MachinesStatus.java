@@ -7,7 +7,7 @@ import java.util.Map;
  *
  * @param machines those with events; an empty machine does not count
  * @param parked timers that have failed (M19); only a leader knows them
- * @param oldestParked null without one
+ * @param oldestParked null while none is listed
  * @param commands run here as the leader since the state was loaded, including failed ones
  * @param divergences events and snapshots that differed from this replica's own state (M16)
  * @param unavailable machines that this replica cannot serve (M15)

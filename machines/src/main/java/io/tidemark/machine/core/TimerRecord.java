@@ -1,6 +1,5 @@
 package io.tidemark.machine.core;
 
-import io.tidemark.protocol.Parts;
 import io.tidemark.record.NewerVersionException;
 import io.tidemark.stream.FieldReader;
 import io.tidemark.stream.FieldWriter;
@@ -38,8 +37,9 @@ record TimerRecord(String id, MachineLogic.Timer timer, long startedMs) {
     return timer.command().end(out.text(id).text(timer.key()));
   }
 
+  /** The command is a view of the value. */
   static TimerRecord read(ByteBuffer value) {
-    FieldReader in = new FieldReader(Parts.copyOf(value));
+    FieldReader in = new FieldReader(value);
     NewerVersionException.check("timer", (int) in.number(), VERSION);
     long startedMs = in.number();
     long delayMs = in.number();

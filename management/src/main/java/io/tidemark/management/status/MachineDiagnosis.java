@@ -83,13 +83,15 @@ final class MachineDiagnosis {
             .sum();
     Parked oldest = first.oldestParked();
     return Kind.TIMERS_PARKED.of(
-        "Node %d has parked %s of type '%s'. Timer '%s' of machine '%s' fails: %s",
+        "Node %d has parked %s of type '%s'.%s",
         node,
         NumberText.count(all, "timer"),
         first.type(),
-        oldest.key(),
-        oldest.id(),
-        oldest.reason().lines().findFirst().orElse(""));
+        oldest == null
+            ? ""
+            : " Timer '%s' of machine '%s' fails: %s"
+                .formatted(
+                    oldest.key(), oldest.id(), oldest.reason().lines().findFirst().orElse("")));
   }
 
   private static Optional<MachineReplica> first(

@@ -1,0 +1,74 @@
+package io.tidemark.machine.core;
+
+import io.tidemark.stream.Head;
+
+/**
+ * All that the heap has of a timer: when it is due, and where its record is. The earliest comes
+ * first, and then the one that was started first.
+ *
+ * @param bits from the highest: the time in ms, the logarithm of the record's size, the failed
+ *     attempts of this leader, and whether the time is the agreed one
+ */
+record Due(long bits, long offset) implements Comparable<Due> {
+  private static final int MAX_FAILURES = 7;
+  private static final int SIZE_SHIFT = 4;
+  private static final int TIME_SHIFT = 9;
+  private static final long MAX_MS = Long.MAX_VALUE >> TIME_SHIFT;
+
+  /** What a timer waits for. Only {@link #TIME} is not on the stopwatch. */
+  enum Kind {
+    DELAY,
+    TIME,
+    RETRY
+  }
+
+  static Due of(TimerRecord it, long offset, int bytes) {
+    boolean hasTime = it.timer().atMs() >= 0;
+    // The start was rounded down, and a delay must never end early.
+    long atMs =
+        hasTime ? it.timer().atMs() : it.startedMs() + 1 + Math.min(it.timer().delayMs(), MAX_MS);
+    return new Due(bitsOf(atMs, bytes) | (hasTime ? 1 : 0), offset);
+  }
+
+  /** Null for no entry. */
+  static Due of(Head entry) {
+    return entry.offset() < 0 ? null : new Due(entry.number(), entry.offset());
+  }
+
+  private static long bitsOf(long atMs, int bytes) {
+    long size = Integer.SIZE - Integer.numberOfLeadingZeros(bytes - 1);
+    return (Math.min(atMs, MAX_MS) << TIME_SHIFT) | (size << SIZE_SHIFT);
+  }
+
+  /** The same timer, at another time on the stopwatch. */
+  Due movedTo(long atMs, int failures) {
+    return new Due(bitsOf(atMs, bytes()) | (2L * Math.min(failures, MAX_FAILURES)), offset);
+  }
+
+  long atMs() {
+    return bits >> TIME_SHIFT;
+  }
+
+  /** Rounded up to a power of two. */
+  int bytes() {
+    return 1 << ((bits >> SIZE_SHIFT) & 31);
+  }
+
+  /** It stops counting where the back-off stops growing. */
+  int failures() {
+    return (int) (bits >> 1) & MAX_FAILURES;
+  }
+
+  Kind kind() {
+    if (failures() > 0) {
+      return Kind.RETRY;
+    }
+    return (bits & 1) == 0 ? Kind.DELAY : Kind.TIME;
+  }
+
+  @Override
+  public int compareTo(Due other) {
+    int byTime = Long.compare(atMs(), other.atMs());
+    return byTime != 0 ? byTime : Long.compare(offset, other.offset);
+  }
+}

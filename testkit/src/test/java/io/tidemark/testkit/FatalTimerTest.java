@@ -1,0 +1,87 @@
+package io.tidemark.testkit;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Behaviors;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineRef;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Machines;
+import io.tidemark.machine.ParkedTimers;
+import io.tidemark.machine.Query;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("long")
+class FatalTimerTest {
+  record Plan() implements Command<Long, Long> {}
+
+  record Ring(boolean halts) implements Command<Long, Long> {}
+
+  record Get() implements Query<Long, Long> {}
+
+  record Rang() {}
+
+  private static final MachineType<Rang, Long> TYPE =
+      MachineType.<Rang, Long>of("bell", 0L)
+          .withPartitions(1)
+          .onCommand(
+              Plan.class,
+              (count, it, effect) ->
+                  effect
+                      .none()
+                      .startTimer("fatal", new Ring(true), Duration.ZERO)
+                      .startTimer("innocent", new Ring(false), Duration.ZERO)
+                      .thenReply(same -> same))
+          .onCommand(
+              Ring.class,
+              (count, it, effect) -> {
+                if (it.halts()) {
+                  Runtime.getRuntime().halt(7);
+                }
+                return effect.persist(new Rang()).thenReply(after -> after);
+              })
+          .onQuery(Get.class, (count, get) -> count)
+          .onEvent(Rang.class, (count, it) -> count + 1);
+
+  @Test
+  void the_next_start_names_a_timer_that_has_ended_the_jvm_and_a_setting_parks_it() {
+    AtomicReference<String> settings = new AtomicReference<>("");
+    try (TidemarkProcesses nodes =
+        TidemarkProcesses.singleNode(FatalTimerTest.class)
+            .withSettings(id -> settings.get())
+            .start()) {
+      Machines machines = Machines.connect(nodes.system(), nodes.addresses());
+      MachineRef<Long> bell = machines.init(TYPE).refFor("door");
+      ProcessHandle first = nodes.process(1);
+      bell.ask(new Plan());
+      await().atMost(Waiting.TIMEOUT).until(() -> !first.isAlive());
+
+      nodes.kill(1);
+      settings.set("tidemark.held-timers = [\"bell/door/fatal\"]");
+      nodes.restart(1);
+
+      nodes.awaitLog(1, settings.get());
+      nodes.awaitReady(1);
+      await().atMost(Waiting.TIMEOUT).until(() -> TestNodes.await(bell.ask(new Get())) == 1);
+      ParkedTimers parked = machines.parkedTimers("bell");
+      assertEquals("fatal", TestNodes.await(parked.list()).get(0).key());
+      assertTrue(TestNodes.await(parked.discard("door", "fatal")));
+      assertTrue(TestNodes.await(parked.list()).isEmpty());
+    }
+  }
+
+  public static void main(String[] args) {
+    ActorSystem<Void> system =
+        ActorSystem.create(Behaviors.empty(), "counter", ConfigFactory.load("counter"));
+    Tidemark.get(system).joinCluster(system::terminate);
+    Machines.get(system).init(TYPE);
+  }
+}
