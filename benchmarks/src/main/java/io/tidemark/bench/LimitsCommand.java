@@ -56,6 +56,18 @@ final class LimitsCommand implements Callable<Integer> {
               + " more for each 10,000 timers).")
   private Integer dueSeconds;
 
+  @Option(
+      names = "--machines",
+      paramLabel = "N",
+      description = "Machines that share the timers (default: 10,000).")
+  private int timerMachines = 10_000;
+
+  @Option(
+      names = "--bytes",
+      paramLabel = "N",
+      description = "More bytes in each timer's command (default: 0).")
+  private int timerBytes;
+
   /** The maps that a node runs from its next start on. */
   private int maps = 1;
 
@@ -68,6 +80,8 @@ final class LimitsCommand implements Callable<Integer> {
     cluster.require("--size", size, 1, 100 * FULL_SIZES.get(part));
     dueSeconds = dueSeconds == null ? 30 + size / 10_000 : dueSeconds;
     cluster.require("--due", dueSeconds, 1, 86_400);
+    cluster.require("--machines", timerMachines, 1, 10_000_000);
+    cluster.require("--bytes", timerBytes, 0, 500_000);
     if (part.equals("map")) {
       cluster.requireSpace("--size " + size, size * DISK_BYTES_PER_MIB);
     }
@@ -125,7 +139,9 @@ final class LimitsCommand implements Callable<Integer> {
   private Part create(Machines machines, Calls calls) {
     return switch (part) {
       case "keys" -> new ManyKeys(machines, calls, size);
-      case "timers" -> new ManyTimers(machines, calls, size, dueSeconds);
+      case "timers" ->
+          new ManyTimers(
+              machines, calls, new ManyTimers.Size(size, timerMachines, timerBytes), dueSeconds);
       case "map" ->
           new MapValues(machines, calls, 1, size * VALUES_PER_MIB, (1 << 20) / VALUES_PER_MIB);
       case "maps" -> new MapValues(machines, calls, size, size * VALUES_PER_MAP, 100);

@@ -28,18 +28,29 @@ public final class LimitMachines extends AbstractExtensionId<Extension>
   private static final int PARTITIONS = 3;
 
   /** Starts a timer that adds 1. */
-  public record AddAt(String timer, long epochMs) implements Command<Long, Long> {}
+  public record AddAt(String timer, long epochMs, int bytes) implements Command<Long, Long> {}
+
+  /** The command of a timer. */
+  public record Ring(String padding) implements Command<Long, Long> {}
+
+  /** A counter's first timer adds this, so that the machine has a state while it waits. */
+  static final int HAS_TIMERS = 1 << 30;
 
   private static final MachineType<BenchMachines.Added, Long> COUNTERS =
       BenchMachines.counters(PARTITIONS)
           .onCommand(
               AddAt.class,
               (sum, it, effect) ->
-                  effect
-                      .none()
+                  (sum == 0 ? effect.persist(new BenchMachines.Added(HAS_TIMERS)) : effect.none())
                       .startTimerAt(
-                          it.timer(), new BenchMachines.Add(1), Instant.ofEpochMilli(it.epochMs()))
-                      .thenReply(after -> after));
+                          it.timer(),
+                          new Ring("x".repeat(it.bytes())),
+                          Instant.ofEpochMilli(it.epochMs()))
+                      .thenReply(after -> after))
+          .onCommand(
+              Ring.class,
+              (sum, it, effect) ->
+                  effect.persist(new BenchMachines.Added(1)).thenReply(after -> after));
 
   static List<MachineRef<Long>> counters(Machines machines, int count) {
     MachineSet<Long> set = machines.init(COUNTERS);

@@ -8,19 +8,28 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Timers that are all due at the same time, after the restart. Each must fire once. */
 public final class ManyTimers implements Part {
-  private static final int COUNTERS = 10_000;
+  /**
+   * @param bytes of each timer's command
+   */
+  public record Size(int timers, int machines, int bytes) {}
+
   private static final long POLL_MS = 2_000;
 
   private final Calls calls;
   private final List<MachineRef<Long>> counters;
   private final int timers;
+  private final int bytes;
+  private final MachineRef<Long> bystander;
   private final long dueMs;
   private boolean isRestarted;
 
-  public ManyTimers(Machines machines, Calls calls, int timers, int dueSeconds) {
+  public ManyTimers(Machines machines, Calls calls, Size size, int dueSeconds) {
     this.calls = calls;
-    this.counters = LimitMachines.counters(machines, COUNTERS);
-    this.timers = timers;
+    List<MachineRef<Long>> all = LimitMachines.counters(machines, size.machines() + 1);
+    this.counters = all.subList(0, size.machines());
+    this.bystander = all.get(size.machines());
+    this.timers = size.timers();
+    this.bytes = size.bytes();
     this.dueMs = System.currentTimeMillis() + 1_000L * dueSeconds;
   }
 
@@ -30,7 +39,10 @@ public final class ManyTimers implements Part {
         "new timers",
         timers,
         4_000,
-        i -> counters.get(i % COUNTERS).ask(new LimitMachines.AddAt("timer-" + i, dueMs)));
+        i ->
+            counters
+                .get(i % counters.size())
+                .ask(new LimitMachines.AddAt("timer-" + i, dueMs, bytes)));
   }
 
   @Override
@@ -51,30 +63,42 @@ public final class ManyTimers implements Part {
     long firedAt = System.nanoTime();
     // One more round after the last timer shows those that fire again.
     for (long before = 0, now = 0; before < timers; ) {
-      Thread.sleep(POLL_MS);
+      long slowestMs = slowestCommandMs();
       before = now;
       now = fired();
       firedAt = now > before ? System.nanoTime() : firedAt;
       Calls.requirePatience(firedAt, "no timer has fired");
       calls.report(
-          "fired: %d of %d, in %d s"
-              .formatted(now, timers, (System.currentTimeMillis() - dueMs) / 1_000));
+          "fired: %d of %d, in %d s; the slowest command took %d ms"
+              .formatted(now, timers, (System.currentTimeMillis() - dueMs) / 1_000, slowestMs));
     }
+  }
+
+  /** Sends one command after another, until the next poll. */
+  private long slowestCommandMs() throws InterruptedException {
+    long slowest = 0;
+    for (long end = System.currentTimeMillis() + POLL_MS; System.currentTimeMillis() < end; ) {
+      long start = System.currentTimeMillis();
+      calls.run("commands", 1, 1, i -> bystander.ask(new BenchMachines.Add(1)));
+      slowest = Math.max(slowest, System.currentTimeMillis() - start);
+    }
+    return slowest;
   }
 
   private long fired() throws InterruptedException {
     AtomicLong all = new AtomicLong();
     calls.run(
         "sums",
-        COUNTERS,
+        counters.size(),
         1_000,
         i ->
             counters
                 .get(i)
                 .ask(new BenchMachines.Get())
                 .thenAccept(
-                    sum -> {
-                      long own = LimitMachines.shareOf(i, COUNTERS, timers);
+                    state -> {
+                      long sum = state % LimitMachines.HAS_TIMERS;
+                      long own = LimitMachines.shareOf(i, counters.size(), timers);
                       Calls.require(sum <= own, "%d timers have fired %d times", own, sum);
                       all.addAndGet(sum);
                     }));

@@ -1,5 +1,6 @@
 package io.tidemark.machine.core;
 
+import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.coordinator.CoordinatorCalls;
 import io.tidemark.coordinator.CoordinatorRuntimeEffect;
@@ -7,7 +8,6 @@ import io.tidemark.memory.MemoryBudget;
 import io.tidemark.memory.MemoryUse;
 import io.tidemark.protocol.ReadStreamRequest;
 import io.tidemark.protocol.ReadStreamResponse;
-import io.tidemark.common.Compression;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.standby.StateHost;
