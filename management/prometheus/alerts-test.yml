@@ -153,6 +153,23 @@ tests:
       - {series: 'tidemark_machines_timers_parked{instance="b"}', values: '0x10 3x5'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="TidemarkTimersAreParked", alertstate="firing", severity="warning"})', eval_time: 13m, exp_samples: [{labels: '{}', value: 1}]}
+  - name: TidemarkLimitNear
+    interval: 1m
+    input_series:
+      - {series: 'tidemark_limit_used_ratio{instance="a",limit="memory"}', values: '0.75x5'}
+      - {series: 'tidemark_limit_used_ratio{instance="a",limit="partitions"}', values: '0.6x5'}
+    promql_expr_test:
+      - {expr: 'count by (limit) (ALERTS{alertname="TidemarkLimitNear", alertstate="firing", severity="warning"})', eval_time: 3m, exp_samples: [{labels: '{limit="memory"}', value: 1}]}
+  - name: TidemarkMemoryExceeded
+    interval: 1m
+    input_series:
+      - {series: 'tidemark_memory_used_bytes{instance="a",pool="machines",owner="x"}', values: '70x10'}
+      - {series: 'tidemark_memory_used_bytes{instance="a",pool="machines",owner="y"}', values: '70x10'}
+      - {series: 'tidemark_memory_used_bytes{instance="b",pool="machines",owner="x"}', values: '100x10'}
+      - {series: 'tidemark_memory_limit_bytes{instance="a",pool="machines"}', values: '100x10'}
+      - {series: 'tidemark_memory_limit_bytes{instance="b",pool="machines"}', values: '100x10'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="TidemarkMemoryExceeded", alertstate="firing", severity="warning"})', eval_time: 8m, exp_samples: [{labels: '{}', value: 1}]}
   - name: TidemarkBackupOverdue
     interval: 1m
     input_series:

@@ -105,6 +105,20 @@ groups:
         annotations:
           summary: '{{ $value }} timers or scheduled jobs keep failing on {{ $labels.instance }}'
           description: They are kept and retried. The command 'tidemark timers' shows the reasons.
+      - alert: TidemarkLimitNear
+        expr: tidemark_limit_used_ratio > 0.7
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its limit for {{ $labels.limit }}'
+          description: See docs/reference/limits.md for the way around. For memory, tidemark_memory_used_bytes shows who holds it.
+      - alert: TidemarkMemoryExceeded
+        expr: sum by (instance, pool) (tidemark_memory_used_bytes) > 1.2 * sum by (instance, pool) (tidemark_memory_limit_bytes)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The pool {{ $labels.pool }} on {{ $labels.instance }} holds more than its part of tidemark.memory'
+          description: One machine or request is larger than the pool, or the node has more replicas than fit. Raise the heap.
       - alert: TidemarkCompactionFails
         expr: tidemark_compaction_failed > 0
         for: 15m

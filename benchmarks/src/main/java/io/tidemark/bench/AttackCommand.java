@@ -85,7 +85,6 @@ final class AttackCommand implements Callable<Integer> {
     return List.of(
         "-Xms256m",
         "-Xmx256m",
-        "-Dtidemark.replication.tail-cache=32MiB",
         "-Dtidemark.kafka.port=" + nodes.kafkaPortOf(id),
         "-Dtidemark.kafka.users.0=unknown:" + UUID.randomUUID());
   }

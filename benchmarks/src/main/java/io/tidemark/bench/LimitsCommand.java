@@ -30,8 +30,8 @@ final class LimitsCommand implements Callable<Integer> {
   private static final int VALUES_PER_MIB = 32;
   private static final int VALUES_PER_MAP = 20;
 
-  /** Three replicas, with an event and a snapshot in Base64, and room for the cleaner. */
-  private static final double DISK_BYTES_PER_MIB = 12 << 20;
+  /** Three replicas, with an event in Base64, and room for the cleaner. */
+  private static final double DISK_BYTES_PER_MIB = 8 << 20;
 
   @Mixin private ClusterOptions cluster;
 

@@ -16,6 +16,17 @@ final class BoundedRequest extends ByteBufferAccessor {
   /** Numbers and lengths: enough for a request that names each partition of the largest cluster. */
   private static final int MAX_FIELDS = 200_000;
 
+  /** With its step, and its part of the answer. */
+  private static final int FIELD_BYTES = 256;
+
+  /** Fetches and writes have several fields for each partition. */
+  private static final int PARTITION_FIELD_BYTES = 96;
+
+  /**
+   * @param heapBytes about what the work on it holds, besides its bytes
+   */
+  record Parsed(RequestContext context, AbstractRequest request, long heapBytes) {}
+
   private int fields;
 
   private BoundedRequest(ByteBuffer payload) {
@@ -37,18 +48,21 @@ final class BoundedRequest extends ByteBufferAccessor {
     return header;
   }
 
-  static AbstractRequest body(RequestContext context, ByteBuffer payload) {
+  static Parsed body(RequestContext context, ByteBuffer payload) {
     RequestHeader header = context.header;
     // The context answers an unknown version of ApiVersions, and rejects that of other APIs.
     if (!header.isApiVersionSupported()) {
-      return context.parseRequest(ByteBuffer.allocate(0)).request;
+      return new Parsed(context, context.parseRequest(ByteBuffer.allocate(0)).request, 0);
     }
+    BoundedRequest reader = new BoundedRequest(payload);
     AbstractRequest request =
-        AbstractRequest.parseRequest(
-                header.apiKey(), header.apiVersion(), new BoundedRequest(payload))
-            .request;
+        AbstractRequest.parseRequest(header.apiKey(), header.apiVersion(), reader).request;
     RequestDeduplicator.remove(request.data());
-    return request;
+    boolean hasRecords = header.apiKey() == ApiKeys.PRODUCE;
+    long each =
+        hasRecords || header.apiKey() == ApiKeys.FETCH ? PARTITION_FIELD_BYTES : FIELD_BYTES;
+    // All but records are copied.
+    return new Parsed(context, request, each * reader.fields + (hasRecords ? 0 : payload.limit()));
   }
 
   /** Kafka's parsers compare the length of a list with it, before they allocate the list. */

@@ -18,6 +18,9 @@ final class Connection implements ClientMemory.Holder {
   /** More than a client sends at once; what comes then stays in the socket. */
   private static final int MAX_IN_FLIGHT = 8;
 
+  /** A request that waits for memory. Only its bytes are kept. */
+  record Deferred(NetworkReceive receive, long heapBytes) {}
+
   private final String id;
   private final InetAddress client;
   private final Consumer<Connection> answered;
@@ -32,6 +35,9 @@ final class Connection implements ClientMemory.Holder {
 
   /** A request to log in again, which waits for the answers to all earlier ones; or null. */
   private NetworkReceive login;
+
+  /** Null for none. No later request is read meanwhile. */
+  Deferred deferred;
 
   /** Null until the client has authenticated. */
   private Quota quota;
@@ -63,10 +69,17 @@ final class Connection implements ClientMemory.Holder {
   }
 
   /**
-   * @param release gives the request's memory back
+   * @param release gives the request's bytes back
+   * @param worked runs when it is answered
    */
-  Exchange begin(Runnable release) {
-    Exchange exchange = new Exchange(() -> answered.accept(this), release);
+  Exchange begin(Runnable release, Runnable worked) {
+    Exchange exchange =
+        new Exchange(
+            () -> {
+              worked.run();
+              answered.accept(this);
+            },
+            release);
     exchanges.add(exchange);
     return exchange;
   }
@@ -85,7 +98,11 @@ final class Connection implements ClientMemory.Holder {
   }
 
   boolean isFull() {
-    return exchanges.size() >= MAX_IN_FLIGHT || login != null;
+    return exchanges.size() >= MAX_IN_FLIGHT || login != null || deferred != null;
+  }
+
+  boolean isIdle() {
+    return exchanges.isEmpty();
   }
 
   void holdLogin(NetworkReceive handshake) {
@@ -127,6 +144,7 @@ final class Connection implements ClientMemory.Holder {
   @Override
   public long bufferedBytes() {
     long bytes = writingBytes + incompleteBytes.applyAsLong(this);
+    bytes += deferred == null ? 0 : deferred.receive().size();
     for (Exchange each : exchanges) {
       bytes += each.isAnswered() && each.answer() != null ? each.answer().size() : 0;
     }

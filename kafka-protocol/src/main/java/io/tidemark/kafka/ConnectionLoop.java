@@ -3,6 +3,9 @@ package io.tidemark.kafka;
 import io.tidemark.common.Acl;
 import io.tidemark.kafka.common.Exchange;
 import io.tidemark.kafka.common.SilentLogs;
+import io.tidemark.memory.MemoryAccount;
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.security.ClientMemory;
 import io.tidemark.security.ConnectionLimits;
 import io.tidemark.security.Quotas;
@@ -12,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,13 +48,6 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
   /** Larger than a produce request with a batch for each of many partitions. */
   private static final int MAX_REQUEST_BYTES = 32 << 20;
 
-  /** Of incomplete requests and unread answers. Beyond it a connection is closed. */
-  private static final long MAX_BUFFERED_BYTES =
-      Math.max(MAX_REQUEST_BYTES, Math.min(256 << 20, Runtime.getRuntime().maxMemory() / 8));
-
-  /** Of all requests that are read or worked on. Beyond it nothing more is read. */
-  private static final long MAX_MEMORY_BYTES = MAX_BUFFERED_BYTES * 3 / 2;
-
   private static final long IDLE_MS = TimeUnit.MINUTES.toMillis(10);
   private static final long POLL_MS = 1_000;
 
@@ -65,7 +62,10 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
   private final Quotas quotas;
   private final RateLimitedLogger faults = new RateLimitedLogger(LOG);
   private final SimpleMemoryPool memory;
-  private final ClientMemory buffers = new ClientMemory(MAX_BUFFERED_BYTES);
+  private final ClientMemory buffers;
+  private final RequestMemory work;
+  private final MemoryAccount readBytes;
+  private final Set<Connection> deferred = new LinkedHashSet<>();
   private final Selector selector;
   private final Map<String, Connection> connections = new HashMap<>();
   private final Queue<SocketChannel> accepted = new LinkedBlockingQueue<>(BACKLOG);
@@ -92,14 +92,20 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
       ChannelBuilder channels,
       ConnectionLimits.Maximum maximum,
       Quotas quotas,
+      MemoryBudget budget,
       Consumer<String> keysFailed) {
     this.router = router;
     this.limits = new ConnectionLimits<>(maximum);
     this.quotas = quotas;
     this.keys = new KeyRotation(channels, keysFailed);
     Metrics metrics = new Metrics();
-    this.memory =
-        new SimpleMemoryPool(MAX_MEMORY_BYTES, MAX_REQUEST_BYTES, false, metrics.sensor("memory"));
+    this.buffers =
+        new ClientMemory(budget.open(MemoryUse.REQUESTS, "kafka-port"), MAX_REQUEST_BYTES);
+    this.work = new RequestMemory(budget);
+    this.readBytes = budget.open(MemoryUse.REQUESTS, "kafka-port");
+    // Above the limit of the buffers, so that incomplete requests cannot stop all reading.
+    long maxRead = Math.max(MAX_REQUEST_BYTES, readBytes.limit()) * 5 / 4;
+    this.memory = new SimpleMemoryPool(maxRead, MAX_REQUEST_BYTES, false, metrics.sensor("memory"));
     this.selector =
         new Selector(
             MAX_REQUEST_BYTES,
@@ -161,6 +167,9 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
           write(it);
           buffers.buffersChanged(it);
         }
+        work.freeLost(System.nanoTime());
+        List.copyOf(deferred).forEach(this::resume);
+        readBytes.set(memory.size() - memory.availableMemory());
         if (memory.isOutOfMemory()) {
           // Kafka's code takes the memory of a request as soon as its length has arrived.
           List.copyOf(connections.values()).forEach(buffers::buffersChanged);
@@ -311,17 +320,58 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
   }
 
   private void handle(Connection connection, NetworkReceive receive) {
-    Exchange exchange = connection.begin(() -> release(receive));
+    BoundedRequest.Parsed parsed;
+    try {
+      parsed = parse(connection, receive);
+    } catch (RuntimeException e) {
+      release(receive);
+      fail(connection, e.toString());
+      return;
+    }
+    if (work.admits(parsed.heapBytes(), connection.isIdle())) {
+      start(connection, receive, parsed);
+    } else {
+      connection.deferred = new Connection.Deferred(receive, parsed.heapBytes());
+      deferred.add(connection);
+      muteOrUnmute(connection);
+      buffers.buffersChanged(connection);
+    }
+  }
+
+  private BoundedRequest.Parsed parse(Connection connection, NetworkReceive receive) {
+    var parsed =
+        router.parse(receive.payload().duplicate(), channelOf(connection), connection.client());
+    if (parsed.heapBytes() > work.maxBytes()) {
+      throw new IllegalArgumentException(
+          "the request needs more than half of tidemark.memory; divide it");
+    }
+    return parsed;
+  }
+
+  private void resume(Connection connection) {
+    Connection.Deferred next = connection.deferred;
+    if (next != null
+        && channelOf(connection) != null
+        && work.admits(next.heapBytes(), connection.isIdle())) {
+      connection.deferred = null;
+      deferred.remove(connection);
+      handle(connection, next.receive());
+    }
+  }
+
+  private void start(Connection connection, NetworkReceive receive, BoundedRequest.Parsed parsed) {
     if (channelOf(connection).serverAuthenticationSessionExpired(System.nanoTime())) {
+      release(receive);
       fail(connection, "its token has expired, and it did not log in again");
       return;
     }
+    Runnable worked = work.take(parsed.heapBytes(), System.nanoTime());
+    Exchange exchange = connection.begin(() -> release(receive), worked);
     muteOrUnmute(connection);
     try {
-      held.handleOrHold(
-          connection.id(),
-          router.read(receive.payload(), channelOf(connection), connection.client(), exchange));
+      held.handleOrHold(connection.id(), router.route(parsed, exchange));
     } catch (RuntimeException e) {
+      worked.run();
       fail(connection, e.toString());
     }
   }
@@ -374,6 +424,7 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
     if (connection != null) {
       connection.writing(0);
       write(connection);
+      buffers.buffersChanged(connection);
     }
   }
 
@@ -390,6 +441,10 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
       throttled.remove(connection);
       held.closed(id);
       connection.end();
+      if (deferred.remove(connection)) {
+        release(connection.deferred.receive());
+        connection.deferred = null;
+      }
       Optional.ofNullable(connection.takeLogin()).ifPresent(ConnectionLoop::release);
       buffers.buffersChanged(connection);
     }

@@ -3,6 +3,7 @@ package io.tidemark.kafka;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.broker.ClientPort;
 import io.tidemark.kafka.common.KafkaSettings;
+import io.tidemark.memory.MemoryBudget;
 import io.tidemark.security.Quotas;
 import io.tidemark.security.RateLimitedLogger;
 import java.io.IOException;
@@ -66,6 +67,7 @@ final class KafkaPort implements ClientPort {
       int brokerId,
       BrokerApi broker,
       Quotas quotas,
+      MemoryBudget memory,
       BiConsumer<String, Runnable> threads,
       Consumer<String> keysFailed) {
     RequestRouter router =
@@ -76,6 +78,7 @@ final class KafkaPort implements ClientPort {
             settings.security().channels(router::versions, broker::image),
             settings.maxConnections(),
             quotas,
+            memory,
             keysFailed);
     threads.accept("tidemark-kafka-network", connections);
     return () -> {

@@ -195,8 +195,7 @@ final class RequestRouter {
    * @throws RuntimeException when it is no request, or one that was not offered: there is no answer
    *     that the client could read
    */
-  HeldRequests.Request read(
-      ByteBuffer payload, KafkaChannel connection, InetAddress client, Exchange exchange) {
+  BoundedRequest.Parsed parse(ByteBuffer payload, KafkaChannel connection, InetAddress client) {
     RequestHeader header = BoundedRequest.header(payload);
     if (handlers.get(header.apiKey()) == null) {
       throw new InvalidRequestException(header.apiKey() + " is not supported");
@@ -211,9 +210,17 @@ final class RequestRouter {
             SecurityProtocol.PLAINTEXT,
             ClientInformation.EMPTY,
             false);
-    AbstractRequest request = BoundedRequest.body(context, payload);
+    return BoundedRequest.body(context, payload);
+  }
+
+  HeldRequests.Request route(BoundedRequest.Parsed parsed, Exchange exchange) {
+    RequestContext context = parsed.context();
+    AbstractRequest request = parsed.request();
     Caller caller =
-        new Caller(Caller.Kind.CLIENT, context.principal().getName(), client.getHostAddress());
+        new Caller(
+            Caller.Kind.CLIENT,
+            context.principal().getName(),
+            context.clientAddress.getHostAddress());
     return new HeldRequests.Request(
         starting.awaitedBy(request),
         System.nanoTime(),

@@ -139,8 +139,8 @@ public final class MachineType<E, S> {
   }
 
   /**
-   * Keeps at most this many machines of each partition in the heap; 100,000 by default. Idle ones
-   * leave it, and are read from the log at their next call.
+   * Keeps at most this many machines of each partition in the heap. By default, only {@code
+   * tidemark.memory} limits them. Idle ones leave it, and are read from the log at their next call.
    */
   public MachineType<E, S> withMaxInMemory(int machines) {
     requireAtLeast(1, machines, "machines in memory");

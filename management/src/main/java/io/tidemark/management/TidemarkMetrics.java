@@ -12,6 +12,8 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.management.status.ClusterHealth;
 import io.tidemark.management.status.History;
 import io.tidemark.management.watch.ClusterWatch;
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.NodeMemory;
 import io.tidemark.version.Build;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
@@ -28,9 +30,11 @@ import java.util.stream.Stream;
 public final class TidemarkMetrics implements MeterBinder {
   private final Node node;
   private final ClusterWatch watch;
+  private final MemoryBudget memory;
 
   public TidemarkMetrics(Tidemark node) {
     this.node = Node.of(node.system());
+    this.memory = NodeMemory.of(node.system());
     this.watch = ClusterWatch.get(node.system());
   }
 
@@ -45,6 +49,7 @@ public final class TidemarkMetrics implements MeterBinder {
     watch.onSnapshot(new CompactionMeters(registry)::update);
     watch.onSnapshot(new JournalMeters(registry, node)::update);
     watch.onSnapshot(new MachineMeters(registry)::update);
+    watch.onSnapshot(new LimitMeters(registry, node, memory)::update);
     new RequestMetrics(node).bindTo(registry);
     new StorageMeters(node.storage()).bindTo(registry);
   }

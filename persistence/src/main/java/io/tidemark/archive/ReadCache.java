@@ -1,5 +1,6 @@
 package io.tidemark.archive;
 
+import io.tidemark.memory.MemoryAccount;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -28,16 +29,14 @@ public final class ReadCache {
   }
 
   private final Reads reads;
-  private final long maxBytes;
+  private final MemoryAccount memory;
 
   /** Least recently used first. */
   private final Map<Object, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
 
-  private long bytes;
-
-  public ReadCache(Reads reads, long maxBytes) {
+  public ReadCache(Reads reads, MemoryAccount memory) {
     this.reads = reads;
-    this.maxBytes = maxBytes;
+    this.memory = memory;
   }
 
   /** A failure is not kept. */
@@ -49,7 +48,7 @@ public final class ReadCache {
       if (known != null) {
         return (CompletableFuture<T>) known.result;
       }
-      bytes += entry.bytes;
+      memory.add(entry.bytes);
     }
     run(read)
         .whenComplete(
@@ -74,12 +73,13 @@ public final class ReadCache {
   private synchronized void grown(Object key, Entry entry, long size) {
     if (entries.get(key) == entry) {
       entry.bytes += size;
-      bytes += size;
+      memory.add(size);
     }
-    for (Iterator<Entry> all = entries.values().iterator(); bytes > maxBytes && all.hasNext(); ) {
+    for (Iterator<Entry> all = entries.values().iterator();
+        memory.isAboveShare() && all.hasNext(); ) {
       Entry oldest = all.next();
       if (oldest != entry && oldest.result.isDone()) {
-        bytes -= oldest.bytes;
+        memory.add(-oldest.bytes);
         all.remove();
       }
     }
@@ -95,6 +95,6 @@ public final class ReadCache {
 
   private synchronized void remove(Object key) {
     Entry removed = entries.remove(key);
-    bytes -= removed == null ? 0 : removed.bytes;
+    memory.add(removed == null ? 0 : -removed.bytes);
   }
 }

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
  * Tidemark's share of a node's heap, in bytes. It only counts: the holder of a {@link
@@ -24,14 +25,18 @@ public final class MemoryBudget {
   private record ShareId(String pool, String owner) {}
 
   private final long total;
-  private final AtomicLong resident = new AtomicLong();
-  private final Map<MemoryUse, AtomicLong> pools = new EnumMap<>(MemoryUse.class);
+
+  private final Map<MemoryUse, MemoryPool> pools = new EnumMap<>(MemoryUse.class);
   private final Map<ShareId, Share> shares = new HashMap<>();
 
   public MemoryBudget(long total) {
     this.total = total;
+    long most = total * RESIDENT_PERCENT / 100;
+    MemoryPool resident = new MemoryPool(() -> most);
     for (MemoryUse use : MemoryUse.values()) {
-      pools.put(use, use.isResident() ? resident : new AtomicLong());
+      LongSupplier ofRest =
+          () -> (total - Math.min(most, resident.used().get())) * use.percent / 100;
+      pools.put(use, use.isResident() ? resident : new MemoryPool(ofRest));
     }
   }
 
@@ -41,12 +46,12 @@ public final class MemoryBudget {
   }
 
   /**
-   * @param owner a topic or a part of the node. It is a label of the metric, so there must be few
+   * @param owner a topic or a part of the node
    */
   public synchronized MemoryAccount open(MemoryUse use, String owner) {
     Share share = shares.computeIfAbsent(new ShareId(use.pool(), owner), it -> new Share());
     MemoryAccount account =
-        new MemoryAccount(use, owner, share.bytes, pools.get(use), () -> limit(use), this::closed);
+        new MemoryAccount(use, owner, share.bytes, pools.get(use), this::closed);
     share.accounts.add(account);
     return account;
   }
@@ -63,13 +68,12 @@ public final class MemoryBudget {
 
   /** The limit of this use's pool now. It falls while the resident uses grow. */
   public long limit(MemoryUse use) {
-    long most = total * RESIDENT_PERCENT / 100;
-    return use.isResident() ? most : (total - Math.min(most, resident.get())) * use.percent / 100;
+    return pools.get(use).limit().getAsLong();
   }
 
   /** What this use's pool holds. */
   public long used(MemoryUse use) {
-    return pools.get(use).get();
+    return pools.get(use).used().get();
   }
 
   /** The bytes of each owner for this use. */

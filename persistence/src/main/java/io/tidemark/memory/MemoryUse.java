@@ -14,17 +14,23 @@ public enum MemoryUse {
   INDEXES(0),
   /** Stored replies for retries. */
   SESSIONS(0),
+  /** The last batches of idempotent producers. */
+  PRODUCERS(0),
+  /** Groups with their offsets, and transactional ids. */
+  COORDINATORS(0),
   /** The states of machines, which can be loaded again. */
-  MACHINES(25),
+  MACHINES(20),
   /** Requests and answers at the ports for clients. */
-  REQUESTS(25),
+  REQUESTS(20),
   /** Records that were read for queries, recoveries and loads. */
   READS(10),
   /** Calls and records that wait for their turn or for the disk. */
   WRITES(15),
   TAIL_CACHE(10),
   /** Objects of backups, restores and tiered topics. */
-  ARCHIVE(15);
+  ARCHIVE(15),
+  /** The keys of a cleaning pass, and copies of indexes for checkpoints. */
+  COMPACTION(10);
 
   final int percent;
 

@@ -113,6 +113,11 @@ public final class StreamIndex {
     return (long) table.length * Long.BYTES;
   }
 
+  /** The bytes of its next growth, if so many more streams cause one; else 0. */
+  public long growthFor(int streams) {
+    return (long) size + streams >= slots() * 85L / 100 ? bytes() / 4 : 0;
+  }
+
   /** An independent copy, which another thread can write to a file. */
   public StreamIndex copy() {
     return new StreamIndex(salt, table.clone(), size);

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
@@ -14,7 +16,9 @@ class ReadCacheTest {
 
   private final Deque<Runnable> waiting = new ArrayDeque<>();
   private final ReadCache cache =
-      new ReadCache(it -> CompletableFuture.supplyAsync(it, waiting::add), 3 * MIB);
+      new ReadCache(
+          it -> CompletableFuture.supplyAsync(it, waiting::add),
+          new MemoryBudget(22 * MIB).open(MemoryUse.ARCHIVE, "cache"));
 
   private CompletableFuture<String> get(String key) {
     return cache.get(key, () -> key, it -> MIB);

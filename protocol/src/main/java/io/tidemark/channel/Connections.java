@@ -7,6 +7,8 @@ import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
 import akka.actor.typed.javadsl.Adapter;
 import com.typesafe.config.Config;
+import io.tidemark.memory.MemoryUse;
+import io.tidemark.memory.NodeMemory;
 import io.tidemark.protocol.IdentityCheck;
 import io.tidemark.security.ClientMemory;
 import io.tidemark.security.ConnectionLimits;
@@ -180,7 +182,8 @@ public final class Connections implements Extension {
   public void serveClients(Listener listener, Function<Executor, ClientService> services) {
     int frameBytes = ArterySettings.frameBytes(config);
     ClientMemory memory =
-        new ClientMemory(Math.max(2L * frameBytes, Runtime.getRuntime().maxMemory() / 8));
+        new ClientMemory(
+            NodeMemory.of(classic).open(MemoryUse.REQUESTS, "client-port"), 4L * frameBytes);
     ChannelLoop loop = newLoop("tidemark-clients");
     ClientService service = services.apply(task -> loop.schedule(0, task));
     listener.accept(

@@ -1,5 +1,6 @@
 package io.tidemark.security;
 
+import io.tidemark.memory.MemoryAccount;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -26,7 +27,8 @@ public final class ClientMemory {
     void evict();
   }
 
-  private final long limit;
+  private final MemoryAccount memory;
+  private final long least;
   private final Map<String, Long> requestBytesOf = new ConcurrentHashMap<>();
   private final AtomicLong requestBytes = new AtomicLong();
 
@@ -36,28 +38,34 @@ public final class ClientMemory {
   private long bufferedBytes;
 
   /**
-   * @param limit for buffers, and for each principal's requests; all requests may take twice as
-   *     much
+   * @param memory its limit is for buffers, and again for requests; a principal's may take half
+   * @param least the limit is never lower
    */
-  public ClientMemory(long limit) {
-    this.limit = limit;
+  public ClientMemory(MemoryAccount memory, long least) {
+    this.memory = memory;
+    this.least = least;
+  }
+
+  private long limit() {
+    return Math.max(least, memory.limit());
   }
 
   public void addRequests(String principal, long bytes) {
     requestBytes.addAndGet(bytes);
+    memory.add(bytes);
     requestBytesOf.merge(principal, bytes, (one, other) -> one + other == 0 ? null : one + other);
   }
 
   public boolean acceptsRequests(String principal) {
-    return requestBytes.get() < 2 * limit && requestBytesOf.getOrDefault(principal, 0L) < limit;
+    return requestBytes.get() < limit() && requestBytesOf.getOrDefault(principal, 0L) < limit() / 2;
   }
 
   public synchronized void buffersChanged(Holder holder) {
     update(holder);
-    if (bufferedBytes > limit) {
+    if (bufferedBytes > limit()) {
       List.copyOf(buffered.keySet()).forEach(this::update);
     }
-    while (bufferedBytes > limit) {
+    while (bufferedBytes > limit()) {
       Holder largest = largest();
       largest.evict();
       update(largest);
@@ -67,7 +75,9 @@ public final class ClientMemory {
   private void update(Holder holder) {
     long now = holder.bufferedBytes();
     Long before = now == 0 ? buffered.remove(holder) : buffered.put(holder, now);
-    bufferedBytes += now - (before == null ? 0 : before);
+    long change = now - (before == null ? 0 : before);
+    bufferedBytes += change;
+    memory.add(change);
   }
 
   private Holder largest() {

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -23,7 +25,8 @@ class ClientMemoryTest {
 
   @Test
   void the_principal_that_holds_most_loses_its_largest_connection() {
-    ClientMemory memory = new ClientMemory(100);
+    ClientMemory memory =
+        new ClientMemory(new MemoryBudget(0).open(MemoryUse.REQUESTS, "port"), 100);
     List<Held> all =
         List.of(
             new Held("hoarder", new AtomicLong(30)),
@@ -37,7 +40,8 @@ class ClientMemoryTest {
 
   @Test
   void waiting_requests_of_one_principal_delay_no_other() {
-    ClientMemory memory = new ClientMemory(100);
+    ClientMemory memory =
+        new ClientMemory(new MemoryBudget(0).open(MemoryUse.REQUESTS, "port"), 200);
 
     memory.addRequests("hoarder", 110);
 

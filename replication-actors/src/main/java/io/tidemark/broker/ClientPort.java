@@ -1,6 +1,7 @@
 package io.tidemark.broker;
 
 import com.typesafe.config.Config;
+import io.tidemark.memory.MemoryBudget;
 import io.tidemark.security.Quotas;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -34,6 +35,7 @@ public interface ClientPort extends AutoCloseable {
       int brokerId,
       BrokerApi broker,
       Quotas quotas,
+      MemoryBudget memory,
       BiConsumer<String, Runnable> threads,
       Consumer<String> keysFailed);
 

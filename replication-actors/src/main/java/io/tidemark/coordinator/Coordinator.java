@@ -5,6 +5,7 @@ import io.tidemark.coordinator.CoordinatorEffect.Append;
 import io.tidemark.coordinator.CoordinatorEffect.DeleteBefore;
 import io.tidemark.coordinator.CoordinatorEffect.Read;
 import io.tidemark.coordinator.CoordinatorEffect.Reply;
+import io.tidemark.memory.MemoryAccount;
 import io.tidemark.metadata.TopicRestore;
 import io.tidemark.protocol.NodeTag;
 import io.tidemark.protocol.Request;
@@ -79,6 +80,18 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
       effects.add(new CoordinatorEffect.Warn<>(message));
     }
 
+    @Override
+    public String reserve(long heapBytes) {
+      if (memory == null || heapBytes <= 0) {
+        return null;
+      }
+      if (!memory.hasRoom(heapBytes)) {
+        return memory.refusal();
+      }
+      memory.add(heapBytes);
+      return null;
+    }
+
     void afterCommit(Runnable action) {
       deferred.add(new Deferred(enqueued, action));
     }
@@ -100,6 +113,11 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private long firstOffset = -1;
   private List<R> inFlight = List.of();
   private long retryAt = Long.MAX_VALUE;
+
+  /** Null if the state counts its memory itself. */
+  private MemoryAccount memory;
+
+  private long countAt = Long.MIN_VALUE;
 
   /**
    * Total number of records added to {@link #unwritten}, how many of them were written, and how
@@ -126,6 +144,11 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   public List<CoordinatorEffect<A, R>> start() {
     inFlight = List.of(machine.started());
     return List.of(new Append<>(inFlight));
+  }
+
+  /** It closes the account when it stops. */
+  public void countIn(MemoryAccount account) {
+    memory = account;
   }
 
   public int epoch() {
@@ -247,6 +270,10 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
    * @param wallClockMs the agreed time in ms since the epoch; −1 while it is unknown
    */
   public List<CoordinatorEffect<A, R>> timePassed(long now, long wallClockMs) {
+    if (memory != null && now >= countAt) {
+      countAt = now + 1_000 * NANOS_PER_MS;
+      memory.set(machine.heapBytes());
+    }
     if (retryAt <= now && !inFlight.isEmpty()) {
       retryAt = Long.MAX_VALUE;
       effects.add(new Append<>(inFlight));
@@ -263,6 +290,9 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
    */
   public List<CoordinatorEffect<A, R>> stop() {
     phase = Phase.STOPPED;
+    if (memory != null) {
+      memory.close();
+    }
     inFlight = List.of();
     List.copyOf(unanswered).forEach(token -> reply(token, notCoordinator()));
     return finish();

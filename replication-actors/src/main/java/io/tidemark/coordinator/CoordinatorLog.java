@@ -36,4 +36,9 @@ public interface CoordinatorLog<R> {
 
   /** Logs a warning for the operator. */
   void warn(String message);
+
+  /** Call it before the state grows. Returns null, or why the node has no memory for that. */
+  default String reserve(long heapBytes) {
+    return null;
+  }
 }

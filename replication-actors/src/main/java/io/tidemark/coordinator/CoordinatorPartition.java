@@ -4,6 +4,8 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.coordinator.Coordinator.StoredRecord;
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.protocol.DeleteRecordsRequest;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
@@ -82,7 +84,8 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
     }
   }
 
-  void start() {
+  void start(MemoryBudget memory) {
+    core.countIn(memory.open(MemoryUse.COORDINATORS, kind.topic()));
     restoreChanged();
     perform(core.start());
   }

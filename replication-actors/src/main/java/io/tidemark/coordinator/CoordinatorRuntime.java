@@ -1,6 +1,7 @@
 package io.tidemark.coordinator;
 
 import io.tidemark.clock.AgreedTime;
+import io.tidemark.memory.MemoryBudget;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;
@@ -22,13 +23,19 @@ public final class CoordinatorRuntime implements CoordinatorCore {
    * @param firstRequestId higher than all earlier request IDs of this process
    */
   public CoordinatorRuntime(int self, List<CoordinatorKind<?, ?, ?>> kinds, long firstRequestId) {
+    this(self, kinds, firstRequestId, MemoryBudget.unlimited());
+  }
+
+  /** The same, with a limit for the states. */
+  public CoordinatorRuntime(
+      int self, List<CoordinatorKind<?, ?, ?>> kinds, long firstRequestId, MemoryBudget memory) {
     List<String> topics = kinds.stream().map(CoordinatorKind::topic).toList();
     if (Set.copyOf(topics).size() < topics.size()) {
       throw new IllegalArgumentException("each kind of coordinator needs its own topic: " + topics);
     }
     this.kinds = List.copyOf(kinds);
     this.calls = new CoordinatorCalls(self, kinds, firstRequestId);
-    kinds.forEach(kind -> sets.add(new CoordinatorSet<>(kind, calls)));
+    kinds.forEach(kind -> sets.add(new CoordinatorSet<>(kind, calls, memory)));
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.tidemark.coordinator;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.memory.MemoryBudget;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
@@ -24,9 +25,11 @@ import java.util.function.Predicate;
 final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
   private final CoordinatorKind<Q, A, R> kind;
   private final CoordinatorCalls calls;
+  private final MemoryBudget memory;
   private final Map<Integer, CoordinatorPartition<Q, A, R>> led = new TreeMap<>();
 
-  CoordinatorSet(CoordinatorKind<Q, A, R> kind, CoordinatorCalls calls) {
+  CoordinatorSet(CoordinatorKind<Q, A, R> kind, CoordinatorCalls calls, MemoryBudget memory) {
+    this.memory = memory;
     this.kind = kind;
     this.calls = calls;
   }
@@ -63,7 +66,7 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
     CoordinatorPartition<Q, A, R> replica = new CoordinatorPartition<>(id, epoch, kind, calls);
     led.put(id.partition(), replica);
     replica.topicsChanged(topics());
-    replica.start();
+    replica.start(memory);
     replica.nodesFenced(tagsOf(calls.image, Broker::fenced));
   }
 

@@ -56,6 +56,11 @@ public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
 
   A refused(ErrorCode error, String reason);
 
+  /** About the heap that the state takes. Called once a second. */
+  default long heapBytes() {
+    return 0;
+  }
+
   /**
    * The keys of the whole state. It is written again from time to time, so that older records can
    * be deleted.

@@ -88,7 +88,8 @@ final class PartitionLeaderCore implements Role.Active {
             from.highWatermark());
     this.parked = new ParkedFollowers(leader, isr, writer, settings);
     this.firstBatches = from.firstBatches();
-    this.pendingProduces = new PendingProduces(leader, isr, settings, writer, firstBatches);
+    this.pendingProduces =
+        new PendingProduces(leader, isr, settings, writer, firstBatches, from.memory());
     this.transactions = new PartitionTransactions(pendingProduces, settings, from.ids());
     this.uploads = from.archive() == null ? null : new Uploads(from.archive(), leader, writer);
     this.logStart = new LogStart(leader, isr, writer, uploads);
@@ -110,6 +111,7 @@ final class PartitionLeaderCore implements Role.Active {
   record LeaderStart(
       long highWatermark,
       FirstBatches firstBatches,
+      ReplicaMemory memory,
       TokenBucket throttle,
       ArchiveSettings archive,
       RequestIds ids,

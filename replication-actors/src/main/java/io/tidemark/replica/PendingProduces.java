@@ -47,6 +47,7 @@ final class PendingProduces {
   private final Deque<Waiting> forLeader = new ArrayDeque<>();
   private final Deque<Waiting> forAll = new ArrayDeque<>();
   private final FirstBatches firstBatches;
+  private final ReplicaMemory memory;
   private ProducerStates producers;
 
   private int pendingBytes;
@@ -56,7 +57,9 @@ final class PendingProduces {
       InSyncReplicas isr,
       ReplicaSettings settings,
       LogWriter writer,
-      FirstBatches firstBatches) {
+      FirstBatches firstBatches,
+      ReplicaMemory memory) {
+    this.memory = memory;
     this.firstBatches = firstBatches;
     this.leader = leader;
     this.isr = isr;
@@ -145,6 +148,19 @@ final class PendingProduces {
       fail(token, ErrorCode.INVALID_PRODUCER_EPOCH, TopicRestore.FENCED, step);
       return;
     }
+    String full = memory.refusalOf(batch, producers);
+    if (full != null) {
+      firstBatches.refused(batch, producers, step.now());
+      fail(token, ErrorCode.MEMORY_FULL, full, step);
+      return;
+    }
+    // A standby or a coordinator would have to start again. They have limits of their own.
+    if (!ask.internal()
+        && !memory.takesWrites()
+        && producers.check(batch) instanceof Verdict.Accept) {
+      refuseForNow(token, batch, step);
+      return;
+    }
     Verdict verdict = producers.check(batch);
     if (verdict instanceof Verdict.Duplicate duplicate) {
       waitFor(token, acks, duplicate.baseOffset(), duplicate.lastOffset() + 1, step);
@@ -192,22 +208,27 @@ final class PendingProduces {
     // A batch above the limit passes alone. Otherwise it could never be written.
     if ((pendingBytes > 0 && pendingBytes + batch.sizeInBytes() > settings.pendingMaxBytes())
         || forAll.size() + forLeader.size() >= MAX_WAITING) {
-      firstBatches.refused(batch, producers, step.now());
-      String message =
-          "the leader's disk is too slow: %d bytes and %d requests are waiting; nothing was written"
-              .formatted(pendingBytes, forAll.size() + forLeader.size());
-      fail(token, ErrorCode.REQUEST_TIMED_OUT, message, step);
+      refuseForNow(token, batch, step);
       return;
     }
     long baseOffset = gathered.endOffset();
     producers = producers.append(batch, baseOffset, leader.highWatermark());
     gathered.add(batch, received);
     pendingBytes += batch.sizeInBytes();
+    memory.countUnwritten(pendingBytes);
     long deadline = step.now() + ACKS_TIMEOUT_NANOS;
     waitFor(
         new Waiting(token, acks, baseOffset, gathered.endOffset(), logAppendTimeMs, deadline),
         step);
     flush(step);
+  }
+
+  private void refuseForNow(long token, RecordBatch batch, Step step) {
+    firstBatches.refused(batch, producers, step.now());
+    String message =
+        "the leader's disk is too slow: %d bytes and %d requests are waiting; nothing was written"
+            .formatted(pendingBytes, forAll.size() + forLeader.size());
+    fail(token, ErrorCode.REQUEST_TIMED_OUT, message, step);
   }
 
   void waitFor(long token, Acks acks, long baseOffset, long end, Step step) {
@@ -247,6 +268,7 @@ final class PendingProduces {
   void persisted(LogEvent event) {
     if (event instanceof BatchesAppended appended) {
       pendingBytes -= appended.batches().remaining();
+      memory.countUnwritten(pendingBytes);
     } else {
       LogState log = writer.log();
       producers = producers.truncateFromStart(Math.max(log.startOffset(), log.cleaning().end()));
@@ -305,6 +327,7 @@ final class PendingProduces {
     forAll.forEach(waiting -> fail(waiting.token(), error, message, step));
     forLeader.clear();
     forAll.clear();
+    memory.countUnwritten(0);
   }
 
   void fail(long token, ErrorCode error, String message, Step step) {

@@ -7,6 +7,7 @@ import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.HighWatermarkCheckpointed;
 import io.tidemark.log.LogEvent.LogTruncated;
 import io.tidemark.log.LogState;
+import io.tidemark.memory.MemoryBudget;
 import io.tidemark.protocol.BackupRequest;
 import io.tidemark.protocol.CompactRequest;
 import io.tidemark.protocol.FetchRequest;
@@ -57,6 +58,7 @@ public class ReplicaCore {
   private final ArchiveSettings archive;
 
   private Supplier<ReplicaInput.Disk> disk = () -> ReplicaInput.Disk.EMPTY;
+  private ReplicaMemory memory = new ReplicaMemory(MemoryBudget.unlimited(), "");
   private LogWriter writer;
 
   /** Null until the log is recovered. */
@@ -158,6 +160,9 @@ public class ReplicaCore {
 
   /** Answers waiting readers of a follower when its high watermark has advanced. */
   private void afterwards(Step step) {
+    if (writer != null) {
+      memory.count(writer.log().producers());
+    }
     if (role instanceof Active active) {
       highWatermark = active.highWatermark();
     }
@@ -262,6 +267,7 @@ public class ReplicaCore {
    * further inputs.
    */
   public void close() {
+    memory.close();
     if (role instanceof PartitionFollowerCore following) {
       following.releaseTurn();
     } else if (role instanceof RestoringCore restoring) {
@@ -301,7 +307,13 @@ public class ReplicaCore {
               settings,
               writer,
               new LeaderStart(
-                  highWatermark, firstBatches, throttle.toFollowers(), archive, ids, step.now()));
+                  highWatermark,
+                  firstBatches,
+                  memory,
+                  throttle.toFollowers(),
+                  archive,
+                  ids,
+                  step.now()));
       role = leading;
       leading.start(step);
       report("leading from offset " + log.endOffset(), step);
@@ -469,6 +481,11 @@ public class ReplicaCore {
    */
   public void watchDisk(Supplier<ReplicaInput.Disk> space) {
     disk = space;
+  }
+
+  /** Call it once, before the first view. */
+  public void countIn(ReplicaMemory ofNode) {
+    memory = ofNode;
   }
 
   /** The notice for the broker when this replica has failed. */

@@ -68,6 +68,10 @@ public class CatchUpScheduler {
     return now + Math.max(pause, Math.min(LEASE_NANOS / 2, PAUSE_FOR_A_PLACE_NANOS * place));
   }
 
+  protected int turns() {
+    return holders.size();
+  }
+
   /** Ends the turn, or removes the replica from the queue. */
   public void leave(Object who) {
     holders.remove(who);

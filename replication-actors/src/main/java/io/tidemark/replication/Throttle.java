@@ -35,12 +35,6 @@ public record Throttle(
         toFollowers, fromLeaders, turns, nearTurns, restores, other, moves, retries);
   }
 
-  /** Returns the same limits with another pace for retries. */
-  public Throttle with(RetryPacer other) {
-    return new Throttle(
-        toFollowers, fromLeaders, turns, nearTurns, restores, cleaning, moves, other);
-  }
-
   /** The limits for a replica that a move adds. */
   public Throttle ofMoves() {
     TokenBucket both =
@@ -60,7 +54,7 @@ public record Throttle(
   }
 
   /** Maximum number of turns. Each one can have two answers of 1 MiB in transit to the node. */
-  private static final int MAX_TURNS = 3;
+  public static final int MAX_TURNS = 3;
 
   /** Their turns are short, and after a restart thousands of replicas may need one. */
   private static final int NEAR_TURNS = 16;

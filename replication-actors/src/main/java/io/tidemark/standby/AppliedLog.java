@@ -33,6 +33,7 @@ import java.util.function.Supplier;
  */
 final class AppliedLog implements StateHost {
   private static final int FETCH_BYTES = 1 << 20;
+  private static final int SMALL_FETCH_BYTES = 32 << 10;
   private static final int FETCH_WAIT_MS = 2_000;
 
   /** A replica that has not reached its high watermark for this long counts as loading. */
@@ -42,12 +43,14 @@ final class AppliedLog implements StateHost {
 
   final RuntimeRecords runtime = new RuntimeRecords();
   final ReplicatedState state;
+  final MemoryAccount sessionMemory;
   private final PartitionId partition;
   private final CoordinatorCalls calls;
   private final boolean isReload;
   private final Supplier<String> diskFull;
   private final MemoryBudget memory;
   private final List<MemoryAccount> accounts = new ArrayList<>();
+  private final MemoryAccount fetchMemory;
   private int maxBytes;
   private long applied;
 
@@ -81,6 +84,8 @@ final class AppliedLog implements StateHost {
     this.isReload = isReload;
     this.diskFull = diskFull;
     this.memory = memory;
+    this.sessionMemory = memory(MemoryUse.SESSIONS);
+    this.fetchMemory = memory(MemoryUse.READS);
     runtime.uncleanEpoch = calls.image.partition(partition).uncleanEpoch();
     imageChanged();
     this.state = create.apply(this);
@@ -103,7 +108,10 @@ final class AppliedLog implements StateHost {
     if (!fetching && !leads && calls.now >= fetchAt) {
       fetching = true;
       int waitMs = caughtUp ? FETCH_WAIT_MS : 0;
-      askLog(FetchRequest.reader(partition, -1, applied, waitMs, FETCH_BYTES), this::fetched);
+      // After a start, all partitions of the node load at once.
+      int bytes = fetchMemory.hasRoom(FETCH_BYTES) ? FETCH_BYTES : SMALL_FETCH_BYTES;
+      fetchMemory.set(caughtUp ? 0 : bytes);
+      askLog(FetchRequest.reader(partition, -1, applied, waitMs, bytes), this::fetched);
     }
   }
 
@@ -123,6 +131,7 @@ final class AppliedLog implements StateHost {
 
   private void fetched(FetchResponse response) {
     fetching = false;
+    fetchMemory.set(0);
     ErrorCode error = response.error();
     if (leads) {
       return;

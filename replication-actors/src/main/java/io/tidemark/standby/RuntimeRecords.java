@@ -17,6 +17,7 @@ public final class RuntimeRecords {
   private static final byte SESSION = 's';
   private static final byte REVISIONS = 'r';
   private static final int PREFIX_BYTES = 3;
+  private static final int SESSION_BYTES = 400;
   private static final byte CHECKPOINT_VERSION = 1;
 
   /** A leader's first record. It changes nothing. */
@@ -89,6 +90,11 @@ public final class RuntimeRecords {
 
   private void add(long id, long offset, ByteBuffer value) {
     sessions.put(id, Session.after(sessions.get(id), id, Session.Replies.read(offset, value)));
+  }
+
+  /** The heap that the sessions take. */
+  long sessionBytes() {
+    return sessions.values().stream().mapToLong(it -> SESSION_BYTES + it.bytesFrom(0)).sum();
   }
 
   ByteBuffer checkpoint(long applied) {

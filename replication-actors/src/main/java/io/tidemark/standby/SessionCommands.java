@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  * <p>Invariant: a command's records and its reply are in one group.
  */
 final class SessionCommands {
-  static final int MAX_SESSIONS = 10_000;
+  static final int MAX_SESSIONS = StandbyStatus.MAX_SESSIONS;
 
   /** A session runs no commands while its client has not acknowledged this many bytes. */
   private static final int MAX_KEPT_BYTES = 4 << 20;
@@ -88,6 +88,9 @@ final class SessionCommands {
   private SessionResponse open(long secret) {
     if (sessions.size() >= MAX_SESSIONS) {
       return retry("the partition already has %d sessions".formatted(MAX_SESSIONS));
+    }
+    if (applied.sessionMemory.isAboveShare()) {
+      return retry(applied.sessionMemory.refusal());
     }
     long id = log.nextOffset();
     write(null, id, Session.Replies.of(id, secret, 0, 0, List.of()));

@@ -223,6 +223,7 @@ public final class Standby implements CoordinatorCore {
     }
     if (calls.now >= nextSecond) {
       nextSecond = calls.now + SECOND;
+      log.sessionMemory.set(log.runtime.sessionBytes());
       reportVersion();
     }
     setup.status().accept(status());

@@ -39,6 +39,9 @@ final class StandbyReads {
   /** For a client's query that has begun. On a slow disk, another attempt would be no faster. */
   private static final long QUERY_TIMEOUT_NANOS = 30_000_000_000L;
 
+  /** Of one request. More states could leave the heap again before a response has room for them. */
+  private static final int MAX_LOADING = 64;
+
   /** After this wait, a local read asks the leader whether its position exists. */
   private static final long DOUBT_NANOS = 250_000_000;
 
@@ -174,7 +177,10 @@ final class StandbyReads {
     long until = turn.now() + Turn.NANOS;
     for (int i = 0; i < read.queries.size(); i++) {
       int index = i;
-      if (i > 0 && (read.answerBytes > log.maxBytes() || turn.now() >= until)) {
+      if (i > 0
+          && (read.answerBytes > log.maxBytes()
+              || i - read.answered >= MAX_LOADING
+              || turn.now() >= until)) {
         answered(read, index, null);
       } else if (read.request.kind() == Kind.PEER) {
         log.state.askedByPeer(read.queries.get(i).duplicate(), it -> answered(read, index, it));

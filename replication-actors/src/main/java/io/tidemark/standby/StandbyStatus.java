@@ -19,4 +19,7 @@ public record StandbyStatus(
     long applied,
     int sessions,
     long atMs,
-    Object state) {}
+    Object state) {
+  /** Of a partition. */
+  public static final int MAX_SESSIONS = 10_000;
+}

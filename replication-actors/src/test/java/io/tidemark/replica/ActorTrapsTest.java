@@ -17,6 +17,7 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.memory.MemoryBudget;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.FetchRequest;
@@ -95,12 +96,12 @@ class ActorTrapsTest {
         new PartitionReplica.Node(
             SELF,
             new ReplicaSettings(1 << 20, 100, 1, 30_000, 200, 20, 1 << 20, 60_000),
-            SharedThrottle.at(0, 2),
+            SharedThrottle.at(0, 2, MemoryBudget.unlimited()),
             new LogAccess.Place(
                 "test.journal",
                 "akka.persistence.no-snapshot-store",
                 disk,
-                new TailCache.Budget(1 << 20),
+                new TailCache.Budget(new MemoryBudget(10 << 20)),
                 () -> diskFull,
                 () -> Long.MAX_VALUE),
             (id, request) -> peer.getRef().tell(request),

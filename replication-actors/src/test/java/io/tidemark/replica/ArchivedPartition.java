@@ -18,6 +18,8 @@ import io.tidemark.common.Backup;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogState;
 import io.tidemark.log.compaction.CompactionSettings;
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Tiering;
 import io.tidemark.metadata.TimestampRules;
@@ -75,7 +77,10 @@ final class ArchivedPartition {
 
   RemoteLog remote() {
     return new RemoteLog(
-        folder, new ReadCache(it -> CompletableFuture.supplyAsync(it, Runnable::run), 1 << 20));
+        folder,
+        new ReadCache(
+            it -> CompletableFuture.supplyAsync(it, Runnable::run),
+            new MemoryBudget(8 << 20).open(MemoryUse.ARCHIVE, "cache")));
   }
 
   private boolean perform(ScenarioReplica replica, ReplicaEffect effect) {

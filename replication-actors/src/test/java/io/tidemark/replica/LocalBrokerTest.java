@@ -13,6 +13,7 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
+import io.tidemark.memory.MemoryBudget;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
@@ -83,12 +84,12 @@ class LocalBrokerTest {
                 new PartitionReplica.Node(
                     SELF,
                     new ReplicaSettings(1 << 20, 100, 1, 30_000, 200, 20, 1 << 20, 60_000),
-                    SharedThrottle.at(0, 2),
+                    SharedThrottle.at(0, 2, MemoryBudget.unlimited()),
                     new LogAccess.Place(
                         "test.journal",
                         "akka.persistence.no-snapshot-store",
                         disk,
-                        new TailCache.Budget(1 << 20),
+                        new TailCache.Budget(new MemoryBudget(10 << 20)),
                         () -> null,
                         () -> Long.MAX_VALUE),
                     (id, request) -> {},

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.memory.MemoryBudget;
 import io.tidemark.replication.ReplicaScenario;
 import io.tidemark.replication.ReplicaSettings;
 import java.nio.ByteBuffer;
@@ -306,6 +307,39 @@ class PendingProducesTest {
     scenario.pump();
 
     assertEquals(1, offsetOf(accepted));
+  }
+
+  private void leadWithMemory(long bytes) {
+    a.core.countIn(new ReplicaMemory(new MemoryBudget(bytes), "orders"));
+    scenario.elect(A, 1, A);
+    scenario.pump();
+  }
+
+  @Test
+  void the_nodes_memory_also_bounds_the_unwritten_bytes() {
+    leadWithMemory(10_000);
+    write(Acks.LEADER, 0, "x".repeat(1_500));
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, scenario.errorOf(write(Acks.LEADER, 1, "m")));
+
+    scenario.pump();
+    long accepted = write(Acks.LEADER, 1, "m");
+    scenario.pump();
+    assertEquals(1, offsetOf(accepted));
+  }
+
+  @Test
+  void without_memory_only_known_producers_write() {
+    leadWithMemory(20_000);
+    long last = 0;
+    for (int producer = 0; producer < 40; producer++) {
+      last = scenario.produce(A, Acks.LEADER, batchOf(producer, 0, 0, "m"));
+      scenario.pump();
+    }
+    long known = write(Acks.LEADER, 1, "m");
+    scenario.pump();
+
+    assertEquals(ErrorCode.MEMORY_FULL, scenario.errorOf(last));
+    assertEquals(ErrorCode.NONE, scenario.errorOf(known));
   }
 
   @Test

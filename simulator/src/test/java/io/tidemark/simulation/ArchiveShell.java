@@ -12,6 +12,8 @@ import io.tidemark.archive.RemoteLog;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.BatchReader;
 import io.tidemark.log.compaction.BatchSource;
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.replica.ReplicaInput;
@@ -37,7 +39,8 @@ final class ArchiveShell {
   ArchiveShell(ReplicaShell replica) {
     this.replica = replica;
     this.sim = replica.node.sim;
-    this.cache = new ReadCache(this::readNow, 8 << 10);
+    this.cache =
+        new ReadCache(this::readNow, new MemoryBudget(60 << 10).open(MemoryUse.ARCHIVE, "cache"));
   }
 
   private CompletableFuture<Object> readNow(Supplier<Object> read) {

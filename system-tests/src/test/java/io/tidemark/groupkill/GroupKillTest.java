@@ -28,8 +28,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("long")
 @Tag("share-1")
 class GroupKillTest {
-  static final List<String> NODE_OPTIONS =
-      List.of("-Xmx256m", "-Dtidemark.replication.tail-cache=32 MiB");
+  static final List<String> NODE_OPTIONS = List.of("-Xmx256m");
 
   /** Without it, a short run. */
   private static final Integer KILLS = Integer.getInteger("tidemark.group-kill.kills");

@@ -58,7 +58,7 @@ class RangeRepairTest {
           .withSettings(
               """
               tidemark.storage.segment.max-size = %s
-              tidemark.replication.tail-cache = 1 MiB
+              tidemark.memory = 16 MiB
               """
                   .formatted(MIB < 1024 ? "256 KiB" : "64 MiB"));
 

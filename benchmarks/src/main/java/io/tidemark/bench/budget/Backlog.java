@@ -22,12 +22,6 @@ final class Backlog implements Work {
     return "backlog";
   }
 
-  /** Most of the backlog must not fit into the nodes' memory for recent records. */
-  @Override
-  public String nodeSettings() {
-    return "tidemark.replication.tail-cache = 8 MiB";
-  }
-
   @Override
   public void prepare(ProcessCluster started) throws Exception {
     cluster = started;

@@ -10,6 +10,8 @@ import io.tidemark.channel.Connections;
 import io.tidemark.channel.DataChannels;
 import io.tidemark.channel.Listener;
 import io.tidemark.channel.Port;
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.NodeMemory;
 import io.tidemark.metadata.RuntimeSettings;
 import io.tidemark.protocol.SettingsOwner;
 import io.tidemark.security.Quotas;
@@ -28,6 +30,7 @@ final class ClientPorts {
   private final Supervisor supervisor;
   private final BackgroundFailures failures;
   private final Quotas quotas;
+  private final MemoryBudget memory;
   private final Connections connections;
   private final Listener own;
   private final Optional<ClientPort> kafka;
@@ -37,6 +40,7 @@ final class ClientPorts {
     this.config = system.settings().config();
     this.supervisor = Supervisor.get(system);
     this.failures = BackgroundFailures.get(system);
+    this.memory = NodeMemory.of(system);
     this.quotas = new Quotas(config);
     this.connections = Connections.get(system);
     this.own = connections.listen(Port.CLIENT);
@@ -73,6 +77,8 @@ final class ClientPorts {
     Consumer<String> keysFailed =
         it -> failures.reportBriefly("Reading the changed files of tidemark.kafka.tls", it);
     kafka.ifPresent(
-        it -> ready.thenRun(it.prepare(brokerId, broker, quotas, supervisor::start, keysFailed)));
+        it ->
+            ready.thenRun(
+                it.prepare(brokerId, broker, quotas, memory, supervisor::start, keysFailed)));
   }
 }

@@ -27,7 +27,7 @@ final class JournalReader extends AbstractBehavior<Object> implements StreamRead
   private static final long ATTEMPT_NANOS = 2_000_000_000;
   private static final Duration TICK = Duration.ofMillis(25);
 
-  record Read(int partition, StreamWalk walk, Consumer<ReadStreamResponse> result) {}
+  record Read(int partition, StreamWalk walk, long askedAt, Consumer<ReadStreamResponse> result) {}
 
   private record Tick() {}
 
@@ -66,7 +66,12 @@ final class JournalReader extends AbstractBehavior<Object> implements StreamRead
   private Behavior<Object> on(Object message) {
     long now = System.nanoTime() - origin;
     if (message instanceof Read read) {
-      core.read(read.partition(), read.walk(), read.result(), now, now + TIMEOUT_NANOS);
+      core.read(
+          read.partition(),
+          read.walk(),
+          read.result(),
+          now,
+          read.askedAt() - origin + TIMEOUT_NANOS);
     } else if (message instanceof ReplicaMessage.Reply reply
         && reply.response() instanceof ReadStreamResponse page) {
       core.answered(reply.requestId(), page, now);

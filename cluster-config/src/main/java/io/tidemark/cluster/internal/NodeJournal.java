@@ -20,6 +20,9 @@ import io.tidemark.common.JournalException;
 import io.tidemark.common.PartitionState;
 import io.tidemark.journal.CheckpointFile;
 import io.tidemark.journal.Storage;
+import io.tidemark.memory.MemoryQueue;
+import io.tidemark.memory.MemoryUse;
+import io.tidemark.memory.NodeMemory;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.TopicConfig;
 import io.tidemark.protocol.PartitionId;
@@ -41,6 +44,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /** One replicated journal on a node. The first call creates its topic. */
@@ -48,6 +52,9 @@ public final class NodeJournal implements Streams {
 
   private static final int MAX_BYTES = 512 << 10;
   private static final long CHECKPOINT_BYTES = 16 << 20;
+
+  /** Between a usual page, and one with the largest record. */
+  private static final int PAGE_BYTES = 256 << 10;
 
   /** Projections have a day to read a deleted event, and a purge takes a week at most. */
   private static final Map<String, String> CONFIGS =
@@ -71,6 +78,10 @@ public final class NodeJournal implements Streams {
   private final int ownMaxBytes;
 
   private final Runnable needed;
+  private final MemoryQueue largeValues;
+
+  /** By partition, so that an unavailable one holds up no other. */
+  private final List<MemoryQueue> pages;
 
   /**
    * @param needed runs before each call
@@ -90,6 +101,11 @@ public final class NodeJournal implements Streams {
             .toList();
     this.recoveries = new AtomicIntegerArray(journal.partitions());
     this.system = system;
+    this.largeValues = newQueue(journal.topic());
+    this.pages =
+        IntStream.range(0, journal.partitions())
+            .mapToObj(it -> newQueue(journal.topic() + "-" + it))
+            .toList();
     this.self = settings.brokerId();
     this.ownMaxBytes = Math.min(MAX_BYTES, settings.maxMessageBytes() / 2);
     this.failures = BackgroundFailures.get(system);
@@ -101,6 +117,16 @@ public final class NodeJournal implements Streams {
             OnFailure.FAIL_NODE.supervise(JournalReader.create(journal.topic(), self, broker)),
             "tidemark-journal-reads-" + UUID.randomUUID(),
             Props.empty());
+  }
+
+  private MemoryQueue newQueue(String owner) {
+    return new MemoryQueue(
+        NodeMemory.of(system).open(MemoryUse.READS, owner), system.executionContext());
+  }
+
+  @Override
+  public <T> CompletionStage<T> withMemory(long bytes, Supplier<CompletionStage<T>> load) {
+    return largeValues.run(bytes, load);
   }
 
   @Override
@@ -243,8 +269,13 @@ public final class NodeJournal implements Streams {
 
   @Override
   public CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk) {
+    long askedAt = System.nanoTime();
+    return pages.get(partition).run(PAGE_BYTES, () -> read(partition, walk, askedAt));
+  }
+
+  private CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk, long askedAt) {
     CompletableFuture<ReadStreamResponse> page = new CompletableFuture<>();
-    reader.tell(new JournalReader.Read(partition, walk, page::complete));
+    reader.tell(new JournalReader.Read(partition, walk, askedAt, page::complete));
     // Not in the reader's actor, because the caller deserializes the records.
     return page.thenApplyAsync(it -> it, system.executionContext());
   }

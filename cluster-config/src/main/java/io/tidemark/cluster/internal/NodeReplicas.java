@@ -8,6 +8,7 @@ import io.tidemark.backup.actor.BackupStores;
 import io.tidemark.channel.DataChannels;
 import io.tidemark.controller.actor.ControllerReplica;
 import io.tidemark.journal.Storage;
+import io.tidemark.memory.NodeMemory;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.RuntimeSettings;
 import io.tidemark.protocol.PartitionId;
@@ -65,9 +66,12 @@ final class NodeReplicas {
     NodeStore store = new NodeStore(system, settings, view);
     this.archive = store.archive();
     this.tiered = store.tiered();
-    this.cache = new TailCache.Budget(settings.tailCacheBytes());
+    this.cache = new TailCache.Budget(NodeMemory.of(system));
     this.throttle =
-        SharedThrottle.at(settings.throttledRate(), Runtime.getRuntime().availableProcessors());
+        SharedThrottle.at(
+            settings.throttledRate(),
+            Runtime.getRuntime().availableProcessors(),
+            NodeMemory.of(system));
   }
 
   PeerRequests peers() {

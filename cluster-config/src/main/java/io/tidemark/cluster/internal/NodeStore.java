@@ -7,6 +7,7 @@ import io.tidemark.archive.SharedStore;
 import io.tidemark.catalog.Catalog;
 import io.tidemark.catalog.ExpiryHolds;
 import io.tidemark.catalog.FencedStore;
+import io.tidemark.memory.NodeMemory;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.NodeState;
 import io.tidemark.replica.actor.NodeArchive;
@@ -65,7 +66,9 @@ final class NodeStore implements FencedStore.Host {
                   image().brokers().keySet().stream()
                       .anyMatch(id -> id != settings.brokerId() && hasStorage(id)));
       fenced = new FencedStore(shared, this);
-      archive = new NodeArchive(fenced, settings.archive(), () -> image().clusterId());
+      archive =
+          new NodeArchive(
+              fenced, settings.archive(), () -> image().clusterId(), NodeMemory.of(system));
       system.classicSystem().registerOnTermination((Runnable) archive::close);
     }
     system

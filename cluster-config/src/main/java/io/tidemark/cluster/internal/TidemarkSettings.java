@@ -13,6 +13,7 @@ import io.tidemark.controller.ControllerSettings;
 import io.tidemark.controller.HealingSettings;
 import io.tidemark.coordinator.group.GroupSettings;
 import io.tidemark.journal.Storage;
+import io.tidemark.memory.NodeMemory;
 import io.tidemark.metadata.TopicConfig;
 import io.tidemark.protocol.RestoreOrder;
 import io.tidemark.quorum.QuorumMember.Bootstrap;
@@ -42,7 +43,6 @@ import java.util.UUID;
  * @param throttledRate bytes a second for replicas out of sync, each way; 0 for no limit
  * @param moveRate bytes a second for replicas that move to this node; 0 for no limit
  * @param maxDiskUsage in percent; above it, no replica moves to this node
- * @param tailCacheBytes what all tail caches may hold
  * @param maxMessageBytes the largest message that the transport takes
  * @param compressesHeaders whether Artery compresses actor references or manifests
  * @param archive null without a store for backups
@@ -61,7 +61,6 @@ public record TidemarkSettings(
     long throttledRate,
     long moveRate,
     int maxDiskUsage,
-    long tailCacheBytes,
     int maxMessageBytes,
     boolean compressesHeaders,
     ArchiveSettings archive,
@@ -169,12 +168,11 @@ public record TidemarkSettings(
         read.bytes("tidemark.replication.throttled-rate", 0, 1L << 40),
         read.bytes("tidemark.healing.move-rate", 0, 1L << 40),
         read.number("tidemark.healing.max-disk-usage", 1, 100),
-        read.bytes("tidemark.replication.tail-cache", 1 << 20, 64L << 30),
         frame,
         !config.getString(COMPRESSION + ".actor-refs.max").equals("off")
             || !config.getString(COMPRESSION + ".manifests.max").equals("off"),
-        archive(read),
-        backup(read),
+        archive(read, NodeMemory.bytesIn(config)),
+        backup(read, NodeMemory.bytesIn(config)),
         restore(read));
   }
 
@@ -216,8 +214,8 @@ public record TidemarkSettings(
     return read.millis("tidemark.backup.retention", Duration.ofSeconds(1), Duration.ofDays(36_500));
   }
 
-  private static BackupSettings backup(SettingsReader read) {
-    ArchiveSettings archive = archive(read);
+  private static BackupSettings backup(SettingsReader read, long memory) {
+    ArchiveSettings archive = archive(read, memory);
     long interval =
         read.millis("tidemark.backup.interval", Duration.ofMillis(100), Duration.ofDays(1));
     long upload = archive == null ? 0 : archive.uploadIntervalMs();
@@ -232,14 +230,16 @@ public record TidemarkSettings(
         read.text("tidemark.backup.moved-to"));
   }
 
-  private static ArchiveSettings archive(SettingsReader read) {
+  private static ArchiveSettings archive(SettingsReader read, long memory) {
     ArchiveSettings archive =
         new ArchiveSettings(
             read.text("tidemark.backup.url"),
             read.millis(
                 "tidemark.backup.upload-interval", Duration.ofMillis(100), Duration.ofDays(1)),
             Math.min(Duration.ofDays(1).toMillis(), backupRetention(read)),
-            (int) read.bytes("tidemark.backup.object-size", 1 << 10, 256 << 20));
+            (int)
+                Math.min(
+                    memory / 64, read.bytes("tidemark.backup.object-size", 1 << 10, 256 << 20)));
     return archive.url().isEmpty() ? null : archive;
   }
 

@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * The operations on one stream, with errors that name its entity.
@@ -111,6 +112,11 @@ record EntityStream(Streams streams, StreamId id, long since) {
               }
               return response.page();
             });
+  }
+
+  /** Loads a value of this size, which is in the heap both in parts and as a whole. */
+  <T> CompletionStage<T> withMemory(long bytes, Supplier<CompletionStage<T>> load) {
+    return streams.withMemory(2 * bytes, load);
   }
 
   /** Passes the records to the visitor, the newest first, until it returns false. */

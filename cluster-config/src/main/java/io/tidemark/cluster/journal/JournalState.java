@@ -10,6 +10,8 @@ import io.tidemark.cluster.journal.JournalCommand.Result;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
 import io.tidemark.log.compaction.KeepFrom;
+import io.tidemark.memory.MemoryAccount;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.record.Record;
 import io.tidemark.standby.ReplicatedState;
 import io.tidemark.standby.StateHost;
@@ -71,10 +73,12 @@ public final class JournalState implements ReplicatedState {
   private final OldRevisions oldRevisions = new OldRevisions();
   private final StreamIndex index;
   private final Scans scans;
+  private final MemoryAccount indexMemory;
+  private final MemoryAccount copyMemory;
   private ByteBuffer restored;
   private StateLog log;
   private long bytesSinceCheckpoint;
-  private boolean isWritingCheckpoint;
+
   private long refusedWrites;
 
   public JournalState(StateHost host, Setup setup) {
@@ -83,6 +87,9 @@ public final class JournalState implements ReplicatedState {
     this.checkpointBytes = setup.checkpointBytes();
     IndexCheckpoint checkpoint = host.isReload() ? null : setup.checkpoint();
     this.index = checkpoint == null ? new StreamIndex(setup.salt()) : checkpoint.index();
+    this.indexMemory = host.memory(MemoryUse.INDEXES);
+    this.copyMemory = host.memory(MemoryUse.COMPACTION);
+    indexMemory.set(index.bytes());
     this.scans = new Scans(host, index, purges);
     if (checkpoint != null) {
       FieldReader in = new FieldReader(ByteBuffer.wrap(checkpoint.rest()));
@@ -129,6 +136,7 @@ public final class JournalState implements ReplicatedState {
 
   @Override
   public void afterApply() {
+    indexMemory.set(index.bytes());
     scans.afterApply();
   }
 
@@ -204,6 +212,10 @@ public final class JournalState implements ReplicatedState {
     if (!matches(append.number(), head.number()) || !matches(append.offset(), head.offset())) {
       refusedWrites++;
       return new Result(false, head).encode();
+    }
+    if (head.offset() < 0 && !indexMemory.hasRoom(index.growthFor(inFlight.size() + 1))) {
+      return Result.failure(
+          ErrorCode.MEMORY_FULL, "nothing was written, because " + indexMemory.refusal());
     }
     for (Entry entry : append.entries()) {
       long offset = log.nextOffset();
@@ -347,9 +359,10 @@ public final class JournalState implements ReplicatedState {
   @Override
   public void timePassed() {
     scans.timePassed();
-    if (isWritingCheckpoint
+    if (copyMemory.bytes() > 0
         || bytesSinceCheckpoint < Math.max(checkpointBytes, index.bytes())
-        || !host.isCaughtUp()) {
+        || !host.isCaughtUp()
+        || !copyMemory.admits(index.bytes())) {
       return;
     }
     FieldWriter rest = new FieldWriter().bytes(host.checkpoint());
@@ -358,13 +371,13 @@ public final class JournalState implements ReplicatedState {
     scans.write(rest);
     IndexCheckpoint checkpoint = new IndexCheckpoint(index.copy(), rest.toArray());
     bytesSinceCheckpoint = 0;
-    isWritingCheckpoint = true;
+    copyMemory.set(index.bytes());
     host.offload(
         () -> {
           writer.accept(checkpoint);
-          return false;
+          return 0L;
         },
-        writing -> isWritingCheckpoint = writing);
+        copyMemory::set);
   }
 
   @Override

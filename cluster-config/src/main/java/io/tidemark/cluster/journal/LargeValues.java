@@ -40,6 +40,11 @@ public final class LargeValues {
   }
 
   static CompletionStage<ByteBuffer> load(EntityStream stream, Large large) {
+    long most = Math.min(MAX_BYTES, (large.lastPart() - large.firstPart() + 1) * stream.room());
+    return stream.withMemory(most, () -> join(stream, large));
+  }
+
+  private static CompletionStage<ByteBuffer> join(EntityStream stream, Large large) {
     Deque<ByteBuffer> parts = new ArrayDeque<>();
     return stream
         .walk(

@@ -6,6 +6,7 @@ import io.tidemark.protocol.SessionRequest;
 import io.tidemark.stream.Head;
 import io.tidemark.stream.StreamWalk;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /** A journal as a migration writes it: also while it is closed, and after any purge. */
 public record MigrationStreams(Streams streams) implements Streams {
@@ -48,6 +49,11 @@ public record MigrationStreams(Streams streams) implements Streams {
   @Override
   public CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk) {
     return streams.read(partition, walk);
+  }
+
+  @Override
+  public <T> CompletionStage<T> withMemory(long bytes, Supplier<CompletionStage<T>> load) {
+    return streams.withMemory(bytes, load);
   }
 
   @Override

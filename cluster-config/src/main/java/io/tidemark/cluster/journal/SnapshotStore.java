@@ -79,14 +79,22 @@ public final class SnapshotStore {
   public CompletionStage<Optional<Snapshot>> load(String persistenceId, SnapshotRange range) {
     EntityStream stream = stream(persistenceId, JournalCommand.ANY);
     return order.run(
-        persistenceId,
-        () ->
-            stream.fromHead(
-                head -> {
-                  Search search = new Search(range);
-                  var walk = new StreamWalk(head.offset(), 0, 0, SEARCH_BYTES, Integer.MAX_VALUE);
-                  return stream.walk(walk, search::visit).thenApply(done -> search.result(stream));
-                }));
+        persistenceId, () -> stream.fromHead(head -> load(stream, head, new Search(range, 1))));
+  }
+
+  /** A search that meets a large snapshot begins again when there is memory for that. */
+  private static CompletionStage<Optional<Snapshot>> load(
+      EntityStream stream, Head head, Search search) {
+    var walk = new StreamWalk(head.offset(), 0, 0, SEARCH_BYTES, Integer.MAX_VALUE);
+    return stream
+        .walk(walk, search::visit)
+        .thenCompose(
+            done ->
+                search.neededParts == 0
+                    ? CompletableFuture.completedFuture(search.result(stream))
+                    : stream.withMemory(
+                        (long) search.neededParts * EntityStream.PAGE_BYTES,
+                        () -> load(stream, head, new Search(search.range, Integer.MAX_VALUE))));
   }
 
   /** The space of a deleted snapshot returns when all snapshots before it are deleted, too. */
@@ -159,7 +167,13 @@ public final class SnapshotStore {
     /** The parts of the best snapshot so far, the first one first. */
     private final Deque<SnapshotPart> best = new ArrayDeque<>();
 
-    Search(SnapshotRange range) {
+    private final int maxParts;
+
+    /** Not 0 if it has stopped at a snapshot with more parts. */
+    private int neededParts;
+
+    Search(SnapshotRange range, int maxParts) {
+      this.maxParts = maxParts;
       this.range = range;
     }
 
@@ -172,6 +186,10 @@ public final class SnapshotStore {
           && range.contains(part)
           && (best.isEmpty() || part.sequenceNr() > best.peek().sequenceNr())) {
         best.clear();
+        if (part.count() > maxParts) {
+          neededParts = part.count();
+          return false;
+        }
         best.push(part);
       }
       long possible = Math.min(range.maxSequenceNr(), StreamLink.in(record.headers()).number());

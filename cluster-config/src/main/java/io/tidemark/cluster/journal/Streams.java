@@ -5,6 +5,7 @@ import io.tidemark.protocol.SessionRequest;
 import io.tidemark.stream.Head;
 import io.tidemark.stream.StreamWalk;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /**
  * The partitions of the journal's topic. Commands and heads of one partition take effect in the
@@ -28,6 +29,11 @@ public interface Streams {
 
   /** Reads from any replica that has committed the walk's offset. */
   CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk);
+
+  /** Runs the load of a large value when the node has memory for it. Loads must not nest. */
+  default <T> CompletionStage<T> withMemory(long bytes, Supplier<CompletionStage<T>> load) {
+    return load.get();
+  }
 
   /** The size that the records of one command can have, in bytes. */
   int maxBytes();

@@ -65,8 +65,6 @@ class TidemarkSettingsTest {
         "tidemark.replication.pending-max | 1MiB | 1048576 | 2097152 to 1073741824 bytes",
         "tidemark.replication.throttled-rate | 2TiB | 2199023255552 | 0 to 1099511627776 bytes",
         "tidemark.replication.retention-check-interval | 0 | 0 ms | 100 ms to 86400000 ms",
-        "tidemark.replication.tail-cache | 1023KiB | 1047552 | 1048576 to 68719476736 bytes",
-        "tidemark.replication.tail-cache | much | much | 1048576 to 68719476736 bytes",
       })
   void an_invalid_value_is_reported_with_its_path_and_the_allowed_values(
       String path, String value, String expectedMessage, String allowed) {

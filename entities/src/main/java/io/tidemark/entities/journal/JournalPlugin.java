@@ -33,8 +33,8 @@ import java.util.concurrent.CompletionStage;
 public final class JournalPlugin extends AbstractActor {
   public static final String ID = "tidemark.entities.journal";
 
-  /** Akka's replay has no back-pressure. So the next page waits while so many events are queued. */
-  private static final int MAX_QUEUED_EVENTS = 5_000;
+  /** Akka's replay has no back-pressure. So the next page waits while so many are queued. */
+  private static final int MAX_QUEUED_PAGES = 4;
 
   private static final Duration QUEUE_CHECK = Duration.ofMillis(10);
 
@@ -122,7 +122,8 @@ public final class JournalPlugin extends AbstractActor {
                             deliver(
                                 request,
                                 it.events().replay(id, head, from, request.toSequenceNr()),
-                                request.max()))
+                                request.max(),
+                                Integer.MAX_VALUE))
                     .thenApply(done -> head.number()))
         .handle(
             (highest, failure) ->
@@ -140,17 +141,24 @@ public final class JournalPlugin extends AbstractActor {
   }
 
   /** Passes the pages of a replay to the recovering actor. */
-  private CompletionStage<Void> deliver(ReplayMessages request, Replay replay, long max) {
+  private CompletionStage<Void> deliver(
+      ReplayMessages request, Replay replay, long max, int maxQueued) {
     if (max <= 0 || !replay.hasNext()) {
       return CompletableFuture.completedFuture(null);
     }
     CompletableFuture<Void> room = new CompletableFuture<>();
-    awaitRoom(request.persistentActor(), room);
+    awaitRoom(request.persistentActor(), maxQueued, room);
     return room.thenCompose(done -> replay.next())
         .thenComposeAsync(
             events ->
                 send(request, events, max)
-                    .thenCompose(done -> deliver(request, replay, max - events.size())),
+                    .thenCompose(
+                        done ->
+                            deliver(
+                                request,
+                                replay,
+                                max - events.size(),
+                                MAX_QUEUED_PAGES * Math.max(1, events.size()))),
             stores.serializers());
   }
 
@@ -174,12 +182,13 @@ public final class JournalPlugin extends AbstractActor {
     return sent;
   }
 
-  private void awaitRoom(ActorRef actor, CompletableFuture<Void> room) {
+  private void awaitRoom(ActorRef actor, int maxQueued, CompletableFuture<Void> room) {
     if (actor instanceof ActorRefWithCell local
-        && local.underlying().numberOfMessages() > MAX_QUEUED_EVENTS) {
+        && local.underlying().numberOfMessages() > maxQueued) {
       system
           .scheduler()
-          .scheduleOnce(QUEUE_CHECK, () -> awaitRoom(actor, room), system.executionContext());
+          .scheduleOnce(
+              QUEUE_CHECK, () -> awaitRoom(actor, maxQueued, room), system.executionContext());
     } else {
       room.complete(null);
     }

@@ -3,6 +3,7 @@ package io.tidemark.entities.query;
 import io.tidemark.cluster.journal.LogEntry;
 import io.tidemark.cluster.journal.LogPosition;
 import io.tidemark.cluster.journal.ScanPage;
+import io.tidemark.memory.MemoryAccount;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -16,25 +17,30 @@ final class Buffers {
   private static final int LEAST_PAGE_BYTES = 16 << 10;
   static final int MAX_PAGE_BYTES = 256 << 10;
 
-  private final long limit;
+  private final MemoryAccount memory;
   private final Consumer<Cursor> beforeDrop;
   private final Set<Cursor> byUse = new LinkedHashSet<>();
-  private long bytes;
+
   int cursors;
 
-  Buffers(long limit, Consumer<Cursor> beforeDrop) {
-    this.limit = limit;
+  Buffers(MemoryAccount memory, Consumer<Cursor> beforeDrop) {
+    this.memory = memory;
     this.beforeDrop = beforeDrop;
+  }
+
+  /** The other half is for recoveries and loads. */
+  private long limit() {
+    return memory.limit() / 2;
   }
 
   /** So small that all cursors can have one. */
   int pageBytes() {
     return (int)
-        Math.max(LEAST_PAGE_BYTES, Math.min(MAX_PAGE_BYTES, limit / 2 / Math.max(1, cursors)));
+        Math.max(LEAST_PAGE_BYTES, Math.min(MAX_PAGE_BYTES, limit() / 2 / Math.max(1, cursors)));
   }
 
   boolean isHalfFull() {
-    return bytes > limit / 2;
+    return memory.bytes() > limit() / 2;
   }
 
   /** Adds a cursor's records of a page, and moves it to the page's end. Call {@link #trim} next. */
@@ -57,7 +63,7 @@ final class Buffers {
   }
 
   void trim() {
-    while (bytes > limit) {
+    while (memory.bytes() > limit() && byUse.size() > 1) {
       drop(byUse.iterator().next());
     }
   }
@@ -84,6 +90,6 @@ final class Buffers {
 
   private void count(Cursor cursor, long more) {
     cursor.bytes += more;
-    bytes += more;
+    memory.add(more);
   }
 }

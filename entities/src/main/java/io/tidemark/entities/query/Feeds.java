@@ -1,6 +1,7 @@
 package io.tidemark.entities.query;
 
 import io.tidemark.cluster.journal.ScanFilter;
+import io.tidemark.memory.MemoryAccount;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,11 +17,11 @@ final class Feeds {
   private final Buffers buffers;
 
   /**
-   * @param maxBytes for the records that wait for all queries together
+   * @param memory for the records that wait for all queries together
    */
-  Feeds(int partitionCount, long maxBytes, ScanPort port) {
+  Feeds(int partitionCount, MemoryAccount memory, ScanPort port) {
     this.port = port;
-    this.buffers = new Buffers(maxBytes, it -> partitions.get(it.partition).tail.detach(it));
+    this.buffers = new Buffers(memory, it -> partitions.get(it.partition).tail.detach(it));
     for (int i = 0; i < partitionCount; i++) {
       partitions.add(new PartitionCursors(i, port, buffers));
     }

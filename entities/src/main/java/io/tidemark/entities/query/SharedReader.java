@@ -13,6 +13,8 @@ import io.tidemark.cluster.journal.ScanPage;
 import io.tidemark.cluster.journal.StoredEvent;
 import io.tidemark.cluster.journal.StreamId;
 import io.tidemark.entities.journal.Stores;
+import io.tidemark.memory.MemoryUse;
+import io.tidemark.memory.NodeMemory;
 import io.tidemark.protocol.SessionRequest;
 import java.time.Duration;
 import java.util.List;
@@ -27,7 +29,6 @@ import java.util.function.Supplier;
 
 /** The one reader of a node for a journal: the shell around {@link Feeds}. Thread-safe. */
 public final class SharedReader {
-  private static final long MAX_BUFFERED_BYTES = 32 << 20;
 
   private record Element<T>(T value, PurgeCheck check) {}
 
@@ -49,7 +50,11 @@ public final class SharedReader {
 
   private SharedReader(Stores stores) {
     this.stores = stores;
-    this.feeds = new Feeds(stores.journal().partitions(), MAX_BUFFERED_BYTES, new Port());
+    this.feeds =
+        new Feeds(
+            stores.journal().partitions(),
+            NodeMemory.of(stores.system()).open(MemoryUse.READS, "queries"),
+            new Port());
   }
 
   public static SharedReader of(Stores stores) {

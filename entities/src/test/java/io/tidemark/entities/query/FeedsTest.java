@@ -9,6 +9,8 @@ import io.tidemark.cluster.journal.LogPosition;
 import io.tidemark.cluster.journal.Scan;
 import io.tidemark.cluster.journal.ScanFilter;
 import io.tidemark.cluster.journal.Term;
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -83,7 +85,7 @@ class FeedsTest {
 
   private void start(long topic) {
     log = new ModelPartition(topic, random);
-    feeds = new Feeds(1, MAX_BYTES, log);
+    feeds = new Feeds(1, new MemoryBudget(20 * MAX_BYTES).open(MemoryUse.READS, "queries"), log);
   }
 
   private void settle() {

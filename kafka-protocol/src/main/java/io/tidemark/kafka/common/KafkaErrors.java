@@ -11,6 +11,7 @@ public final class KafkaErrors {
   public static short codeOf(ErrorCode error) {
     return switch (error) {
       case DISK_FULL -> Errors.KAFKA_STORAGE_ERROR.code();
+      case MEMORY_FULL -> Errors.POLICY_VIOLATION.code();
       case RESTORING -> Errors.REQUEST_TIMED_OUT.code();
       case SNAPSHOT_NEEDED -> Errors.UNKNOWN_SERVER_ERROR.code();
       default -> error.code();

@@ -42,8 +42,7 @@ final class DryRuns<S> {
     calls.count++;
     boolean isDue =
         calls.haveChangedState || calls.count <= FIRST_CALLS || Long.bitCount(calls.count) == 1;
-    boolean changes =
-        isDue && tip.eventBytes() + tip.snapshotBytes() <= MAX_BYTES && changesCopy(tip, handlers);
+    boolean changes = isDue && tip.storedBytes() <= MAX_BYTES && changesCopy(tip, handlers);
     calls.haveChangedState |= changes;
     return changes;
   }

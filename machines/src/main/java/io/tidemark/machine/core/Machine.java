@@ -1,5 +1,6 @@
 package io.tidemark.machine.core;
 
+import io.tidemark.machine.reflect.HeapSize;
 import io.tidemark.protocol.Parts;
 import io.tidemark.record.Record;
 import io.tidemark.stream.StreamLink;
@@ -29,9 +30,19 @@ final class Machine<S> {
   }
 
   /** A snapshot without its last chunk, and the events since its beginning. */
-  private record Pending<S>(MachineState<S> begin, List<ByteBuffer> chunks, List<Event> events) {}
+  private record Pending<S>(MachineState<S> begin, List<ByteBuffer> chunks, List<Event> events) {
+    long bytes() {
+      return chunks.isEmpty() ? 0 : (long) chunks.size() * chunks.get(0).remaining();
+    }
+  }
 
   private record Event(Payload payload, MachineRecords.Check check, long offset) {}
+
+  /** This object, its tip, its ID and its entry in the map. */
+  private static final int OWN_BYTES = 240;
+
+  /** The state is weighed again when its records have changed by this fraction of its weight. */
+  private static final int WEIGH_AGAIN = 16;
 
   private final MachineLogic<S> logic;
   private final EmptyStates<S> empty;
@@ -42,6 +53,8 @@ final class Machine<S> {
 
   private boolean hasDiverged;
   private Pending<S> pending;
+  private long weight;
+  private long weighedAt;
 
   Machine(MachineLogic<S> logic, EmptyStates<S> empty, MachineState<S> tip) {
     this.empty = empty;
@@ -51,6 +64,24 @@ final class Machine<S> {
 
   MachineState<S> tip() {
     return tip;
+  }
+
+  /** The bytes of heap at the last {@link #weigh}. */
+  long weight() {
+    return weight;
+  }
+
+  /** Returns by how much the weight has grown. */
+  long weigh() {
+    long before = weight;
+    long stored = tip.storedBytes() + (pending == null ? 0 : pending.bytes());
+    if (Math.abs(stored - weighedAt) >= weight / WEIGH_AGAIN) {
+      weighedAt = stored;
+      // A sample can miss a large element. The events of a small state say nothing about it.
+      long least = stored - logic.settings().snapshotBytes();
+      weight = OWN_BYTES + tip.id().length() + Math.max(least, HeapSize.of(tip.state(), stored));
+    }
+    return weight - before;
   }
 
   String fault() {

@@ -210,6 +210,9 @@ public final class MachineHost<S> implements ReplicatedState {
     }
     long bytes = bytesOf(tip.id(), outcome, key);
     CallFailure.requireFits(bytes, host.maxBytes() - RESERVE_BYTES, "its events, timers and reply");
+    if (tip.offset() < 0 && !outcome.events().isEmpty() && !outcome.isEmpty()) {
+      store.requireRoom();
+    }
     if (key != null) {
       keys.requireRoom();
     }

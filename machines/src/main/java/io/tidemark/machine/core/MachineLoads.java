@@ -2,6 +2,8 @@ package io.tidemark.machine.core;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
+import io.tidemark.memory.MemoryAccount;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.ReadStreamRequest;
 import io.tidemark.protocol.ReadStreamResponse;
@@ -44,6 +46,7 @@ final class MachineLoads {
     private final List<Runnable> waiting = new ArrayList<>();
     private final Deque<Record> records = new ArrayDeque<>();
     private long head;
+    private long bytes;
     private long failsAt = Long.MAX_VALUE;
 
     Load(String id) {
@@ -54,6 +57,7 @@ final class MachineLoads {
   private final StateHost host;
   private final Function<String, Head> heads;
   private final Receiver receiver;
+  private final MemoryAccount memory;
   private final Map<String, Load> loads = new HashMap<>();
   private final Deque<Load> queued = new ArrayDeque<>();
   private final List<Load> paused = new ArrayList<>();
@@ -65,6 +69,7 @@ final class MachineLoads {
     this.host = host;
     this.heads = heads;
     this.receiver = receiver;
+    this.memory = host.memory(MemoryUse.READS);
   }
 
   boolean hasRoom() {
@@ -90,10 +95,16 @@ final class MachineLoads {
 
   private void next() {
     while (running < MAX_RUNNING && !queued.isEmpty()) {
-      Load load = queued.remove();
+      Load load = queued.element();
+      Head head = heads.apply(load.id);
+      if (running > 0 && !memory.hasRoom(head.number())) {
+        return;
+      }
+      queued.remove();
       if (loads.get(load.id) == load) {
         load.records.clear();
-        load.head = heads.apply(load.id).offset();
+        load.head = head.offset();
+        load.bytes = head.number();
         read(load, new StreamWalk(load.head, 0, 0, PAGE_BYTES, Integer.MAX_VALUE));
       }
     }
@@ -135,10 +146,12 @@ final class MachineLoads {
 
   private void read(Load load, StreamWalk walk) {
     running++;
+    memory.add(load.bytes);
     host.askLog(
         new ReadStreamRequest(host.partition(), walk),
         response -> {
           running--;
+          memory.add(-load.bytes);
           if (loads.get(load.id) == load) {
             answered(load, walk, response);
           }

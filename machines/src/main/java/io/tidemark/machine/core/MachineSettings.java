@@ -17,7 +17,7 @@ public record MachineSettings(
     int chunkBytes,
     int keyHashBits) {
   public static final MachineSettings DEFAULT =
-      new MachineSettings(1, 100_000, 86_400_000, 4 << 10, 128 << 10, KeyIndex.HASH_BITS);
+      new MachineSettings(1, Integer.MAX_VALUE, 86_400_000, 4 << 10, 128 << 10, KeyIndex.HASH_BITS);
 
   public MachineSettings withVersion(int other) {
     return new MachineSettings(

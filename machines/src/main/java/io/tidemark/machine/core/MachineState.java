@@ -43,6 +43,11 @@ record MachineState<S>(
         snapshotBytes);
   }
 
+  /** The size of the records that a load reads. */
+  long storedBytes() {
+    return eventBytes + snapshotBytes;
+  }
+
   /** Returns false if a handler has changed the state in place. */
   boolean isIntact() {
     try {

@@ -1,6 +1,8 @@
 package io.tidemark.machine.core;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.memory.MemoryAccount;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.record.Record;
 import io.tidemark.standby.StateHost;
 import io.tidemark.stream.Head;
@@ -33,10 +35,12 @@ final class MachineStore<S> implements MachineLoads.Receiver {
   private final MachineLoads loads;
   private final DryRuns<S> dryRuns;
 
-  /** The least recently used one first. */
-  private final Map<String, Machine<S>> heap = new LinkedHashMap<>(16, 0.75f, true);
+  private final MachineCache<S> heap;
 
+  /** The number of a head is about the size of the records that a load reads. */
   private final StreamIndex index;
+
+  private final MemoryAccount indexMemory;
 
   /** When to load the machines again whose records could not be read. */
   private final Map<String, Long> unreadable = new LinkedHashMap<>();
@@ -58,7 +62,9 @@ final class MachineStore<S> implements MachineLoads.Receiver {
     this.empty = new EmptyStates<>(logic);
     this.problems = problems;
     this.dryRuns = new DryRuns<>(logic);
+    this.heap = new MachineCache<>(host, logic.settings().maxInMemory());
     this.index = new StreamIndex(salt);
+    this.indexMemory = host.memory(MemoryUse.INDEXES);
     this.loads = new MachineLoads(host, this::headOf, this);
   }
 
@@ -116,6 +122,13 @@ final class MachineStore<S> implements MachineLoads.Receiver {
     return result;
   }
 
+  /** A new machine needs an entry in the index sooner or later. */
+  void requireRoom() {
+    if (!indexMemory.hasRoom(index.growthFor(heap.size() + 1))) {
+      throw new CallFailure(ErrorCode.MEMORY_FULL, indexMemory.refusal());
+    }
+  }
+
   void requireIntact(MachineState<S> tip) {
     if (!tip.isIntact()) {
       hasMutableStates = true;
@@ -169,6 +182,8 @@ final class MachineStore<S> implements MachineLoads.Receiver {
     } else {
       machine.set(tip);
       problems.setFault(id, null);
+      heap.changed(machine);
+      trim();
     }
     changed(id);
   }
@@ -184,8 +199,10 @@ final class MachineStore<S> implements MachineLoads.Receiver {
           record,
           machine == null);
     } else {
-      index.put(record.key(), new Head(0, record.offset()));
-      if (!host.isCaughtUp() && MachineRecords.partOf(record.headers()) != null) {
+      MachineRecords.Part part = MachineRecords.partOf(record.headers());
+      long before = part != null && part.kind() == MachineRecords.WHOLE ? 0 : headOf(id).number();
+      index.put(record.key(), new Head(before + record.value().remaining(), record.offset()));
+      if (!host.isCaughtUp() && part != null) {
         // The cleaner leaves gaps before a snapshot.
         problems.setFault(id, null);
       }
@@ -205,6 +222,9 @@ final class MachineStore<S> implements MachineLoads.Receiver {
     }
     if (isNew) {
       add(machine);
+    } else {
+      heap.changed(machine);
+      trim();
     }
     problems.setFault(machine.tip().id(), machine.fault());
     if (snapshot != null && snapshot.chunks().size() == 1 && snapshot.bytes() <= 64 << 10) {
@@ -261,14 +281,19 @@ final class MachineStore<S> implements MachineLoads.Receiver {
     }
     heap.put(id, machine);
     problems.setFault(id, machine.fault());
-    if (heap.size() > logic.settings().maxInMemory()) {
-      evict(heap.keySet().iterator().next());
+    trim();
+  }
+
+  private void trim() {
+    for (String id = heap.excess(); id != null; id = heap.excess()) {
+      evict(id);
     }
   }
 
   private void evict(String id) {
     MachineState<S> tip = heap.remove(id).tip();
-    index.put(MachineRecords.key(id), new Head(0, tip.offset()));
+    index.put(MachineRecords.key(id), new Head(tip.storedBytes(), tip.offset()));
+    indexMemory.set(index.bytes());
     problems.evicted(id);
   }
 
@@ -323,11 +348,14 @@ final class MachineStore<S> implements MachineLoads.Receiver {
   }
 
   void timePassed() {
+    // Other partitions may need the memory now.
+    trim();
+    indexMemory.set(index.bytes());
     loads.timePassed();
     for (String id : List.copyOf(unreadable.keySet())) {
       if (unreadable.get(id) <= host.now()) {
         unreadable.remove(id);
-        if (heap.containsKey(id) && heap.get(id).fault() != null) {
+        if (heap.get(id) != null && heap.get(id).fault() != null) {
           evict(id);
         }
       }

@@ -1,6 +1,7 @@
 package io.tidemark.machine.core;
 
 import io.tidemark.common.Header;
+import io.tidemark.machine.reflect.Fingerprint;
 import io.tidemark.protocol.Parts;
 import io.tidemark.standby.StateHost;
 import io.tidemark.standby.StateLog;
@@ -93,12 +94,13 @@ final class MachineWriter<S> {
 
   /**
    * Takes a snapshot when the events since the last one outweigh it. So snapshots at most double
-   * what is written.
+   * what is written. A first event gets none, unless replicas need it to compare their states.
    *
    * @param room the bytes that the command's group can still take
    */
   void snapshotIfDue(MachineState<S> tip, long room) {
-    if (tip.eventBytes() >= Math.max(logic.settings().snapshotBytes(), tip.snapshotBytes())) {
+    if (tip.eventBytes() >= Math.max(logic.settings().snapshotBytes(), tip.snapshotBytes())
+        && (tip.number() > 1 || Fingerprint.isPartial(tip.state()))) {
       snapshot(tip, room);
     }
   }
@@ -128,7 +130,7 @@ final class MachineWriter<S> {
               .formatted(tip.otherVersion()));
       return;
     }
-    long estimate = tip.eventBytes() + tip.snapshotBytes();
+    long estimate = tip.storedBytes();
     Saved small = estimate <= chunkBytes() ? save(tip) : null;
     int bytes = small == null || small.payload() == null ? -1 : small.payload().bytes().remaining();
     if (bytes >= 0 && bytes <= Math.min(room, chunkBytes())) {

@@ -17,6 +17,12 @@ public record CleanerSizes(int map, int marks, int read, int event, int batch) {
   private static final int LEAST_EVENT = 32 << 10;
   private static final int EVENTS = 512;
 
+  /** These sizes, or a smaller map and fewer marks. */
+  public CleanerSizes within(long memory) {
+    return new CleanerSizes(
+        (int) Math.min(map, memory / 3 * 2), (int) Math.min(marks, memory / 6), read, event, batch);
+  }
+
   /** A read of one record costs its whole event, which should be a small share of the log. */
   int eventFor(long logBytes) {
     return (int) Math.min(event, Math.max(LEAST_EVENT, logBytes / EVENTS));

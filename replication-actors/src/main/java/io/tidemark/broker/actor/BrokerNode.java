@@ -21,6 +21,7 @@ import io.tidemark.coordinator.CoordinatorRuntime;
 import io.tidemark.coordinator.actor.CoordinatorRuntimeActor;
 import io.tidemark.coordinator.group.GroupSettings;
 import io.tidemark.log.MissingRange;
+import io.tidemark.memory.NodeMemory;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.RegisterBroker;
@@ -181,7 +182,11 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
                     new CoordinatorRuntimeActor.Setup(
                         self,
                         id ->
-                            new CoordinatorRuntime(self, CoordinatorKinds.all(setup.groups()), id),
+                            new CoordinatorRuntime(
+                                self,
+                                CoordinatorKinds.all(setup.groups()),
+                                id,
+                                NodeMemory.of(context.getSystem())),
                         (request, answer) -> running.ask(request, true, answer::accept),
                         setup.remote(),
                         (request, answer) -> broker.tell(new Control(request, answer::accept)),

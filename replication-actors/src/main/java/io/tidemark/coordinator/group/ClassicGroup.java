@@ -80,6 +80,16 @@ final class ClassicGroup {
     return members.stream().mapToInt(it -> it.membership.estimatedBytes()).sum();
   }
 
+  /** Of a member's subscription; 0 for an unknown one. */
+  int bytesOf(String memberId) {
+    ClassicMember member = find(memberId);
+    return member == null ? 0 : member.membership.estimatedBytes();
+  }
+
+  long assignmentBytes() {
+    return members.stream().mapToLong(it -> it.assignment.remaining()).sum();
+  }
+
   boolean acceptsAnyAssignor() {
     return members.stream().allMatch(it -> it.membership.acceptsAnyAssignor(protocolType));
   }

@@ -108,6 +108,10 @@ final class ClassicGroups {
       refusal =
           groups.refuseSize(group, 0, 0, request.member().subscription().orElseThrow().topics());
     }
+    if (refusal == null) {
+      long before = group.classic == null ? 0 : group.classic.bytesOf(id);
+      refusal = groups.reserve(request.member().estimatedBytes() - before);
+    }
     if (refusal == null && isNew) {
       refusal = groups.keep(group);
     }
@@ -130,6 +134,10 @@ final class ClassicGroups {
 
   void sync(SyncGroup request, Consumer<GroupResponse> answer, long now) {
     Failed refusal = ClassicAdmission.refuse(request, settings);
+    if (refusal == null) {
+      long bytes = request.assignments().values().stream().mapToLong(ByteBuffer::remaining).sum();
+      refusal = groups.reserve(bytes - groups.find(request.groupId()).assignmentBytes());
+    }
     if (refusal == null) {
       of(groups.find(request.groupId())).sync(request, answer, now);
     } else {

@@ -313,6 +313,10 @@ final class Group {
         + (classic == null ? 0 : classic.membershipBytes());
   }
 
+  long assignmentBytes() {
+    return classic == null ? 0 : classic.assignmentBytes();
+  }
+
   /** Computes a new target assignment; {@link #settle} applies it step by step. */
   void plan(Map<String, TopicPartitions> topics) {
     Map<String, List<String>> subscriptions = new HashMap<>();

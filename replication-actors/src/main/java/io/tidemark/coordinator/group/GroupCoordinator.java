@@ -174,6 +174,11 @@ public final class GroupCoordinator
   }
 
   @Override
+  public long heapBytes() {
+    return groups.heapBytes();
+  }
+
+  @Override
   public Collection<String> keys() {
     return groups.ids();
   }

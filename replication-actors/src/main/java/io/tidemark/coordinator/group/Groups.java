@@ -39,6 +39,11 @@ final class Groups {
   /** A group without members and offsets is shown for so long, as in Kafka. */
   private static final long EMPTY_RETENTION_MS = 600_000;
 
+  private static final int GROUP_BYTES = 1 << 10;
+
+  /** Of members and offsets in the heap to their records. */
+  private static final int HEAP_RATIO = 3;
+
   private final int epoch;
   private final GroupSettings settings;
   private final CoordinatorLog<GroupRecord> log;
@@ -107,6 +112,28 @@ final class Groups {
         group.classic.loaded(now);
       }
     }
+  }
+
+  long heapBytes() {
+    return HEAP_RATIO
+        * groups.values().stream()
+            .mapToLong(
+                it ->
+                    emptyBytes(it)
+                        + it.membershipBytes()
+                        + it.assignmentBytes()
+                        + it.offsetBytesWith(List.of()))
+            .sum();
+  }
+
+  private static long emptyBytes(Group group) {
+    return (long) GROUP_BYTES / HEAP_RATIO + group.id.length();
+  }
+
+  /** Null if the records of a group may grow by so many bytes. */
+  Failed reserve(long bytes) {
+    String refusal = log.reserve(HEAP_RATIO * bytes);
+    return refusal == null ? null : new Failed(ErrorCode.GROUP_MAX_SIZE_REACHED, refusal);
   }
 
   Set<String> ids() {
@@ -231,6 +258,7 @@ final class Groups {
   Failed refuseSize(Group group, int before, int after, List<String> wanted) {
     Failed refusal =
         settings.refuseSize("subscription", after, (long) group.membershipBytes() - before + after);
+    refusal = refusal == null ? reserve((long) after - before) : refusal;
     if (refusal != null || partitionsOfAllTopics <= settings.maxPartitions()) {
       return refusal;
     }
@@ -250,8 +278,11 @@ final class Groups {
   }
 
   private Failed refuseToTake(Group group) {
-    return groups.containsKey(group.id) || groups.size() < settings.maxGroups()
-        ? null
+    if (groups.containsKey(group.id)) {
+      return null;
+    }
+    return groups.size() < settings.maxGroups()
+        ? reserve(emptyBytes(group))
         : full(
             "the coordinator of group '%s' already has %d groups"
                 .formatted(group.id, groups.size()));
@@ -316,6 +347,11 @@ final class Groups {
           ErrorCode.INVALID_COMMIT_OFFSET_SIZE,
           "the offsets of group '%s' would take more than %d bytes; use less metadata, or delete old offsets"
               .formatted(group.id, settings.maxOffsetBytes()));
+    }
+    if (refusal == null) {
+      refusal =
+          reserve(
+              (long) group.offsetBytesWith(commit.offsets()) - group.offsetBytesWith(List.of()));
     }
     return refusal == null ? keep(group) : refusal;
   }

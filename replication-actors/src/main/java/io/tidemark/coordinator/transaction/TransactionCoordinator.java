@@ -221,6 +221,11 @@ public final class TransactionCoordinator
   }
 
   @Override
+  public long heapBytes() {
+    return store.heapBytes();
+  }
+
+  @Override
   public Collection<String> keys() {
     return store.all().keySet();
   }

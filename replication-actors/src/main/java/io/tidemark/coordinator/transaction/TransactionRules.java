@@ -79,6 +79,10 @@ final class TransactionRules {
           init.timeoutMs(),
           InitProducer.MAX_TIMEOUT_MS);
     }
+    String full = isNew ? store.reserveId() : null;
+    if (full != null) {
+      return failed(ErrorCode.INVALID_REQUEST, "%s", full);
+    }
     return isNew && !store.shares().hasRoom(init.principal(), MAX_IDS - store.all().size())
         ? failed(
             ErrorCode.INVALID_REQUEST,

@@ -14,6 +14,9 @@ final class TransactionStore {
   private static final long EXPIRY_MS = 7 * 24 * 3_600_000L;
   private static final long EXPIRY_CHECK_MS = 60_000;
 
+  private static final int ID_BYTES = 700;
+  private static final int PARTITION_BYTES = 100;
+
   private final int epoch;
   private final CoordinatorLog<TransactionRecord> log;
   private final Map<String, TransactionMetadata> all = new TreeMap<>();
@@ -44,6 +47,16 @@ final class TransactionStore {
 
   Map<String, TransactionMetadata> all() {
     return all;
+  }
+
+  long heapBytes() {
+    return (long) ID_BYTES * all.size()
+        + PARTITION_BYTES * busy.values().stream().mapToLong(it -> it.partitions.size()).sum();
+  }
+
+  /** Null, or why there is no memory for another id. */
+  String reserveId() {
+    return log.reserve(ID_BYTES);
   }
 
   PrincipalLimits shares() {

@@ -7,6 +7,9 @@ import io.tidemark.archive.PartitionFolder;
 import io.tidemark.archive.ReadCache;
 import io.tidemark.archive.RemoteLog;
 import io.tidemark.catalog.FencedStore;
+import io.tidemark.memory.MemoryAccount;
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.protocol.PartitionId;
 import java.time.Duration;
 import java.util.UUID;
@@ -25,7 +28,7 @@ import java.util.function.Supplier;
  * not keep the process alive.
  */
 public final class NodeArchive implements AutoCloseable {
-  private static final long CACHE_BYTES = Math.min(128 << 20, Runtime.getRuntime().maxMemory() / 8);
+
   private static final Duration READ_TIMEOUT = Duration.ofMinutes(2);
   private static final Duration UPLOAD_TIMEOUT = Duration.ofMinutes(15);
 
@@ -34,16 +37,21 @@ public final class NodeArchive implements AutoCloseable {
   private final Supplier<UUID> clusterId;
   private final ThreadPoolExecutor uploads = pool("tidemark-upload", 4, 100_000);
   private final ThreadPoolExecutor reads = pool("tidemark-remote-read", 8, 1_000);
-  private final ReadCache cache = new ReadCache(it -> run(reads, READ_TIMEOUT, it), CACHE_BYTES);
+  private final ReadCache cache;
+  private final MemoryAccount uploading;
   private volatile CompletableFuture<?> announcing = CompletableFuture.completedFuture(null);
 
   /**
    * @param clusterId returns null until this node has metadata
    */
-  public NodeArchive(FencedStore store, ArchiveSettings settings, Supplier<UUID> clusterId) {
+  public NodeArchive(
+      FencedStore store, ArchiveSettings settings, Supplier<UUID> clusterId, MemoryBudget memory) {
     this.store = store;
     this.settings = settings;
     this.clusterId = clusterId;
+    this.cache =
+        new ReadCache(it -> run(reads, READ_TIMEOUT, it), memory.open(MemoryUse.ARCHIVE, "cache"));
+    this.uploading = memory.open(MemoryUse.ARCHIVE, "uploads");
   }
 
   private static ThreadPoolExecutor pool(String name, int threads, int waiting) {
@@ -103,7 +111,17 @@ public final class NodeArchive implements AutoCloseable {
   }
 
   <T> CompletableFuture<T> upload(Supplier<T> task) {
-    return run(uploads, UPLOAD_TIMEOUT, () -> store.asWriter(task));
+    return run(
+        uploads,
+        UPLOAD_TIMEOUT,
+        () -> {
+          uploading.add(settings.objectBytes());
+          try {
+            return store.asWriter(task);
+          } finally {
+            uploading.add(-settings.objectBytes());
+          }
+        });
   }
 
   /** A call that has timed out in the queue is skipped. */

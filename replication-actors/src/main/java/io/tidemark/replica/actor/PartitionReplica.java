@@ -17,6 +17,7 @@ import io.tidemark.common.IsolationLevel;
 import io.tidemark.log.LogDamage;
 import io.tidemark.log.PartitionLog;
 import io.tidemark.log.compaction.CleanerProgress;
+import io.tidemark.memory.NodeMemory;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
@@ -29,6 +30,7 @@ import io.tidemark.replica.PartitionView;
 import io.tidemark.replica.PendingRequests;
 import io.tidemark.replica.ReplicaCore;
 import io.tidemark.replica.ReplicaInput;
+import io.tidemark.replica.ReplicaMemory;
 import io.tidemark.replica.ReplicaNotice;
 import io.tidemark.replica.ReplicaNotice.DamageFound;
 import io.tidemark.replica.ReplicaNotice.ReplicaRecovered;
@@ -137,6 +139,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private final ActorRef<ReplicaMessage.ControllerAnswered> controllerAnswers;
 
   private boolean removed;
+  private boolean hasView;
 
   /** Not for internal topics: their records are pushed, and read on each replica. */
   private boolean reusesFrames;
@@ -335,6 +338,11 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private Behavior<ReplicaMessage> onTakeView(TakeView take) {
     if (removed) {
       return this;
+    }
+    if (!hasView) {
+      hasView = true;
+      String topic = node.names().apply(partition).replaceFirst("-\\d+$", "");
+      core.countIn(new ReplicaMemory(NodeMemory.of(getContext().getSystem()), topic));
     }
     node.running().applies(partition, take.view().topic());
 

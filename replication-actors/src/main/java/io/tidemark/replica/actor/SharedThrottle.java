@@ -1,6 +1,10 @@
 package io.tidemark.replica.actor;
 
+import io.tidemark.archive.ArchivedObject;
 import io.tidemark.log.compaction.CleanerSizes;
+import io.tidemark.memory.MemoryAccount;
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.replication.CatchUpScheduler;
 import io.tidemark.replication.CleanerTurn;
 import io.tidemark.replication.RetryPacer;
@@ -11,11 +15,44 @@ import io.tidemark.replication.TokenBucket;
 public final class SharedThrottle {
   private SharedThrottle() {}
 
-  /** A thread-safe {@link Throttle#at(long, int)}. */
-  public static Throttle at(long bytesPerSecond, int processors) {
-    return Throttle.at(bytesPerSecond, processors, LockedBucket::new, LockedScheduler::new)
-        .with(new LockedTurn())
-        .with(new LockedPacer());
+  /** A thread-safe {@link Throttle#at(long, int)} that fits into the memory. */
+  public static Throttle at(long bytesPerSecond, int processors, MemoryBudget memory) {
+    Throttle locked =
+        Throttle.at(bytesPerSecond, processors, LockedBucket::new, LockedScheduler::new);
+    return new Throttle(
+        locked.toFollowers(),
+        locked.fromLeaders(),
+        locked.turns(),
+        locked.nearTurns(),
+        new Restores(memory.open(MemoryUse.ARCHIVE, "restores")),
+        new LockedTurn(memory.open(MemoryUse.COMPACTION, "cleaner")),
+        locked.moves(),
+        new LockedPacer());
+  }
+
+  private static final class Restores extends CatchUpScheduler {
+    /** One range is read while another one is written. */
+    private static final long TURN_BYTES = 2L * ArchivedObject.RANGE_BYTES;
+
+    private final MemoryAccount memory;
+
+    Restores(MemoryAccount memory) {
+      super((int) Math.max(1, Math.min(Throttle.MAX_TURNS, memory.limit() / TURN_BYTES)));
+      this.memory = memory;
+    }
+
+    @Override
+    public synchronized long opensAt(Object who, long now) {
+      long at = super.opensAt(who, now);
+      memory.set(turns() * TURN_BYTES);
+      return at;
+    }
+
+    @Override
+    public synchronized void leave(Object who) {
+      super.leave(who);
+      memory.set(turns() * TURN_BYTES);
+    }
   }
 
   private static final class LockedBucket extends TokenBucket {
@@ -63,18 +100,36 @@ public final class SharedThrottle {
   }
 
   private static final class LockedTurn extends CleanerTurn {
-    LockedTurn() {
+    private final MemoryAccount memory;
+    private Object holder;
+
+    LockedTurn(MemoryAccount memory) {
       super(CleanerSizes.DEFAULT);
+      this.memory = memory;
+    }
+
+    @Override
+    public CleanerSizes sizes() {
+      return super.sizes().within(memory.limit());
     }
 
     @Override
     public synchronized long await(Object who) {
-      return super.await(who);
+      long pause = super.await(who);
+      if (pause == 0) {
+        holder = who;
+        memory.set((long) sizes().map() + sizes().marks());
+      }
+      return pause;
     }
 
     @Override
     public synchronized void leave(Object who) {
       super.leave(who);
+      if (who.equals(holder)) {
+        holder = null;
+        memory.set(0);
+      }
     }
   }
 }

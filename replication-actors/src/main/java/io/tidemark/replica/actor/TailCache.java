@@ -1,5 +1,8 @@
 package io.tidemark.replica.actor;
 
+import io.tidemark.memory.MemoryAccount;
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
 import java.nio.ByteBuffer;
@@ -24,28 +27,29 @@ public final class TailCache {
    * other logs to the disk.
    */
   public static final class Budget {
-    private final long maxBytes;
-    private final AtomicLong used = new AtomicLong();
+    private final MemoryAccount used;
     private final AtomicLong usedBySmall = new AtomicLong();
 
-    public Budget(long maxBytes) {
-      this.maxBytes = maxBytes;
+    public Budget(MemoryBudget memory) {
+      this.used = memory.open(MemoryUse.TAIL_CACHE, "logs");
     }
 
     private boolean isExceeded(long cacheBytes) {
+      long maxBytes = used.limit();
       long reserved = maxBytes / 8;
       return cacheBytes > SMALL_BYTES
-          ? used.get() > maxBytes - reserved
-          : used.get() > maxBytes && usedBySmall.get() > reserved;
+          ? used.bytes() > maxBytes - reserved
+          : used.bytes() > maxBytes && usedBySmall.get() > reserved;
     }
 
     private void resized(long from, long to) {
-      used.addAndGet(to - from);
+      used.add(to - from);
       usedBySmall.addAndGet((to > SMALL_BYTES ? 0 : to) - (from > SMALL_BYTES ? 0 : from));
     }
   }
 
   private static final int SMALL_BYTES = 64 << 10;
+  private static final int LAST_BYTES = 1 << 10;
 
   /** Maximum memory for one log. */
   private static final int MAX_BYTES = 4 << 20;
@@ -98,7 +102,9 @@ public final class TailCache {
       batches.put(batch.baseOffset(), batch);
       count(batch.sizeInBytes());
     }
-    while (batches.size() > 1 && (bytes > MAX_BYTES || budget.isExceeded(bytes))) {
+    // A large last batch must go, too: a node can have thousands of logs.
+    while (batches.size() > 1 && bytes > MAX_BYTES
+        || (batches.size() > 1 || bytes > LAST_BYTES) && budget.isExceeded(bytes)) {
       removeFirst();
     }
   }

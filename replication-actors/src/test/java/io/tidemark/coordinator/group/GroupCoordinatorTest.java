@@ -14,6 +14,9 @@ import io.tidemark.coordinator.Coordinator.StoredRecord;
 import io.tidemark.coordinator.CoordinatorSettings;
 import io.tidemark.coordinator.group.GroupRecord.GroupIdle;
 import io.tidemark.coordinator.group.GroupRecord.OffsetsCommitted;
+import io.tidemark.memory.MemoryAccount;
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
@@ -80,6 +83,20 @@ class GroupCoordinatorTest {
     assertEquals(
         ErrorCode.UNKNOWN_MEMBER_ID, coordinator.heartbeat("a", 1, 1L << 40, 0, 1, 2, 3).error());
     assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, coordinator.commit("a", 1, 0, 7).error());
+  }
+
+  @Test
+  void without_memory_a_group_commits_as_before_but_does_not_grow() {
+    MemoryBudget memory = new MemoryBudget(1 << 20);
+    coordinator.core.countIn(memory.open(MemoryUse.COORDINATORS, "groups"));
+    coordinator.join("a");
+    coordinator.commit("a", 1, 0, 7);
+    MemoryAccount others = memory.open(MemoryUse.KEYS, "others");
+    others.set(others.limit());
+
+    assertEquals(ErrorCode.NONE, coordinator.commit("a", 1, 0, 8).error());
+    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, coordinator.commit("a", 1, 1, 8).error());
+    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, coordinator.join("b").error());
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.tidemark.replica.actor;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.memory.MemoryBudget;
 import io.tidemark.replication.Throttle;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -12,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class SharedThrottleTest {
   @Test
   void every_public_method_of_a_shared_throttles_parts_takes_a_lock() {
-    Throttle shared = SharedThrottle.at(1, 2);
+    Throttle shared = SharedThrottle.at(1, 2, MemoryBudget.unlimited());
 
     List<Method> unlocked =
         Stream.of(shared.toFollowers(), shared.fromLeaders(), shared.turns(), shared.nearTurns())

@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.record.RecordBatches;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -16,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class TailCacheTest {
-  private final TailCache cache = new TailCache(new TailCache.Budget(1 << 20));
+  private final TailCache cache = new TailCache(new TailCache.Budget(new MemoryBudget(10 << 20)));
 
   @Test
   void appended_batches_are_readable_from_any_offset() {
@@ -62,7 +64,7 @@ class TailCacheTest {
 
   @Test
   void the_oldest_batches_are_evicted_when_the_node_exceeds_its_cache_limit() {
-    TailCache small = new TailCache(new TailCache.Budget(150));
+    TailCache small = new TailCache(new TailCache.Budget(new MemoryBudget(1_500)));
     small.append(RecordBatches.list(numbered(0, 0, 1)), 0);
     small.append(RecordBatches.list(numbered(0, 1, 1)), 0);
     small.append(RecordBatches.list(numbered(0, 2, 1)), 0);
@@ -73,7 +75,7 @@ class TailCacheTest {
 
   @Test
   void a_cache_that_is_cleared_gives_its_room_to_others() {
-    TailCache.Budget budget = new TailCache.Budget(150);
+    TailCache.Budget budget = new TailCache.Budget(new MemoryBudget(1_500));
     TailCache other = new TailCache(budget);
     other.append(RecordBatches.list(numbered(0, 0, 2)), 0);
     TailCache mine = new TailCache(budget);
@@ -88,7 +90,7 @@ class TailCacheTest {
   @Test
   void an_idle_log_gives_its_room_to_others() {
     long second = TimeUnit.SECONDS.toNanos(1);
-    TailCache.Budget budget = new TailCache.Budget(150);
+    TailCache.Budget budget = new TailCache.Budget(new MemoryBudget(1_500));
     TailCache idle = new TailCache(budget);
     idle.append(RecordBatches.list(numbered(0, 0, 2)), second);
     assertTrue(idle.expire(second));
@@ -153,9 +155,21 @@ class TailCacheTest {
   }
 
   @Test
+  void the_last_batches_of_many_logs_stay_within_the_limit() {
+    MemoryBudget memory = new MemoryBudget(10 << 20);
+    TailCache.Budget budget = new TailCache.Budget(memory);
+
+    for (int log = 0; log < 20; log++) {
+      new TailCache(budget).append(RecordBatches.list(stored(0, 0, "x".repeat(200_000))), 0);
+    }
+
+    assertEquals(4, memory.used(MemoryUse.TAIL_CACHE) / 200_000);
+  }
+
+  @Test
   void a_log_with_small_batches_keeps_them_while_another_log_fills_the_cache() {
-    TailCache.Budget budget = new TailCache.Budget(1 << 20);
-    new TailCache(budget).append(RecordBatches.list(stored(0, 0, "x".repeat(1 << 20))), 0);
+    TailCache.Budget budget = new TailCache.Budget(new MemoryBudget(10 << 20));
+    new TailCache(budget).append(RecordBatches.list(stored(0, 0, "x".repeat(917_000))), 0);
     TailCache small = new TailCache(budget);
 
     for (int offset = 0; offset < 10_000; offset++) {

@@ -1,0 +1,30 @@
+package io.tidemark.machine.reflect;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class HeapSizeTest {
+  private record Seats(Map<String, List<Long>> rows, byte[] plan) {}
+
+  @Test
+  void a_large_state_from_a_small_event_has_its_real_size() {
+    Seats seats =
+        new Seats(Map.of("a", LongStream.range(0, 100_000).boxed().toList()), new byte[5_000_000]);
+
+    assertEquals(10e6, (double) HeapSize.of(seats, 10), 3e6);
+  }
+
+  @Test
+  void the_serialized_size_stands_for_cycles_and_closed_classes() {
+    List<Object> cycle = new ArrayList<>();
+    cycle.add(cycle);
+
+    assertEquals(400_000, HeapSize.of(cycle, 100_000));
+    assertEquals(400_000, HeapSize.of(new java.io.ByteArrayOutputStream(), 100_000));
+  }
+}

@@ -1,0 +1,101 @@
+package io.tidemark.management;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+import io.tidemark.cluster.internal.Node;
+import io.tidemark.controller.ClusterLimits;
+import io.tidemark.coordinator.group.GroupSettings;
+import io.tidemark.management.watch.ClusterWatch;
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
+import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.standby.StandbyStatus;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/** Who uses a node's memory, and how near it is to the limits that do not pass by themselves. */
+final class LimitMeters {
+  /** For each use. The smaller ones share a series. */
+  private static final int MAX_OWNERS = 10;
+
+  private final Node node;
+  private final MemoryBudget memory;
+  private final MultiGauge used;
+  private volatile Map<Tags, Long> bytes = Map.of();
+  private volatile int groups;
+
+  LimitMeters(MeterRegistry registry, Node node, MemoryBudget memory) {
+    this.node = node;
+    this.memory = memory;
+    this.used =
+        MultiGauge.builder("tidemark.memory.used")
+            .baseUnit("bytes")
+            .description("Heap that Tidemark holds")
+            .register(registry);
+    for (MemoryUse use : MemoryUse.values()) {
+      if (!use.isResident() || use == MemoryUse.INDEXES) {
+        Gauge.builder("tidemark.memory.limit", () -> memory.limit(use))
+            .baseUnit("bytes")
+            .tag("pool", use.pool())
+            .description("The part of tidemark.memory that a pool may hold now")
+            .register(registry);
+      }
+    }
+    ratio(
+        registry,
+        "memory",
+        () -> (double) memory.used(MemoryUse.INDEXES) / memory.limit(MemoryUse.INDEXES));
+    ratio(registry, "groups", this::groupRatio);
+    ratio(
+        registry,
+        "sessions",
+        () ->
+            node.standbys().status().stream()
+                .mapToDouble(it -> (double) it.sessions() / StandbyStatus.MAX_SESSIONS)
+                .max()
+                .orElse(0));
+    ClusterLimits.RATIOS.forEach(
+        (name, of) -> ratio(registry, name, () -> of.applyAsDouble(node.broker().image())));
+  }
+
+  private static void ratio(MeterRegistry registry, String limit, Supplier<Number> value) {
+    Gauge.builder("tidemark.limit.used.ratio", value)
+        .tag("limit", limit)
+        .description("How much of a limit is used, from 0 to 1")
+        .register(registry);
+  }
+
+  /** Their hashes spread the groups evenly. */
+  private double groupRatio() {
+    Topic topic = node.broker().image().topicsByName().get(TopicName.GROUPS);
+    return topic == null
+        ? 0
+        : (double) groups / topic.partitions() / GroupSettings.DEFAULT.maxGroups();
+  }
+
+  void update(ClusterWatch.Snapshot snapshot) {
+    groups = snapshot.groups().size();
+    Map<Tags, Long> all = new HashMap<>();
+    for (MemoryUse use : MemoryUse.values()) {
+      var owners = new ArrayList<>(memory.byOwner(use).entrySet());
+      owners.sort(Map.Entry.<String, Long>comparingByValue().reversed());
+      for (int i = 0; i < owners.size(); i++) {
+        String owner = i < MAX_OWNERS ? owners.get(i).getKey() : "(others)";
+        all.merge(
+            Tags.of("pool", use.pool(), "use", use.label(), "owner", owner),
+            owners.get(i).getValue(),
+            Long::sum);
+      }
+    }
+    bytes = all;
+    List<MultiGauge.Row<?>> rows = new ArrayList<>();
+    all.keySet().forEach(it -> rows.add(MultiGauge.Row.of(it, () -> bytes.getOrDefault(it, 0L))));
+    used.register(rows);
+  }
+}

@@ -1,0 +1,54 @@
+package io.tidemark.replica;
+
+import io.tidemark.log.ProducerStates;
+import io.tidemark.memory.MemoryAccount;
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
+import io.tidemark.record.RecordBatch;
+
+/** What one replica holds of its node's memory, and what its leader refuses for lack of it. */
+public final class ReplicaMemory {
+  /** With five batches. */
+  private static final int PRODUCER_BYTES = 360;
+
+  /** A partition takes so many, whatever fills the memory. */
+  private static final int FEW_PRODUCERS = 20;
+
+  private final MemoryAccount producers;
+  private final MemoryAccount writes;
+
+  public ReplicaMemory(MemoryBudget budget, String topic) {
+    this.producers = budget.open(MemoryUse.PRODUCERS, topic);
+    this.writes = budget.open(MemoryUse.WRITES, topic);
+  }
+
+  void count(ProducerStates states) {
+    producers.set((long) PRODUCER_BYTES * states.asMap().size());
+  }
+
+  void countUnwritten(long bytes) {
+    writes.set(bytes);
+  }
+
+  boolean takesWrites() {
+    return !writes.isAboveShare();
+  }
+
+  /**
+   * Null unless the batch has a new producer without room. Forgetting another one early could
+   * duplicate its records.
+   */
+  String refusalOf(RecordBatch batch, ProducerStates states) {
+    int known = states.asMap().size();
+    boolean grows =
+        known >= FEW_PRODUCERS
+            && batch.hasProducerId()
+            && !states.asMap().containsKey(batch.producerId());
+    return grows && !producers.hasRoom(PRODUCER_BYTES) ? producers.refusal() : null;
+  }
+
+  void close() {
+    producers.close();
+    writes.close();
+  }
+}

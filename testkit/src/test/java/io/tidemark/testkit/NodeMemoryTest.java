@@ -1,0 +1,79 @@
+package io.tidemark.testkit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.machine.MachineException;
+import io.tidemark.machine.Machines;
+import io.tidemark.memory.MemoryAccount;
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
+import io.tidemark.memory.NodeMemory;
+import io.tidemark.recipes.ReplicatedMap;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** A node with the least memory. {@code bench limits} has the full sizes. */
+@Tag("long")
+class NodeMemoryTest {
+  @RegisterExtension
+  static final TidemarkTestKit TIDEMARK =
+      TidemarkTestKit.singleNode().withSettings("tidemark.memory = 16 MiB");
+
+  private static ReplicatedMap<String> map(String name) {
+    return ReplicatedMap.of(Machines.get(TIDEMARK.node(1)), name, String.class);
+  }
+
+  private static <T> T await(CompletionStage<T> stage) {
+    return stage.toCompletableFuture().join();
+  }
+
+  private static void assertAllAreReadWithinTheLimit(String value) {
+    var all = IntStream.range(0, 200).mapToObj(i -> map("large").get("k" + i)).toList();
+    for (int i = 0; i < all.size(); i++) {
+      assertEquals(value + i, await(all.get(i)).orElseThrow().value());
+    }
+    MemoryBudget memory = NodeMemory.of(TIDEMARK.node(1));
+    Awaitility.await()
+        .until(() -> memory.used(MemoryUse.MACHINES) <= memory.limit(MemoryUse.MACHINES));
+    assertTrue(memory.used(MemoryUse.MACHINES) > memory.limit(MemoryUse.MACHINES) / 2);
+  }
+
+  @Test
+  void a_map_may_be_larger_than_the_memory_also_after_a_restart() {
+    String value = "x".repeat(90_000);
+    for (int i = 0; i < 200; i++) {
+      await(map("large").put("k" + i, value + i));
+    }
+    assertAllAreReadWithinTheLimit(value);
+
+    TIDEMARK.stop(1);
+    TIDEMARK.restart(1);
+
+    assertAllAreReadWithinTheLimit(value);
+  }
+
+  @Test
+  void a_type_without_room_refuses_only_its_new_machines() {
+    await(map("full").put("old", "1"));
+    MemoryAccount keys = NodeMemory.of(TIDEMARK.node(1)).open(MemoryUse.KEYS, map("full").topic());
+    keys.set(keys.limit() * 9 / 10);
+
+    Throwable refusal =
+        assertThrows(CompletionException.class, () -> await(map("full").put("new", "1")))
+            .getCause();
+    assertEquals(ErrorCode.MEMORY_FULL, ((MachineException) refusal).error());
+    await(map("full").put("old", "2"));
+    await(map("other").put("new", "1"));
+
+    keys.close();
+    assertTrue(await(map("full").putIfAbsent("new", "1")).isPresent());
+  }
+}
