@@ -2,6 +2,7 @@ package io.tidemark.record;
 
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
@@ -137,6 +138,21 @@ final class GrowingBytes extends OutputStream {
     int length = source.remaining();
     reserve(length);
     source.get(source.position(), array, size, length);
+    size += length;
+  }
+
+  /** Writes a text in UTF-8, after its length. */
+  void writeSized(String text) {
+    int length = Utf8.length(text);
+    writeVarint(length);
+    reserve(length);
+    for (int i = 0; i < text.length(); i++) {
+      if (text.charAt(i) >= 0x80) {
+        write(text.getBytes(StandardCharsets.UTF_8), 0, length);
+        return;
+      }
+      array[size + i] = (byte) text.charAt(i);
+    }
     size += length;
   }
 

@@ -3,7 +3,6 @@ package io.tidemark.record;
 import io.tidemark.common.Compression;
 import io.tidemark.common.Header;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
@@ -110,9 +109,7 @@ public final class RecordBatchBuilder {
     records.writeVarint(headers.size());
     for (int i = 0; i < headers.size(); i++) {
       Header header = headers.get(i);
-      byte[] name = header.key().getBytes(StandardCharsets.UTF_8);
-      records.writeVarint(name.length);
-      records.write(name, 0, name.length);
+      records.writeSized(header.key());
       writeSized(header.value());
     }
     count++;

@@ -96,7 +96,7 @@ record Creator(List<Field> fields, Call call) {
           type.getSimpleName(), Objects.requireNonNullElse(e.getCause(), e));
     }
     for (int i = 0; i < values.length; i++) {
-      if (!Values.same(values[i], Types.get(fields.get(i), created))) {
+      if (!holds(fields.get(i), created, values[i])) {
         throw Refusal.inField(
             type,
             fields.get(i).getName(),
@@ -104,5 +104,19 @@ record Creator(List<Field> fields, Call call) {
       }
     }
     return created;
+  }
+
+  /** It creates no objects for the usual numbers. */
+  private static boolean holds(Field field, Object owner, Object value) {
+    try {
+      if (field.getType() == long.class && value instanceof Long number) {
+        return field.getLong(owner) == number;
+      } else if (field.getType() == int.class && value instanceof Integer number) {
+        return field.getInt(owner) == number;
+      }
+    } catch (IllegalAccessException e) {
+      throw new IllegalStateException(e);
+    }
+    return Values.same(value, Types.get(field, owner));
   }
 }

@@ -170,13 +170,15 @@ final class ObjectFormat implements Format {
       throw new NeedsNewerVersion();
     }
     Object[] values = valuesOf(value);
-    for (Slot slot : addedLater) {
+    for (int i = 0; i < addedLater.size(); i++) {
+      Slot slot = addedLater.get(i);
       if (!Values.CLASSES.match(values[slot.index()], slot.fixed())) {
         throw new NeedsNewerVersion();
       }
     }
     out.writeStartObject();
-    for (Slot slot : stored) {
+    for (int i = 0; i < stored.size(); i++) {
+      Slot slot = stored.get(i);
       out.writeFieldName(slot.encodedName());
       try {
         slot.format()
@@ -200,7 +202,8 @@ final class ObjectFormat implements Format {
       values[i] = Types.get(creator.fields().get(i), value);
     }
     Object copy = creator.create(type, values);
-    for (Field field : derived) {
+    for (int i = 0; i < derived.size(); i++) {
+      Field field = derived.get(i);
       if (!Values.same(Types.get(field, value), Types.get(field, copy))) {
         throw Refusal.inField(
             type,

@@ -240,7 +240,9 @@ record Scalar(Class<?> type, Token token, Function<Object, String> print, Functi
 
   @Override
   public void write(Object value, JsonGenerator out) throws IOException {
-    if (type == Long.class && value instanceof Long number) {
+    if (type == String.class && value instanceof String text) {
+      out.writeString(text);
+    } else if (type == Long.class && value instanceof Long number) {
       out.writeNumber(number);
     } else if (type == Integer.class && value instanceof Integer number) {
       out.writeNumber(number);
@@ -257,6 +259,9 @@ record Scalar(Class<?> type, Token token, Function<Object, String> print, Functi
   @Override
   public Object read(JsonParser in) throws IOException {
     JsonToken found = in.currentToken();
+    if (found == JsonToken.VALUE_STRING && type == String.class) {
+      return in.getText();
+    }
     if (found == JsonToken.VALUE_NUMBER_INT) {
       if (type == Long.class && in.getNumberType() != JsonParser.NumberType.BIG_INTEGER) {
         return in.getLongValue();

@@ -127,7 +127,9 @@ final class Machine<S> {
       }
       applyEvent(event, check, record.offset());
     }
-    tip = tip.with(record.offset(), link.number(), tip.state());
+    if (tip.offset() != record.offset() || tip.number() != link.number()) {
+      tip = tip.with(record.offset(), link.number(), tip.state());
+    }
     return toCompare;
   }
 

@@ -56,8 +56,14 @@ public record MachineCall(Operation operation, String id, String key, Payload me
   }
 
   public ByteBuffer encode() {
+    // Four numbers precede the message, and each usually takes one byte.
+    int bytes = 4 + id.length() + key.length() + message.usualBytes();
     return message.end(
-        new FieldWriter().number(VERSION).number(OPERATIONS.indexOf(operation)).text(id).text(key));
+        new FieldWriter(bytes)
+            .number(VERSION)
+            .number(OPERATIONS.indexOf(operation))
+            .text(id)
+            .text(key));
   }
 
   /**

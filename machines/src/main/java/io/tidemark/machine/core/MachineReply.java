@@ -15,7 +15,7 @@ import java.util.List;
  */
 public record MachineReply(ErrorCode error, Payload value, String reason, List<Thrown> thrown) {
   static ByteBuffer of(Payload value) {
-    return value.end(new FieldWriter().number(ErrorCode.NONE.code()));
+    return value.end(new FieldWriter(1 + value.usualBytes()).number(ErrorCode.NONE.code()));
   }
 
   static ByteBuffer failed(ErrorCode error, String reason, List<Thrown> thrown) {

@@ -17,6 +17,11 @@ public record Payload(String type, ByteBuffer bytes) {
     return out.text(type).rest(bytes).toBuffer();
   }
 
+  /** Its size as a field, if its type is short and in ASCII. */
+  int usualBytes() {
+    return 1 + type.length() + bytes.remaining();
+  }
+
   static Payload read(FieldReader in) {
     return new Payload(in.text(), in.rest());
   }

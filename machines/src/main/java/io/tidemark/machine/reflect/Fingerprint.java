@@ -64,11 +64,20 @@ public final class Fingerprint {
     return size;
   }
 
-  private int visit(Object value) {
+  /** Returns false if the next value must be left out. */
+  private boolean takeValue() {
     if (left <= 0 || depth == MAX_DEPTH) {
-      return skipped(0);
+      hasSkipped = true;
+      return false;
     }
     left--;
+    return true;
+  }
+
+  private int visit(Object value) {
+    if (!takeValue()) {
+      return 0;
+    }
     depth++;
     int hash = value == null ? 0 : hashOf(value);
     depth--;
@@ -79,7 +88,19 @@ public final class Fingerprint {
     return mix(time.getEpochSecond()) + time.getNano();
   }
 
+  /** Most values are texts and whole numbers, and finding a shape costs more than their hash. */
   private int hashOf(Object value) {
+    if (value instanceof String text) {
+      return text.hashCode();
+    } else if (value instanceof Long number) {
+      return whole(number);
+    } else if (value instanceof Integer number) {
+      return whole(number);
+    }
+    return hashByShape(value);
+  }
+
+  private int hashByShape(Object value) {
     Shape shape = Shape.of(value.getClass());
     return switch (shape.kind()) {
       case HIDDEN -> 0;
@@ -100,6 +121,10 @@ public final class Fingerprint {
       case PRODUCT -> product((scala.Product) value, shape);
       case FIELDS -> fields(value, shape.parts());
     };
+  }
+
+  private static int whole(long value) {
+    return mix(value + Double.doubleToRawLongBits((double) value));
   }
 
   private static int number(Number value) {
@@ -175,7 +200,10 @@ public final class Fingerprint {
             : 0;
     for (int i = 0; i < value.productArity(); i++) {
       String name = value.productElementName(i);
-      hash += field(name, value.productElement(i), wrapsCases || shape.hasCasesIn(name));
+      hash +=
+          field(
+              name.hashCode(),
+              visitField(value.productElement(i), wrapsCases || shape.hasCasesIn(name)));
     }
     return hash;
   }
@@ -187,17 +215,25 @@ public final class Fingerprint {
             : 0;
     for (int i = 0; i < parts.size(); i++) {
       Shape.Part part = parts.get(i);
-      hash += field(part.field().getName(), part.in(value), part.holdsCases());
+      if (!part.isWhole()) {
+        hash += field(part.nameHash(), visitField(part.in(value), part.holdsCases()));
+      } else if (takeValue()) {
+        hash += field(part.nameHash(), whole(part.wholeIn(value)));
+      }
     }
     return hash;
   }
 
-  private int field(String name, Object value, boolean holdsCases) {
+  private int visitField(Object value, boolean holdsCases) {
     boolean outer = isNamed;
     isNamed = holdsCases;
     int hash = visit(value);
     isNamed = outer;
-    return mix(hash * (2L * name.hashCode() + 1));
+    return hash;
+  }
+
+  private static int field(int nameHash, int valueHash) {
+    return mix(valueHash * (2L * nameHash + 1));
   }
 
   /** Keeps zero. */

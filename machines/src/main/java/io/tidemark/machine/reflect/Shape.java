@@ -53,7 +53,20 @@ record Shape(Kind kind, List<Part> parts) {
   /**
    * @param holdsCases whether its declaration names a sealed type of the application
    */
-  record Part(Field field, boolean holdsCases) {
+  record Part(Field field, int nameHash, boolean holdsCases) {
+    boolean isWhole() {
+      return field.getType() == long.class || field.getType() == int.class;
+    }
+
+    /** Like {@link #in}, without an object for the number. */
+    long wholeIn(Object owner) {
+      try {
+        return field.getLong(owner);
+      } catch (IllegalAccessException e) {
+        throw new IllegalStateException(e);
+      }
+    }
+
     Object in(Object owner) {
       try {
         return field.get(owner);
@@ -125,7 +138,7 @@ record Shape(Kind kind, List<Part> parts) {
         .filter(it -> !it.isSynthetic() && !it.isAnnotationPresent(JsonIgnore.class))
         .filter(Field::trySetAccessible)
         .sorted(Comparator.comparing(Field::getName))
-        .map(it -> new Part(it, holdsCases(it.getGenericType())))
+        .map(it -> new Part(it, it.getName().hashCode(), holdsCases(it.getGenericType())))
         .toList();
   }
 

@@ -44,6 +44,17 @@ class FingerprintTest {
   }
 
   @Test
+  void a_number_has_the_same_hash_in_each_class_and_without_one() {
+    record Plain(long a, int b) {}
+    record Boxed(Number a, Number b) {}
+    for (int copies : List.of(1, 2_000)) {
+      int plain = of(new Pair(Collections.nCopies(copies, new Plain(-5, 7)), 1));
+      assertEquals(plain, of(new Pair(Collections.nCopies(copies, new Boxed(-5L, 7)), 1)));
+      assertEquals(plain, of(new Pair(Collections.nCopies(copies, new Boxed(-5.0, (short) 7)), 1)));
+    }
+  }
+
+  @Test
   void the_order_of_a_set_does_not_count_even_when_only_parts_are_visited() {
     for (int size = 1; size < 120; size++) {
       List<Object> all =
