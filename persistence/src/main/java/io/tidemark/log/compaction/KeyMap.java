@@ -4,7 +4,7 @@ import java.util.Arrays;
 
 /**
  * For each key, the offset below which its records are replaced. A key is the two halves of its
- * {@link KeyHash}. The memory is fixed.
+ * {@link KeyHash}. It grows up to a fixed size, because many records often have few keys.
  */
 final class KeyMap {
   /** Two for the hash of the key, and one for the offset. An offset of 0 marks a free slot. */
@@ -12,8 +12,14 @@ final class KeyMap {
 
   private static final int CACHE_LINE_LONGS = 8;
 
-  private final long[] slots;
-  private final int capacity;
+  private static final int FIRST_CAPACITY = 1 << 14;
+
+  /** Large, so that the old slots add little to the new ones while it grows. */
+  private static final int GROWTH = 10;
+
+  private final int maxCapacity;
+  private long[] slots;
+  private int capacity;
   private int size;
 
   /** Keeps the compiler from removing the reads of {@link #prefetch}. */
@@ -24,9 +30,10 @@ final class KeyMap {
    * @param records the map is no larger than this number of keys needs
    */
   KeyMap(int maxBytes, long records) {
-    this.capacity =
+    this.maxCapacity =
         (int)
             Math.max(2, Math.min(maxBytes / (LONGS * Long.BYTES), 2 * Math.min(records, maxBytes)));
+    this.capacity = Math.min(FIRST_CAPACITY, maxCapacity);
     this.slots = new long[LONGS * capacity];
   }
 
@@ -44,13 +51,28 @@ final class KeyMap {
     if (slots[at + 2] == 0) {
       // Searches become long in a map that is nearly full.
       if (size >= capacity * 4L / 5) {
-        return false;
+        return grow() && raise(first, second, offset);
       }
       size++;
       slots[at] = first;
       slots[at + 1] = second;
     }
     slots[at + 2] = Math.max(slots[at + 2], offset);
+    return true;
+  }
+
+  private boolean grow() {
+    if (capacity == maxCapacity) {
+      return false;
+    }
+    long[] old = slots;
+    capacity = (int) Math.min((long) GROWTH * capacity, maxCapacity);
+    slots = new long[LONGS * capacity];
+    for (int at = 0; at < old.length; at += LONGS) {
+      if (old[at + 2] != 0) {
+        System.arraycopy(old, at, slots, find(old[at], old[at + 1]), LONGS);
+      }
+    }
     return true;
   }
 

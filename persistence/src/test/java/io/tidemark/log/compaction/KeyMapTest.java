@@ -24,6 +24,21 @@ class KeyMapTest {
 
   /** From {@code openssl mac -macopt hexkey:000102030405060708090a0b0c0d0e0f siphash}. */
   @Test
+  void it_keeps_all_keys_while_it_grows_to_its_limit() {
+    long spread = 0x9E3779B97F4A7C15L;
+    KeyMap growing = new KeyMap(24 * 200_000, Long.MAX_VALUE);
+    long count = 0;
+    while (growing.raise(count * spread, count, count + 1)) {
+      count++;
+    }
+
+    assertEquals(160_000, count);
+    for (long i = 0; i < count; i++) {
+      assertEquals(i + 1, growing.get(i * spread, i));
+    }
+  }
+
+  @Test
   void the_hash_is_siphash() {
     assertEquals("a3817f04ba25a8e66df67214c7550293", hashOf(""));
     assertEquals(
