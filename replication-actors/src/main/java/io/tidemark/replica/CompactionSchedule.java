@@ -32,6 +32,9 @@ final class CompactionSchedule {
 
   private static final long REST_MS = 10_000;
 
+  /** Well above the default of {@code min-free}, so that resting logs do not stop writes. */
+  private static final long REST_FREE_BYTES = 1 << 30;
+
   /** Each pass begins a file. A sweep after this many passes merges them. */
   private static final int MAX_WITHOUT_SWEEP = 100;
 
@@ -134,12 +137,11 @@ final class CompactionSchedule {
     return isInternal ? markedAt + REST_MS : NEVER;
   }
 
-  /** A pass needs room for its copies, so the rest ends long before the disk is full. */
   private boolean rests(Moment at, ReplicaInput.Disk disk) {
     return at.now() < restEndsAt()
         && at.log().bytes() - markedBytes < REST_BYTES
         && !disk.nearlyFull()
-        && disk.freeBytes() / 2 >= at.log().liveBytes() + REST_BYTES;
+        && disk.freeBytes() >= 2 * at.log().liveBytes() + REST_FREE_BYTES;
   }
 
   private boolean isDirty(Moment at) {

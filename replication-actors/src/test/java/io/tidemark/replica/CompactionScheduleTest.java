@@ -125,7 +125,7 @@ class CompactionScheduleTest {
   @Test
   void an_internal_topic_does_not_rest_when_space_is_short() {
     partition = CompactedPartition.internal(DEFAULT, TINY);
-    partition.scenario.replica(1).space = new ReplicaInput.Disk(100 << 20, null);
+    partition.scenario.replica(1).space = new ReplicaInput.Disk(500 << 20, null);
 
     writeMegabytes(10);
 

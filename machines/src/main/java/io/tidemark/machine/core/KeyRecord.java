@@ -28,7 +28,7 @@ record KeyRecord(ByteBuffer name, long usedMs, ByteBuffer reply, long digest, Pa
    */
   static final ByteBuffer KEY = MachineRecords.key(KIND, "", "").asReadOnlyBuffer();
 
-  static final List<Header> HEADERS = List.of(new StreamLink(-1, 0).header(), KeepFrom.header(0));
+  static final List<Header> HEADERS = new StreamLink(-1, 0).headers(0);
   private static final int VERSION = 1;
 
   /** The machine's ID and the key; null for a call without a key. No ID contains a zero. */
