@@ -242,9 +242,7 @@ public class BrokerCore {
 
   private void answered(
       long requestId, ControllerResponse response, long now, List<BrokerEffect> out) {
-    if (response instanceof ControllerResponse.HeartbeatAnswered heartbeat) {
-      lifecycle.clock.answered(heartbeat.time(), now);
-    }
+
     if (reporting.awaits(requestId)) {
       reporting.end(now + ASK_AGAIN_NANOS);
       return;

@@ -62,6 +62,9 @@ final class BrokerLifecycle {
     if (phase == Phase.GONE || !request.isDue(now)) {
       return Optional.empty();
     }
+    if (!request.isOpen()) {
+      clock.asked(now);
+    }
     return Optional.of(
         new Ask(
             request.send(now + ANSWER_NANOS),
@@ -94,6 +97,7 @@ final class BrokerLifecycle {
       request.end(now);
     } else if (response instanceof HeartbeatAnswered heartbeat
         && heartbeat.error() == ErrorCode.NONE) {
+      clock.answered(heartbeat.time(), now);
       phase = phase == Phase.LEAVING && heartbeat.mayShutdown() ? Phase.GONE : phase;
       request.end(
           now + (phase == Phase.LEAVING || heartbeat.fenced() ? RETRY_NANOS : HEARTBEAT_NANOS));

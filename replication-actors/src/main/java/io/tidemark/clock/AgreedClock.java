@@ -37,6 +37,12 @@ public final class AgreedClock {
 
   private long reportedMs;
 
+  /** When the open heartbeat was first sent. */
+  private long askedAt;
+
+  /** Whether the last heartbeat was answered late. The next one may mislead the other nodes. */
+  private boolean isDelayed;
+
   /** Takes the node's wall clock. Returns a message for the log when its error has changed. */
   public Optional<String> read(long ownMs, long now) {
     wallClockMs = ownMs;
@@ -54,18 +60,24 @@ public final class AgreedClock {
                 .formatted(Math.abs(aheadMs) / 1_000, aheadMs > 0 ? "ahead of" : "behind"));
   }
 
+  /** A new heartbeat begins. Its repetitions do not count, because the answer may be to any. */
+  public void asked(long now) {
+    askedAt = now;
+  }
+
   /** The node's clock, for a heartbeat. */
   public ClockReading reading(long now) {
-    if (readAt < 0) {
+    if (readAt < 0 || isDelayed || now - askedAt > ClockOffsets.MAX_DELAY_NANOS) {
       return ClockReading.NONE;
     }
     long ownMs = wallClockMs + (now - readAt) / NANOS_PER_MS;
     return new ClockReading(ownMs, isConfirmed && offsets.at(now, ownMs).earliestMs() == ownMs);
   }
 
-  /** Takes the answer to any heartbeat, also a late one. */
+  /** Takes the answer to the open heartbeat. A late one would make this node's clock seem ahead. */
   public void answered(MedianTime median, long now) {
-    if (median.clocks() == 0) {
+    isDelayed = now - askedAt > ClockOffsets.MAX_DELAY_NANOS;
+    if (isDelayed || median.clocks() == 0) {
       return;
     }
     long nowMs = now / NANOS_PER_MS;

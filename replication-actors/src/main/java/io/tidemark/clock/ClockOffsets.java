@@ -14,6 +14,9 @@ public record ClockOffsets(long earliestMs, long latestMs, boolean isKnown, bool
   /** Clocks agree if they differ by at most this time. It includes the delay of heartbeats. */
   static final long TOLERANCE_MS = 1_000;
 
+  /** A message that may have waited longer says nothing about the time. */
+  static final long MAX_DELAY_NANOS = 5_000_000_000L;
+
   /** A wall clock that agrees is used itself, because it has no error from the network's delay. */
   public AgreedTime at(long nowNanos, long wallClockMs) {
     long nowMs = nowNanos / NANOS_PER_MS;

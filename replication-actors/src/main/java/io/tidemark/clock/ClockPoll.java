@@ -25,6 +25,10 @@ public final class ClockPoll {
   private final Map<Integer, Sample> samples = new TreeMap<>();
   private final long startNanos;
   private boolean isOnlyVoter;
+  private long heardAt;
+
+  /** After a pause of the controller, the first heartbeats are those that have waited for it. */
+  private long staleUntil = Long.MIN_VALUE;
 
   public ClockPoll(long nowNanos) {
     this.startNanos = nowNanos;
@@ -40,7 +44,11 @@ public final class ClockPoll {
    * @param nodes how many are registered, including those that are down
    */
   public MedianTime on(int node, ClockReading reading, int nodes, long nowNanos) {
-    if (reading.equals(ClockReading.NONE)) {
+    if (!samples.isEmpty() && nowNanos - heardAt > ClockOffsets.MAX_DELAY_NANOS) {
+      staleUntil = nowNanos + TOLERANCE_MS * NANOS_PER_MS;
+    }
+    heardAt = nowNanos;
+    if (reading.equals(ClockReading.NONE) || nowNanos < staleUntil) {
       return MedianTime.NONE;
     }
     long nowMs = nowNanos / NANOS_PER_MS;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.protocol.ClockReading;
 import io.tidemark.protocol.MedianTime;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,6 +41,7 @@ class AgreedClockTest {
       for (int id = 0; id < running.size(); id++) {
         AgreedClock node = running.get(id);
         node.read(trueMs() + errors[id], now).ifPresent(logged::add);
+        node.asked(now);
         node.answered(poll.on(id, node.reading(now), registered, now), now);
       }
     }
@@ -147,6 +149,35 @@ class AgreedClockTest {
     running.get(0).answered(new MedianTime(trueMs() - 30_000, trueMs() - 30_000, 3), now);
 
     assertEquals(AgreedTime.exactly(trueMs()), timeOn(0));
+  }
+
+  @Test
+  void heartbeats_that_wait_for_long_are_not_taken_for_a_wrong_clock() {
+    start(1, 1);
+    AgreedClock node = running.get(0);
+
+    for (int beat = 0; beat < 3; beat++) {
+      node.asked(now);
+      now += 37_000 * MS;
+      node.answered(new MedianTime(trueMs() - 37_000, trueMs() - 37_000, 3), now);
+    }
+    node.asked(now);
+
+    assertEquals(ClockReading.NONE, node.reading(now));
+    assertRightFor(10);
+    assertEquals(List.of(), logged);
+  }
+
+  @Test
+  void heartbeats_that_have_waited_for_a_paused_controller_do_not_count() {
+    start(3, 3);
+    ClockReading old = running.get(0).reading(now);
+
+    now += 37_000 * MS;
+    poll.on(0, old, 3, now);
+    poll.on(1, old, 3, now);
+
+    assertEquals(MedianTime.NONE, poll.on(2, new ClockReading(trueMs(), false), 3, now));
   }
 
   private ClockDoubt doubtAfter(ClockDoubt before, int seconds) {
