@@ -53,12 +53,15 @@ public interface Deserializer<T> {
   }
 
   /**
-   * Reads the output of {@link Serializer#ofSystem}. Fails for an object of another class.
+   * Reads the output of {@link Serializer#ofSystem}. It refuses a record that names another class,
+   * or the serializer of other classes, before it creates an object.
    *
-   * @param type the class of all objects that are read, or a common superclass
+   * @param type the class of all objects that are read, or a common superclass. A writer can choose
+   *     among its subclasses, so avoid {@code Object}
    */
   static <T> Deserializer<T> ofSystem(ActorSystem<?> system, Class<T> type) {
     SystemBytes bytes = new SystemBytes(system);
-    return (topic, data) -> type.cast(bytes.read(data));
+    ExpectedClass expected = new ExpectedClass(system, type);
+    return (topic, data) -> type.cast(bytes.read(data, expected));
   }
 }

@@ -32,7 +32,7 @@ final class SystemBytes {
         .flip();
   }
 
-  Object read(ByteBuffer data) {
+  Object read(ByteBuffer data, ExpectedClass expected) {
     if (data.remaining() < 2 * Integer.BYTES) {
       throw new IllegalArgumentException(
           "%d bytes are too few for a serializer id and a manifest".formatted(data.remaining()));
@@ -48,6 +48,8 @@ final class SystemBytes {
     data.get(manifest);
     byte[] bytes = new byte[data.remaining()];
     data.get(bytes);
-    return serialization.deserialize(bytes, id, new String(manifest, StandardCharsets.UTF_8)).get();
+    String text = new String(manifest, StandardCharsets.UTF_8);
+    expected.check(id, text);
+    return serialization.deserialize(bytes, id, text).get();
   }
 }

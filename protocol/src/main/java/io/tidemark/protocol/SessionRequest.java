@@ -107,7 +107,11 @@ public record SessionRequest(
   @Override
   public Access access(String topic) {
     return switch (kind) {
-      case OPEN, COMMANDS -> Access.topic(Operation.WRITE, topic);
+      // An event names the serializer and the class that the nodes use to read it.
+      case OPEN, COMMANDS ->
+          TopicName.isOfJournal(topic)
+              ? Access.CLUSTER_ACTION
+              : Access.topic(Operation.WRITE, topic);
       case READ, READ_LOCAL, WATCH -> Access.topic(Operation.READ, topic);
       case VERSION, PEER -> Access.CLUSTER_ACTION;
     };
