@@ -10,8 +10,8 @@ import java.util.Map;
  */
 public enum ErrorCode {
   /**
-   * An error of a later release that the client does not know; see the log of the broker that
-   * answered.
+   * A bug has failed this request, or the client does not know the error of a later release. See
+   * the logs of the nodes.
    */
   UNKNOWN_SERVER_ERROR(-1, false),
   NONE(0, false),

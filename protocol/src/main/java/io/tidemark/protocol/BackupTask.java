@@ -13,7 +13,7 @@ import java.util.UUID;
  * @param newName the name of its copy
  */
 public record BackupTask(
-    Kind kind, String url, UUID clusterId, long timeMs, String topic, String newName) {
+    Kind kind, String url, @MayBeNull UUID clusterId, long timeMs, String topic, String newName) {
 
   private static final int MAX_TEXT = 2_000;
 

@@ -20,9 +20,9 @@ public record ConsumerMembership(
     String clientId,
     String host,
     int rebalanceTimeoutMs,
-    String assignor,
-    List<String> topics,
-    String pattern) {
+    @MayBeNull String assignor,
+    @MayBeNull List<String> topics,
+    @MayBeNull String pattern) {
 
   public ConsumerMembership {
     Stream.of(id, instanceId, clientId, host).forEach(Objects::requireNonNull);

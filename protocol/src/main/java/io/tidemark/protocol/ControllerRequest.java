@@ -102,7 +102,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       int brokerId,
       UUID incarnation,
       UUID directoryId,
-      UUID clusterId,
+      @MayBeNull UUID clusterId,
       String address,
       int livenessPort,
       String rack,
@@ -376,7 +376,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param replicas the target brokers with the preferred leader first; null cancels the current
    *     reassignment
    */
-  record AlterPartitionReassignment(String topic, int partition, List<Integer> replicas)
+  record AlterPartitionReassignment(String topic, int partition, @MayBeNull List<Integer> replicas)
       implements ControllerRequest {
     @Override
     public Access access() {
@@ -594,7 +594,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    *
    * @param after the last rule of the previous answer; null for the first request
    */
-  record ListAcls(Acl after) implements ControllerRequest {
+  record ListAcls(@MayBeNull Acl after) implements ControllerRequest {
     @Override
     public Access access() {
       return Access.cluster(Operation.DESCRIBE);
@@ -607,7 +607,8 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param id the same in all requests of one call
    * @param after the last backup of the previous answers; null for none
    */
-  record RunBackupTask(UUID id, BackupTask task, Backup after) implements ControllerRequest {
+  record RunBackupTask(UUID id, BackupTask task, @MayBeNull Backup after)
+      implements ControllerRequest {
     public RunBackupTask {
       Objects.requireNonNull(id, "id");
       Objects.requireNonNull(task, "task");

@@ -292,7 +292,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
       String groupId,
       ConsumerMembership member,
       int epoch,
-      List<PartitionId> owned,
+      @MayBeNull List<PartitionId> owned,
       int sessionTimeoutMs)
       implements GroupRequest {
     public static final int JOIN = 0;

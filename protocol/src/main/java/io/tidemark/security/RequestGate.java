@@ -7,6 +7,7 @@ import io.tidemark.metrics.LatencyRecorder;
 import io.tidemark.protocol.Access;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.CoordinatorRequest;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.GroupRequest;
@@ -72,6 +73,9 @@ public final class RequestGate {
    */
   public <A extends ReplicaResponse> void pass(
       Caller caller, ReplicaRequest<A> request, Consumer<A> answer, Consumer<Consumer<A>> next) {
+    if (request instanceof CoordinatorRequest && refusesIncomplete(request, answer)) {
+      return;
+    }
     Access access = request.access(topics.apply(request.partition()));
     if (request instanceof ProduceRequest produce
         && produce.transaction() != null
@@ -93,6 +97,9 @@ public final class RequestGate {
       ControllerRequest request,
       Consumer<ControllerResponse> answer,
       Consumer<Consumer<ControllerResponse>> next) {
+    if (refusesIncomplete(request, answer)) {
+      return;
+    }
     pass(
         caller,
         request.access(),
@@ -107,6 +114,9 @@ public final class RequestGate {
       GroupRequest request,
       Consumer<GroupResponse> answer,
       Consumer<Consumer<GroupResponse>> next) {
+    if (refusesIncomplete(request, answer)) {
+      return;
+    }
     Access access = request.access();
     if (caller.kind() != Caller.Kind.CLIENT) {
       pass(caller, access, request, answer, next);
@@ -120,10 +130,23 @@ public final class RequestGate {
     pass(caller, decisive, request, response -> answer.accept(visibleTo(caller, response)), next);
   }
 
+  /** The binary formats of the data path cannot lack a field, so they need no such check. */
+  private <A extends Response> boolean refusesIncomplete(Request<A> request, Consumer<A> answer) {
+    String missing = MissingFields.firstIn(request);
+    if (missing != null) {
+      A refusal =
+          request.refused(
+              ErrorCode.INVALID_REQUEST,
+              "%s has a null in '%s'; give it a value".formatted(nameOf(request), missing));
+      countOf(nameOf(request)).add(0, refusal, System.nanoTime());
+      answer.accept(refusal);
+    }
+    return missing != null;
+  }
+
   private Stream<Access> topicsOf(GroupRequest request) {
-    if (request instanceof GroupRequest.CommitOffsets commit && commit.offsets() != null) {
+    if (request instanceof GroupRequest.CommitOffsets commit) {
       return commit.offsets().stream()
-          .filter(it -> it.partition() != null)
           .map(it -> Access.topic(Operation.READ, topics.apply(it.partition())));
     } else if (request instanceof GroupRequest.CommitInTransaction it) {
       return Stream.concat(Stream.of(it.producer().access()), topicsOf(it.commit()));
@@ -207,7 +230,13 @@ public final class RequestGate {
     audit.denied(caller, access);
     return request.refused(
         access.denied(),
-        "'" + caller.user() + "' is not authorized for: " + access + "; add an ACL");
+        "'"
+            + caller.user()
+            + "' is not authorized for: "
+            + access
+            + (access.equals(Access.CLUSTER_ACTION)
+                ? "; only nodes may send this"
+                : "; add an ACL"));
   }
 
   private Count countOf(String name) {

@@ -10,6 +10,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.wire.ReplicaMessage.ControllerAnswered;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 
 /** Messages to a node's broker from clients and other nodes. */
@@ -65,7 +66,11 @@ public sealed interface BrokerMessage {
    */
   @ControlMessage.Name("list-topics")
   record ListTopics(String after, ActorRef<TopicsListed> replyTo)
-      implements BrokerMessage, ControlMessage {}
+      implements BrokerMessage, ControlMessage {
+    public ListTopics {
+      Objects.requireNonNull(after, "after");
+    }
+  }
 
   /**
    * @param error BROKER_NOT_AVAILABLE when this broker has no metadata yet; other brokers may have
@@ -81,7 +86,11 @@ public sealed interface BrokerMessage {
   /** Requests the state of one of this broker's replicas. */
   @ControlMessage.Name("describe-replica")
   record DescribeReplica(PartitionId partition, ActorRef<ReplicaMessage.Described> replyTo)
-      implements BrokerMessage, ControlMessage {}
+      implements BrokerMessage, ControlMessage {
+    public DescribeReplica {
+      Objects.requireNonNull(partition, "partition");
+    }
+  }
 
   /**
    * Forwards a request to the active controller. It is repeated until the controller answers or the
@@ -92,7 +101,11 @@ public sealed interface BrokerMessage {
   @ControlMessage.Name("ask-controller")
   record AskController(
       long requestId, ControllerRequest request, ActorRef<ControllerAnswered> replyTo)
-      implements BrokerMessage, ControlMessage {}
+      implements BrokerMessage, ControlMessage {
+    public AskController {
+      Objects.requireNonNull(request, "request");
+    }
+  }
 
   /**
    * A request to a group's coordinator, which may run on this broker.
@@ -101,7 +114,11 @@ public sealed interface BrokerMessage {
    */
   @ControlMessage.Name("ask-group")
   record AskGroup(long requestId, GroupRequest request, ActorRef<GroupAnswered> replyTo)
-      implements BrokerMessage, ControlMessage {}
+      implements BrokerMessage, ControlMessage {
+    public AskGroup {
+      Objects.requireNonNull(request, "request");
+    }
+  }
 
   /** The answer of a group coordinator. */
   @ControlMessage.Name("group-answered")

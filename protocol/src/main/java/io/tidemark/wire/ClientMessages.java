@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import com.fasterxml.jackson.databind.deser.std.NullifyingDeserializer;
 import com.fasterxml.jackson.databind.ser.std.NullSerializer;
+import com.fasterxml.jackson.dataformat.cbor.CBORGenerator;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.PlainCbor;
@@ -72,6 +73,8 @@ public final class ClientMessages {
 
   private static final ObjectMapper MAPPER =
       CBORMapper.builder(PlainCbor.factory())
+          // A shortened text in an error may end with half a surrogate pair.
+          .enable(CBORGenerator.Feature.LENIENT_UTF_ENCODING)
           .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .addMixIn(ActorRef.class, NoRef.class)
           .withConfigOverride(

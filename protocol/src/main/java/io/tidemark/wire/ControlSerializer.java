@@ -15,6 +15,7 @@ import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.deser.std.StdScalarDeserializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.StdScalarSerializer;
+import com.fasterxml.jackson.dataformat.cbor.CBORGenerator;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
 import io.tidemark.protocol.IdentityCheck;
 import io.tidemark.protocol.NodeIdentity;
@@ -52,6 +53,8 @@ public final class ControlSerializer extends SerializerWithStringManifest {
     this.names = ControlNames.of(system.settings().config(), system.dynamicAccess().classLoader());
     this.mapper =
         CBORMapper.builder()
+            // A shortened text in an error may end with half a surrogate pair.
+            .enable(CBORGenerator.Feature.LENIENT_UTF_ENCODING)
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .addModule(refs(ActorRefResolver.get(Adapter.toTyped(system))))
             .addModule(nested(Ask.class, new WireSerializer(system)))

@@ -8,19 +8,24 @@ import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.Access;
+import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.AddVoter;
 import io.tidemark.protocol.ControllerRequest.InitProducerId;
 import io.tidemark.protocol.ControllerResponse.ProducerIdGiven;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequest.FetchOffsets;
 import io.tidemark.protocol.ListOffsetsRequest;
 import io.tidemark.protocol.ListOffsetsRequest.Position;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.Response;
+import io.tidemark.protocol.SessionRequest;
 import io.tidemark.record.RecordBatchBuilder;
 import java.util.ArrayList;
 import java.util.List;
@@ -126,5 +131,37 @@ class RequestGateTest {
 
   private void neverCalled(Object answer) {
     throw new AssertionError("a refused request was carried out");
+  }
+
+  @Test
+  void a_null_is_refused_unless_it_has_a_meaning() {
+    List<Object> passed = new ArrayList<>();
+
+    gate.pass(
+        Caller.APPLICATION,
+        new ControllerRequest.DeleteTopic(null, ORDERS.topicId()),
+        answers::add,
+        passed::add);
+    gate.pass(
+        CLIENT,
+        GroupRequest.CommitOffsets.ofKafka("g", "", 0, List.of(new CommittedOffset(null, 0, 0))),
+        answers::add,
+        passed::add);
+    gate.pass(CLIENT, new ControllerRequest.ListAcls(null), answers::add, passed::add);
+
+    assertEquals(
+        List.of(ErrorCode.INVALID_REQUEST, ErrorCode.INVALID_REQUEST),
+        answers.stream().map(Response::error).toList());
+    assertEquals(1, passed.size());
+  }
+
+  @Test
+  void only_nodes_may_write_to_a_journal() {
+    for (var kind : List.of(SessionRequest.Kind.OPEN, SessionRequest.Kind.COMMANDS)) {
+      SessionRequest write = new SessionRequest(ORDERS, kind, 0, 0, 0, 0, Parts.NONE);
+
+      assertEquals(Access.CLUSTER_ACTION, write.access("__journal"));
+      assertEquals(Access.CLUSTER_ACTION, write.access("__journal.second"));
+    }
   }
 }

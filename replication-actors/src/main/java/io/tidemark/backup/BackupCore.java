@@ -13,10 +13,12 @@ import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -195,6 +197,13 @@ public final class BackupCore {
         state.progress(),
         List.copyOf(all.subList(from, until)),
         state.check());
+  }
+
+  /** The IDs of the calls that it works for. */
+  Set<UUID> openCalls() {
+    Set<UUID> all = new HashSet<>(calls.keySet());
+    all.addAll(restores.openCalls());
+    return all;
   }
 
   public void answered(long requestId, ReplicaResponse response) {

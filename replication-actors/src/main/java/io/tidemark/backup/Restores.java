@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -79,6 +80,10 @@ final class Restores {
 
   boolean isIdle() {
     return !hasWork() && pin.isIdle() && cancels.isEmpty();
+  }
+
+  Set<UUID> openCalls() {
+    return waiting.keySet();
   }
 
   private boolean hasWork() {

@@ -27,6 +27,7 @@ import io.tidemark.protocol.MetadataRecord.LeaderStarted;
 import io.tidemark.protocol.NodeState;
 import io.tidemark.version.Build;
 import io.tidemark.version.NeededLevel;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -100,7 +101,7 @@ final class ActiveController {
     Versions versions = latest.versions();
     ControllerResponse response =
         versions.allowsAllOf(requested.request())
-            ? decide(requested, changes, nowNanos, effects)
+            ? changes.answer(effects, it -> decide(requested, it, nowNanos, effects))
             : null;
     if (response == null || !versions.allowsAllOf(changes.records())) {
       int needed = NeededLevel.of(List.of(requested.request(), changes.records()));
@@ -115,7 +116,8 @@ final class ActiveController {
     }
     append(changes, effects);
     Reply reply = new Reply(requested.token(), response);
-    if (dependsOn(requested.request()) <= highWatermark) {
+    // A failed decision may have noted an offset that it has not appended.
+    if (Math.min(dependsOn(requested.request()), latest.nextOffset()) <= highWatermark) {
       effects.add(reply);
     } else {
       pending.add(latest.nextOffset(), reply);
@@ -128,7 +130,7 @@ final class ActiveController {
       return;
     }
     MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
-    Reply reply = new Reply(input.token(), input.decision().decide(changes));
+    Reply reply = new Reply(input.token(), changes.answer(effects, input.decision()));
     if (!latest.versions().allowsAllOf(changes.records())) {
       int needed = NeededLevel.of(changes.records());
       effects.add(
@@ -151,12 +153,15 @@ final class ActiveController {
 
   void tick(long nowNanos, List<ControllerEffect> effects) {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
-    liveness.expire(changes, nowNanos);
-    standbys
-        .toMove(changes.image(), nowNanos)
-        .forEach(it -> changes.reelect(it, LeaderElection::preferFirst));
-    uncleanElections.decide(changes, nowNanos, effects);
-    balance.step(changes, nowNanos);
+    changes.attempt(effects, () -> liveness.expire(changes, nowNanos));
+    changes.attempt(
+        effects,
+        () ->
+            standbys
+                .toMove(changes.image(), nowNanos)
+                .forEach(it -> changes.reelect(it, LeaderElection::preferFirst)));
+    changes.attempt(effects, () -> uncleanElections.decide(changes, nowNanos, effects));
+    changes.attempt(effects, () -> balance.step(changes, nowNanos));
     append(changes, effects);
   }
 
@@ -165,7 +170,8 @@ final class ActiveController {
     clocks.setVoters(input.voters().size());
     if (highWatermark >= healedAt) {
       MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
-      List<ControllerEffect> afterwards = healing.step(input, changes, nowNanos);
+      List<ControllerEffect> afterwards = new ArrayList<>();
+      changes.attempt(effects, () -> afterwards.addAll(healing.step(input, changes, nowNanos)));
       append(changes, effects);
       healedAt = changes.isEmpty() ? healedAt : latest.nextOffset();
       effects.addAll(afterwards);
@@ -174,7 +180,7 @@ final class ActiveController {
 
   void checkLevel(ControllerInput.CheckLevel input, long nowNanos, List<ControllerEffect> effects) {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
-    levels.step(input.voters(), changes, nowNanos, effects);
+    changes.attempt(effects, () -> levels.step(input.voters(), changes, nowNanos, effects));
     append(changes, effects);
   }
 
@@ -345,7 +351,7 @@ final class ActiveController {
       if (broker.fenced() && !heartbeat.wantShutdown()) {
         // Others end a broker that stays fenced. It learns of its return from the metadata.
         MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
-        decide(requested, changes, nowNanos, effects);
+        changes.answer(effects, it -> decide(requested, it, nowNanos, effects));
         append(changes, effects);
       }
     }

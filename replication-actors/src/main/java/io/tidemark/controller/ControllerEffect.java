@@ -39,6 +39,9 @@ public sealed interface ControllerEffect {
     }
   }
 
+  /** A decision has thrown this exception, and has appended nothing. */
+  record Fault(RuntimeException cause) implements ControllerEffect {}
+
   /** A message for the operator. */
   record Warn(String message) implements ControllerEffect {}
 

@@ -68,6 +68,9 @@ public interface ControllerPort {
 
   void report(boolean warning, String message);
 
+  /** A decision has thrown this exception. The controller goes on. */
+  void fault(RuntimeException cause);
+
   /** This member must get no further input. */
   void stop(String reason);
 }

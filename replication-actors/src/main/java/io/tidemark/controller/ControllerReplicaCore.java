@@ -74,10 +74,18 @@ public class ControllerReplicaCore {
 
   /** A request to the controller. Those about voters go to the quorum (KIP-853). */
   public void requested(ControllerRequest request, Consumer<ControllerResponse> answer) {
-    ControllerResponse refusal =
-        isActive()
-            ? orders.refusalAtFirstStart(request, metadata.image(), quorum.voters(), port.now())
-            : null;
+    ControllerResponse refusal;
+    boolean isForBackups = request instanceof ControllerRequest.RunBackupTask;
+    try {
+      refusal =
+          isActive()
+              ? orders.refusalAtFirstStart(request, metadata.image(), quorum.voters(), port.now())
+              : null;
+      isForBackups |= isActive() && TopicDeletion.of(request, metadata.image()) != null;
+    } catch (RuntimeException e) {
+      port.fault(e);
+      refusal = Refusal.after(e);
+    }
     if (refusal != null) {
       answer.accept(refusal);
     } else if (request instanceof ControllerRequest.DescribeQuorum) {
@@ -89,9 +97,7 @@ public class ControllerReplicaCore {
     } else if (request instanceof ControllerRequest.ResignController resign) {
       answer.accept(new ControllerResponse.Done(ErrorCode.NONE));
       give(new QuorumInput.DiskHangs(resign.brokerId()));
-    } else if (isActive()
-        && (request instanceof ControllerRequest.RunBackupTask
-            || TopicDeletion.of(request, metadata.image()) != null)) {
+    } else if (isActive() && isForBackups) {
       port.askBackups(request, answer);
     } else if (isActive() && request instanceof ControllerRequest.AddVoter add) {
       addVoter(add.brokerId(), answer);
@@ -294,6 +300,8 @@ public class ControllerReplicaCore {
       port.report(false, news.message());
     } else if (effect instanceof ControllerEffect.Warn warning) {
       port.report(true, warning.message());
+    } else if (effect instanceof ControllerEffect.Fault fault) {
+      port.fault(fault.cause());
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }

@@ -3,7 +3,9 @@ package io.tidemark.controller;
 import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.MetadataRecordCodec;
 import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.BrokerFenced;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
@@ -50,9 +52,44 @@ public final class MetadataBatchBuilder {
     return records.isEmpty();
   }
 
+  /** Applies the record as the other nodes will read it. So it throws here, if it would there. */
   void add(MetadataRecord record) {
-    image = image.apply(image.nextOffset(), record);
-    records.add(record);
+    // A partition's state has only numbers, and a fail-over waits for thousands of them.
+    MetadataRecord read =
+        record instanceof PartitionChanged
+            ? record
+            : MetadataRecordCodec.decode(MetadataRecordCodec.encode(record));
+    image = image.apply(image.nextOffset(), read);
+    records.add(read);
+  }
+
+  /**
+   * Runs a step. If it throws, a {@link ControllerEffect.Fault} replaces its records and effects.
+   *
+   * @return its exception
+   */
+  Optional<RuntimeException> attempt(List<ControllerEffect> effects, Runnable step) {
+    MetadataImage before = image;
+    int earlierRecords = records.size();
+    int earlierEffects = effects.size();
+    try {
+      step.run();
+      return Optional.empty();
+    } catch (RuntimeException e) {
+      image = before;
+      records.subList(earlierRecords, records.size()).clear();
+      effects.subList(earlierEffects, effects.size()).clear();
+      effects.add(new ControllerEffect.Fault(e));
+      return Optional.of(e);
+    }
+  }
+
+  /** The same for a step with an answer. */
+  ControllerResponse answer(List<ControllerEffect> effects, Decision decision) {
+    ControllerResponse[] answer = {null};
+    attempt(effects, () -> answer[0] = decision.decide(this))
+        .ifPresent(it -> answer[0] = Refusal.after(it));
+    return answer[0];
   }
 
   /** A rule of {@link LeaderElection}. */

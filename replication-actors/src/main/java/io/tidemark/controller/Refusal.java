@@ -2,6 +2,7 @@ package io.tidemark.controller;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerResponse.Failed;
+import io.tidemark.protocol.Faults;
 
 /** Creates the answer to a rejected request, which has changed nothing. */
 public final class Refusal {
@@ -13,5 +14,10 @@ public final class Refusal {
    */
   public static Failed refuse(ErrorCode error, String message, Object... arguments) {
     return new Failed(error, message.formatted(arguments));
+  }
+
+  /** For a request whose decision has thrown. */
+  public static Failed after(RuntimeException fault) {
+    return new Failed(Faults.ERROR, Faults.reasonOf(fault));
   }
 }

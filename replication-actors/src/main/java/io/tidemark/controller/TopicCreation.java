@@ -14,6 +14,7 @@ import io.tidemark.protocol.MetadataRecord.TopicCreated;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaCount;
 import io.tidemark.protocol.TopicName;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Function;
 
@@ -164,7 +165,9 @@ public final class TopicCreation {
           "the request to create topic '%s' has no settings",
           request.name());
     }
-    String problem = TopicConfig.problemOf(request.configs());
+    Map<String, String> all = new HashMap<>(defaults);
+    all.putAll(request.configs());
+    String problem = TopicConfig.problemOf(all);
     if (problem == null && !TopicName.INTERNAL.contains(request.name())) {
       problem = TopicConfig.sizeProblemOf(request.configs(), changes.image().maxBatchBytes());
     }

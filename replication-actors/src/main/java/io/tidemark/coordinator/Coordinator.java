@@ -14,6 +14,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +42,8 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private static final long NANOS_PER_MS = 1_000_000;
   private static final int MAX_RECORDS = 1_000;
 
+  private static final long NO_REQUEST = -1;
+
   private enum Phase {
     STARTING,
     LOADING,
@@ -60,10 +63,15 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
    */
   private record Deferred(long after, Runnable action) {}
 
+  /**
+   * @param cause the token of the request that has added the records
+   */
+  private record Unwritten<R>(long cause, Supplier<List<R>> records) {}
+
   private final class Log implements CoordinatorLog<R> {
     @Override
     public void appendAll(Supplier<List<R>> records) {
-      unwritten.add(records);
+      unwritten.add(new Unwritten<>(deciding, records));
       enqueued++;
     }
 
@@ -71,8 +79,15 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     @SuppressWarnings("unchecked")
     public <T extends Response> void ask(Request<T> request, Consumer<T> answer) {
       long id = nextRequestId++;
-      asked.put(id, response -> answer.accept((T) response));
+      long cause = deciding;
+      asked.put(id, response -> decide(cause, () -> answer.accept((T) response)));
       afterCommit(() -> effects.add(new CoordinatorEffect.Ask<>(id, request)));
+    }
+
+    @Override
+    public Runnable ofThisRequest(Runnable work) {
+      long cause = deciding;
+      return () -> decide(cause, work);
     }
 
     @Override
@@ -102,7 +117,8 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private final Log log = new Log();
   private final CoordinatorShard<Q, A, R> machine;
   private final LogRewrite<R> rewrite;
-  private final Deque<Supplier<List<R>>> unwritten = new ArrayDeque<>();
+  private final Function<CoordinatorLog<R>, CoordinatorShard<Q, A, R>> shards;
+  private final Deque<Unwritten<R>> unwritten = new ArrayDeque<>();
   private final Deque<Deferred> deferred = new ArrayDeque<>();
   private final Set<Long> unanswered = new LinkedHashSet<>();
   private List<CoordinatorEffect<A, R>> effects = new ArrayList<>();
@@ -118,6 +134,11 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private MemoryAccount memory;
 
   private long countAt = Long.MIN_VALUE;
+  /** The token of the request whose work runs now. An exception leaves it set. */
+  private long deciding = NO_REQUEST;
+
+  /** The token of the request behind each record in flight. */
+  private final Map<R, Long> causes = new IdentityHashMap<>();
 
   /**
    * Total number of records added to {@link #unwritten}, how many of them were written, and how
@@ -137,6 +158,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
       Function<CoordinatorLog<R>, CoordinatorShard<Q, A, R>> machine) {
     this.epoch = epoch;
     this.settings = settings;
+    this.shards = machine;
     this.machine = machine.apply(log);
     this.rewrite = new LogRewrite<>(settings.rewriteBytes());
   }
@@ -169,6 +191,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     } else if (phase == Phase.ACTIVE) {
       committed = written;
       inFlight.forEach(rewrite::written);
+      inFlight.forEach(causes::remove);
       rewrite.appended(baseOffset).ifPresent(offset -> effects.add(new DeleteBefore<>(offset)));
     }
     inFlight = List.of();
@@ -225,7 +248,9 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
           token, machine.refused(ErrorCode.REQUEST_TIMED_OUT, reason.formatted(unanswered.size())));
     } else {
       unanswered.add(token);
-      machine.on(request, answer -> log.afterCommit(() -> reply(token, answer)), now);
+      decide(
+          token,
+          () -> machine.on(request, answer -> log.afterCommit(() -> reply(token, answer)), now));
     }
     return finish();
   }
@@ -236,6 +261,36 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
       asked.remove(requestId).accept(response);
     }
     return finish();
+  }
+
+  private void decide(long token, Runnable work) {
+    long outer = deciding;
+    deciding = token;
+    work.run();
+    deciding = outer;
+  }
+
+  /** After an exception: the token of the request that has caused it; −1 for none. */
+  long failedToken() {
+    return deciding;
+  }
+
+  /**
+   * Encodes the records of an append. It also loads them into an empty shard, so that it throws if
+   * the next coordinator would. A log may begin at any record.
+   */
+  Deque<byte[]> encode(List<R> records, CoordinatorKind<Q, A, R> kind) {
+    CoordinatorShard<Q, A, R> trial = shards.apply(new UnusedLog<>());
+    Deque<byte[]> encoded = new ArrayDeque<>();
+    for (R record : records) {
+      decide(
+          causes.getOrDefault(record, NO_REQUEST),
+          () -> {
+            encoded.add(kind.encode(record));
+            trial.load(kind.decode(encoded.getLast()));
+          });
+    }
+    return encoded;
   }
 
   private void reply(long token, A answer) {
@@ -325,10 +380,14 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
         && !rewrite.isWithinKey()
         && bytes < settings.appendBytes()
         && records.size() < MAX_RECORDS) {
-      for (R record : unwritten.poll().get()) {
+      Unwritten<R> next = unwritten.poll();
+      deciding = next.cause();
+      for (R record : next.records().get()) {
+        causes.put(record, deciding);
         records.add(record);
         bytes += record.estimatedBytes();
       }
+      deciding = NO_REQUEST;
       written++;
     }
     if (!records.isEmpty()) {

@@ -189,6 +189,13 @@ public final class CoordinatorCalls {
     effects.add(new CoordinatorRuntimeEffect.Report(warning, format.formatted(values)));
   }
 
+  /**
+   * @param topic the log of the coordinator or the standby
+   */
+  public void fault(String topic, RuntimeException cause) {
+    effects.add(new CoordinatorRuntimeEffect.Fault(topic, cause));
+  }
+
   boolean isIdle() {
     return calls.isEmpty();
   }

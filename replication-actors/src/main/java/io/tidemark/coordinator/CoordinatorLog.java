@@ -34,6 +34,11 @@ public interface CoordinatorLog<R> {
    */
   <T extends Response> void ask(Request<T> request, Consumer<T> answer);
 
+  /** Marks later work as a part of the current request, which then fails if the work throws. */
+  default Runnable ofThisRequest(Runnable work) {
+    return work;
+  }
+
   /** Logs a warning for the operator. */
   void warn(String message);
 

@@ -7,6 +7,7 @@ import io.tidemark.coordinator.Coordinator.StoredRecord;
 import io.tidemark.memory.MemoryBudget;
 import io.tidemark.memory.MemoryUse;
 import io.tidemark.protocol.DeleteRecordsRequest;
+import io.tidemark.protocol.Faults;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsRequest;
@@ -23,13 +24,13 @@ import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.record.RecordBatches;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Connects a {@link Coordinator} with the replica that stores its log. That replica is the leader
@@ -45,6 +46,9 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
   private static final long RETRY_NANOS = 100_000_000;
   private static final long UNREADABLE_RETRY_NANOS = 5_000_000_000L;
 
+  /** After an exception that no request has caused, and that may thus come again. */
+  private static final long FAULT_PAUSE_NANOS = 1_000_000_000;
+
   private final PartitionId id;
   private final CoordinatorCalls calls;
   private final CoordinatorKind<Q, A, R> kind;
@@ -57,6 +61,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
   private long readAgainAt = Long.MAX_VALUE;
   private boolean unreadable;
   private boolean stopped;
+  private long restartAt = Long.MIN_VALUE;
 
   CoordinatorPartition(
       PartitionId id, int epoch, CoordinatorKind<Q, A, R> kind, CoordinatorCalls calls) {
@@ -80,18 +85,18 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
 
   void nodesFenced(List<NodeTag> nodes) {
     if (!nodes.isEmpty()) {
-      perform(core.nodesFenced(nodes));
+      run(() -> core.nodesFenced(nodes));
     }
   }
 
   void start(MemoryBudget memory) {
     core.countIn(memory.open(MemoryUse.COORDINATORS, kind.topic()));
     restoreChanged();
-    perform(core.start());
+    run(() -> core.start());
   }
 
-  boolean isStopped() {
-    return stopped;
+  boolean isDueForRestart() {
+    return stopped && calls.now >= restartAt;
   }
 
   void stop() {
@@ -100,13 +105,13 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
   }
 
   void topicsChanged(Map<String, TopicPartitions> topics) {
-    perform(core.topicsChanged(topics));
+    run(() -> core.topicsChanged(topics));
   }
 
   void asked(Q request, Consumer<A> answer) {
     long token = nextToken++;
     asks.put(token, answer);
-    perform(core.on(token, request, calls.now));
+    run(() -> core.on(token, request, calls.now));
   }
 
   void timePassed() {
@@ -114,14 +119,14 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
       readAgainAt = Long.MAX_VALUE;
       read(readFrom);
     }
-    perform(core.timePassed(calls.now, kind.believes(calls.time) ? calls.time.earliestMs() : -1));
+    run(() -> core.timePassed(calls.now, kind.believes(calls.time) ? calls.time.earliestMs() : -1));
   }
 
   private void produced(ProduceResponse response, Deque<byte[]> rest, long firstOffset) {
     if (response.error() == ErrorCode.NONE) {
       long first = firstOffset < 0 ? response.baseOffset() : firstOffset;
       if (rest.isEmpty()) {
-        perform(core.appended(first));
+        run(() -> core.appended(first));
       } else {
         append(rest, first);
       }
@@ -207,7 +212,8 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
       return;
     }
     unreadable = false;
-    perform(core.read(records, next, calls.now));
+    long end = next;
+    run(() -> core.read(records, end, calls.now));
   }
 
   private StoredRecord<R> stored(Record record, int batchEpoch) {
@@ -219,10 +225,37 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
     return new StoredRecord<>(record.offset(), batchEpoch, kind.decode(bytes));
   }
 
+  private void run(Supplier<List<CoordinatorEffect<A, R>>> input) {
+    try {
+      perform(input.get());
+    } catch (RuntimeException e) {
+      failed(e);
+    }
+  }
+
+  /**
+   * The shard may be half changed, so nothing more of it is written, and the next one loads the
+   * log. The request that has caused the exception fails, and all others are retried.
+   */
+  private void failed(RuntimeException cause) {
+    calls.fault(kind.topic(), cause);
+    stopped = true;
+    core.stop();
+    Consumer<A> culprit = asks.remove(core.failedToken());
+    if (culprit == null) {
+      restartAt = calls.now + FAULT_PAUSE_NANOS;
+    } else {
+      culprit.accept(kind.refused(Faults.ERROR, Faults.reasonOf(cause)));
+    }
+    A retry = kind.refused(ErrorCode.NOT_COORDINATOR, "the coordinator restarts; try again");
+    asks.values().forEach(it -> it.accept(retry));
+    asks.clear();
+  }
+
   private void perform(List<CoordinatorEffect<A, R>> effects) {
     for (CoordinatorEffect<A, R> effect : effects) {
       if (effect instanceof CoordinatorEffect.Append<A, R> append) {
-        append(new ArrayDeque<>(append.records().stream().map(kind::encode).toList()), -1);
+        append(core.encode(append.records(), kind), -1);
       } else if (effect instanceof CoordinatorEffect.Read<A, R> read) {
         read(read.offset());
       } else if (effect instanceof CoordinatorEffect.Reply<A, R> reply) {
@@ -230,7 +263,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
       } else if (effect instanceof CoordinatorEffect.DeleteBefore<A, R> delete) {
         ask(new DeleteRecordsRequest(id, core.epoch(), delete.offset()), deleted -> {});
       } else if (effect instanceof CoordinatorEffect.Ask<A, R> ask) {
-        calls.ask(ask.request(), response -> perform(core.answered(ask.requestId(), response)));
+        calls.ask(ask.request(), response -> run(() -> core.answered(ask.requestId(), response)));
       } else if (effect instanceof CoordinatorEffect.Warn<A, R> warn) {
         calls.report(true, "%s", warn.message());
       } else {

@@ -28,6 +28,9 @@ public sealed interface CoordinatorRuntimeEffect {
   record LimitCompaction(PartitionId partition, long offset, long noLagBytes)
       implements CoordinatorRuntimeEffect {}
 
+  /** A decision has thrown this exception. The core goes on. */
+  record Fault(String decider, RuntimeException cause) implements CoordinatorRuntimeEffect {}
+
   /** A line for the log. */
   record Report(boolean warning, String message) implements CoordinatorRuntimeEffect {}
 }

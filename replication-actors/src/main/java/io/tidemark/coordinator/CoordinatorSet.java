@@ -114,7 +114,7 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
    */
   void timePassed() {
     for (CoordinatorPartition<Q, A, R> replica : List.copyOf(led.values())) {
-      if (replica.isStopped()) {
+      if (replica.isDueForRestart()) {
         // No warning, because an orderly stop also causes this by failing a write in flight.
         calls.report(
             false,

@@ -44,6 +44,7 @@ final class AppliedLog implements StateHost {
   final RuntimeRecords runtime = new RuntimeRecords();
   final ReplicatedState state;
   final MemoryAccount sessionMemory;
+  final GuardedCalls guarded;
   private final PartitionId partition;
   private final CoordinatorCalls calls;
   private final boolean isReload;
@@ -89,6 +90,7 @@ final class AppliedLog implements StateHost {
     runtime.uncleanEpoch = calls.image.partition(partition).uncleanEpoch();
     imageChanged();
     this.state = create.apply(this);
+    this.guarded = new GuardedCalls(state, this::fault);
     ByteBuffer checkpoint = state.restored();
     if (checkpoint != null) {
       applied = runtime.restore(checkpoint);
@@ -272,6 +274,15 @@ final class AppliedLog implements StateHost {
   @Override
   public <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer) {
     calls.askLog(request, whileInUse(answer));
+  }
+
+  @Override
+  public void runQuery(Consumer<ByteBuffer> answer, Consumer<Consumer<ByteBuffer>> step) {
+    guarded.runQuery(answer, step);
+  }
+
+  void fault(RuntimeException cause) {
+    calls.fault(calls.image.nameOf(partition), cause);
   }
 
   @Override

@@ -74,6 +74,9 @@ final class RecordGroups implements StateLog {
 
   @Override
   public long append(ByteBuffer key, ByteBuffer value, List<Header> headers, Object attachment) {
+    if (!key.hasRemaining()) {
+      throw new IllegalArgumentException("no replica can apply a record with an empty key");
+    }
     open.add(new Entry(new Record(nextOffset, timestamp(), key, value, headers), attachment));
     openBytes +=
         RecordBatchBuilder.bytesOfOne(key, value, headers)

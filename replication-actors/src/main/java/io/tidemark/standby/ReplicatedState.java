@@ -1,5 +1,6 @@
 package io.tidemark.standby;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.record.Record;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
@@ -10,8 +11,9 @@ import java.util.function.Consumer;
  * calls all methods. The state has no clock and no I/O of its own.
  *
  * <p>It keeps what is committed apart from what the leader has only appended. Queries see the
- * first, and commands both (M2). If a method throws, the replica loads a new state from its log.
- * Buffers are views of larger ones: copy what you keep.
+ * first, and commands both (M2). If a command or a query throws, only that call fails, so neither
+ * may change what is committed. If another method throws, the replica loads a new state from its
+ * log. Buffers are views of larger ones: copy what you keep.
  */
 public interface ReplicatedState {
   /**
@@ -49,6 +51,9 @@ public interface ReplicatedState {
    *     later commands wait
    */
   ByteBuffer command(ByteBuffer command);
+
+  /** The reply to a command or a query that the runtime fails. That call has changed nothing. */
+  ByteBuffer refusal(ErrorCode error, String reason);
 
   /** Announces a command that waits behind another one, so that both can load at the same time. */
   default void prefetch(ByteBuffer command) {}

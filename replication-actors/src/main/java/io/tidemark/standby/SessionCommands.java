@@ -156,7 +156,7 @@ final class SessionCommands {
       asked
           .commands
           .subList(asked.replies.size(), asked.commands.size())
-          .forEach(command -> applied.state.prefetch(command.duplicate()));
+          .forEach(command -> applied.guarded.prefetch(command));
     }
     if (asked.needsEarlyAnswer(now)) {
       answer(asked);
@@ -205,7 +205,13 @@ final class SessionCommands {
       }
       // The empty reply is stored like any other, so no copy of the command can run later (M22).
       ByteBuffer reply =
-          asked.isTooLate(i, now) ? Parts.NONE : applied.state.command(commands.get(i).duplicate());
+          asked.isTooLate(i, now)
+              ? Parts.NONE
+              : applied.guarded.command(
+                  asked.request.session(),
+                  asked.request.first() + i,
+                  commands.get(i),
+                  this::requireRoom);
       if (reply == null) {
         break;
       }
@@ -213,6 +219,14 @@ final class SessionCommands {
       room -= Parts.bytesOf(reply);
     }
     return replies;
+  }
+
+  /** The log would refuse the batch again and again, with the commands of others in it. */
+  private void requireRoom(int replyBytes) {
+    int bytes = log.openBytes() + replyBytes;
+    if (bytes > applied.maxBytes() / 3 * 4) {
+      throw new IllegalStateException("a command's " + bytes + " bytes fit into no batch");
+    }
   }
 
   private Session write(Session before, long id, Session.Replies added) {

@@ -98,7 +98,7 @@ final class StandbyLeader {
     }
     long token = nextToken++;
     asks.put(token, answer);
-    perform(core.on(token, request, calls.now));
+    decide(() -> perform(core.on(token, request, calls.now)));
   }
 
   /** Ends the handling of an input: appends what the state has added during it. */
@@ -113,7 +113,7 @@ final class StandbyLeader {
     }
     if (isActive()) {
       if (applied.takeWakeUp()) {
-        sessions.resume();
+        decide(sessions::resume);
       }
       log.endGroup();
     }
@@ -128,7 +128,7 @@ final class StandbyLeader {
     }
     log.endGroup();
     sessions.timePassed();
-    sessions.resume();
+    decide(sessions::resume);
     int lowest = applied.state.version();
     for (int replica : replicas) {
       Reported reported = versions.get(replica);
@@ -141,6 +141,16 @@ final class StandbyLeader {
       writtenVersion = lowest;
       ByteBuffer value = ByteBuffer.allocate(Integer.BYTES).putInt(0, lowest);
       log.append(RuntimeRecords.VERSION_KEY, value, List.of(), null);
+    }
+  }
+
+  /** For work that runs commands. A stopped leader appends nothing; see {@link GuardedCalls}. */
+  private void decide(Runnable commands) {
+    try {
+      commands.run();
+    } catch (RuntimeException e) {
+      applied.fault(e);
+      stop();
     }
   }
 

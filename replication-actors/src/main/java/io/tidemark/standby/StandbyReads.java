@@ -161,8 +161,7 @@ final class StandbyReads {
         || read.queries.size() != 1) {
       query(read);
     } else if (open.contains(read)) {
-      read.endWatch =
-          log.state.watch(read.queries.get(0).duplicate(), position, () -> changed.add(read));
+      read.endWatch = log.guarded.watch(read.queries.get(0), position, () -> changed.add(read));
     }
   }
 
@@ -183,9 +182,9 @@ final class StandbyReads {
               || turn.now() >= until)) {
         answered(read, index, null);
       } else if (read.request.kind() == Kind.PEER) {
-        log.state.askedByPeer(read.queries.get(i).duplicate(), it -> answered(read, index, it));
+        log.guarded.askedByPeer(read.queries.get(i), it -> answered(read, index, it));
       } else {
-        log.state.query(read.queries.get(i).duplicate(), it -> answered(read, index, it));
+        log.guarded.query(read.queries.get(i), it -> answered(read, index, it));
       }
     }
   }

@@ -40,6 +40,14 @@ public interface StateHost {
    */
   <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer);
 
+  /**
+   * Runs a step of a query, such as the one after {@link #askLog}. An exception fails only that
+   * query.
+   *
+   * @param step gets the consumer of its answer
+   */
+  void runQuery(Consumer<ByteBuffer> answer, Consumer<Consumer<ByteBuffer>> step);
+
   /** The brokers with the partition's other replicas. */
   List<Integer> peers();
 

@@ -44,6 +44,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** A controller with its log; everything commits at once unless {@link #holdCommits} was called. */
@@ -62,6 +63,10 @@ public final class ControllerFixture {
   private final Map<Integer, LogEndReported> logEnds = new HashMap<>();
   final ControllerCore core;
   Function<MetadataImage, MovePlan> planner = Planner::plan;
+  Consumer<RuntimeException> onFault =
+      cause -> {
+        throw cause;
+      };
   private long topics;
   public MetadataImage image;
   long now = 100 * SECOND;
@@ -150,6 +155,8 @@ public final class ControllerFixture {
         }
       } else if (effect instanceof Warn warning) {
         warnings.add(warning.message());
+      } else if (effect instanceof ControllerEffect.Fault fault) {
+        onFault.accept(fault.cause());
       }
     }
     if (commits && !(input instanceof Committed)) {

@@ -16,6 +16,7 @@ import io.tidemark.coordinator.group.GroupSettings;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.TopicConfig;
 import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.Faults;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.MetadataRecord;
@@ -30,6 +31,8 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The runtime with a third kind beside those of a broker. */
 class CoordinatorRuntimeTest {
@@ -222,5 +225,25 @@ class CoordinatorRuntimeTest {
     assertThrows(
         IllegalArgumentException.class,
         () -> new CoordinatorRuntime(SELF, List.of(new CounterKind(), new CounterKind()), 0));
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {CounterKind.THROWS, CounterKind.UNLOADABLE})
+  void a_bad_request_fails_alone_and_leaves_nothing_in_the_log(long amount) {
+    List<ErrorCode> ofBad = new ArrayList<>();
+    lead(1);
+    ask(new Add(5));
+    ask(new Add(0));
+
+    effects.addAll(runtime.asked(new Add(amount), it -> ofBad.add(it.error())));
+    runReplica();
+    effects.addAll(runtime.timePassed());
+    runReplica();
+    add(2);
+
+    assertEquals(List.of(Faults.ERROR), ofBad);
+    assertEquals(
+        List.of(new Sum(ErrorCode.NOT_COORDINATOR, -1), new Sum(ErrorCode.NONE, 7)),
+        answers.subList(1, 3));
   }
 }

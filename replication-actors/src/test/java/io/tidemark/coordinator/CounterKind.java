@@ -21,6 +21,12 @@ final class CounterKind
     implements CoordinatorKind<CounterKind.Add, CounterKind.Sum, CounterKind.Stored> {
   static final String TOPIC = "counters";
 
+  /** An amount whose decision throws, after it has changed the state. */
+  static final long THROWS = 666;
+
+  /** A record with at least this sum cannot be loaded. */
+  static final long UNLOADABLE = 1_000;
+
   record Add(long amount) implements Request<Sum> {
     @Override
     public Sum refused(ErrorCode error, String reason) {
@@ -65,6 +71,9 @@ final class CounterKind
 
     @Override
     public void load(Stored record) {
+      if (record.sum() >= UNLOADABLE) {
+        throw new IllegalStateException("a bug");
+      }
       sum = record.sum() < 0 ? sum : record.sum();
     }
 
@@ -74,7 +83,11 @@ final class CounterKind
     @Override
     public void on(Add request, Consumer<Sum> answer, long now) {
       sum += request.amount();
-      log.append(() -> new Stored(epoch, sum));
+      Stored changed = new Stored(epoch, sum);
+      log.append(() -> changed);
+      if (request.amount() == THROWS) {
+        throw new IllegalStateException("a bug");
+      }
       answer.accept(new Sum(ErrorCode.NONE, sum));
     }
 

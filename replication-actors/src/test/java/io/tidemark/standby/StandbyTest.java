@@ -64,6 +64,11 @@ class StandbyTest {
     }
 
     @Override
+    public ByteBuffer refusal(ErrorCode error, String reason) {
+      throw new UnsupportedOperationException("no call fails");
+    }
+
+    @Override
     public void query(ByteBuffer query, Consumer<ByteBuffer> answer) {
       slowQueries.add(() -> answer.accept(query));
     }

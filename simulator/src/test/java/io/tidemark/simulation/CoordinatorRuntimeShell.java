@@ -111,6 +111,8 @@ final class CoordinatorRuntimeShell {
         }
       } else if (effect instanceof CoordinatorRuntimeEffect.AskController ask) {
         broker.ask(ask.request(), response -> answerLater(ask.requestId(), response));
+      } else if (effect instanceof CoordinatorRuntimeEffect.Fault fault) {
+        throw fault.cause();
       } else if (effect instanceof CoordinatorRuntimeEffect.Report report) {
         sim.coverage.count(core instanceof Standby ? "standby-warned" : "coordinator-restarted");
         if (sim.trace.isLive()) {

@@ -322,6 +322,11 @@ final class MachineMutants {
     }
 
     @Override
+    public ByteBuffer refusal(ErrorCode error, String reason) {
+      return state.refusal(error, reason);
+    }
+
+    @Override
     public void apply(Record record, Object attachment) {
       uncommitted.poll();
       state.apply(record, attachment);

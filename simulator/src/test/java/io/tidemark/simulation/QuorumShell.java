@@ -220,6 +220,11 @@ final class QuorumShell implements ControllerPort, MemberDirectory {
   }
 
   @Override
+  public void fault(RuntimeException cause) {
+    throw cause;
+  }
+
+  @Override
   public void stop(String reason) {
     stopped = true;
   }

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  *
  * @param leaf the record to choose where a component has a sealed type
  */
-record ClientPortRequests(Mutation values, Class<?> leaf, ByteBuffer batches) {
+record ClientPortRequests(FieldValues values, Class<?> leaf, ByteBuffer batches) {
   /** The records that implement a sealed type, or the record itself. */
   static List<Class<?>> leavesOf(Class<?> type) {
     if (type == GroupRequest.OfPrincipal.class) {
@@ -76,6 +76,9 @@ record ClientPortRequests(Mutation values, Class<?> leaf, ByteBuffer batches) {
   }
 
   private Object value(Type generic, String path) {
+    if (!(generic instanceof Class<?> it && it.isPrimitive()) && values.isNull(path)) {
+      return null;
+    }
     if (generic instanceof ParameterizedType of) {
       Type[] arguments = of.getActualTypeArguments();
       if (of.getRawType() == Map.class) {
@@ -93,7 +96,7 @@ record ClientPortRequests(Mutation values, Class<?> leaf, ByteBuffer batches) {
     if (type == ByteBuffer.class) {
       return path.endsWith("batches") ? batches.duplicate() : ByteBuffer.allocate(1);
     } else if (type.isEnum()) {
-      return type.getEnumConstants()[type.getEnumConstants().length - 1];
+      return values.oneOf(List.of(type.getEnumConstants()));
     } else if (type.isSealed()) {
       return record(type.isAssignableFrom(leaf) ? leaf : leavesOf(type).get(0), path);
     } else if (type.isRecord()) {

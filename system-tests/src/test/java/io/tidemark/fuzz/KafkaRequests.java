@@ -16,7 +16,7 @@ import org.apache.kafka.common.protocol.types.Type;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /** Builds any request of Kafka's protocol from its schema. */
-record KafkaRequests(Mutation values, ByteBuffer batches) {
+record KafkaRequests(FieldValues values, ByteBuffer batches) {
   private static final String SUBSCRIPTION = "/protocols/metadata";
 
   byte[] frame(ApiKeys api, int version) {
@@ -46,6 +46,9 @@ record KafkaRequests(Mutation values, ByteBuffer batches) {
       return type.isNullable() && values.omits(path)
           ? null
           : values.list(path, () -> value(type.arrayElementType().orElseThrow(), path)).toArray();
+    }
+    if (type.isNullable() && values.isNull(path)) {
+      return null;
     }
     return switch (type.toString().replace("COMPACT_", "").replace("NULLABLE_", "")) {
       case "BOOLEAN" -> values.flag();

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
  * The values of one request. One list is long, and its entries have hostile keys. All other values
  * are plausible, so that the request gets as far as it can.
  */
-final class Mutation {
+final class Mutation implements FieldValues {
   /** The name of a topic, a group and a transactional id that exist. */
   static final String KNOWN = "known";
 
@@ -61,11 +61,13 @@ final class Mutation {
   }
 
   /** A list that may be null often means "all" then, which is the largest answer. */
-  boolean omits(String path) {
+  @Override
+  public boolean omits(String path) {
     return kind == Kind.REPEATED && !target.isEmpty() && !target.startsWith(path);
   }
 
-  <T> List<T> list(String path, Supplier<T> entry) {
+  @Override
+  public <T> List<T> list(String path, Supplier<T> entry) {
     lists.add(path);
     int count = 1;
     if (path.equals(target)) {
@@ -98,7 +100,8 @@ final class Mutation {
     return taken;
   }
 
-  String text(String path) {
+  @Override
+  public String text(String path) {
     int number = takeKey();
     if (number >= 0) {
       return kind == Kind.COLLIDING ? colliding(number) : Integer.toString(number, 36);
@@ -118,7 +121,8 @@ final class Mutation {
         .replace("1", "BB");
   }
 
-  int number(String path) {
+  @Override
+  public int number(String path) {
     int number = takeKey();
     if (number >= 0) {
       // The immutable sets of Java have two slots for each element.
@@ -132,7 +136,8 @@ final class Mutation {
     return names(path, "leaderepoch", "replicaid", "generationidormemberepoch") ? -1 : 0;
   }
 
-  long longNumber(String path) {
+  @Override
+  public long longNumber(String path) {
     int number = takeKey();
     return number < 0
         ? (names(path, "producerid") ? -1 : 0)
@@ -140,20 +145,23 @@ final class Mutation {
   }
 
   /** Kinds of resources and of operations. The most common one is the topic. */
-  byte code(String path) {
+  @Override
+  public byte code(String path) {
     return (byte) (names(path, "resourcetype") ? 2 : random.nextInt(2));
   }
 
-  boolean flag() {
+  @Override
+  public boolean flag() {
     return random.nextBoolean();
   }
 
-  UUID id() {
+  @Override
+  public UUID id() {
     int number = takeKey();
     return number < 0 ? topicId : new UUID(kind == Kind.COLLIDING ? number : 0, number);
   }
 
-  private static boolean names(String path, String... endings) {
+  static boolean names(String path, String... endings) {
     String name = path.replace("_", "").toLowerCase(Locale.ROOT);
     return List.of(endings).stream().anyMatch(name::endsWith);
   }

@@ -32,7 +32,6 @@ import io.tidemark.wire.ReplicaMessage.Described;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -102,7 +101,7 @@ final class ClientRequests implements ClientService {
     if (request instanceof DescribeTopic it) {
       broker.describeTopic(caller, it.topic(), found -> answer.accept(withClientPorts(found)));
     } else if (request instanceof ListTopics it) {
-      String after = Objects.requireNonNull(it.after(), "after");
+
       // The error says whether the broker's metadata is current.
       broker.describeTopic(
           caller,
@@ -111,17 +110,17 @@ final class ClientRequests implements ClientService {
               answer.accept(
                   new TopicsListed(
                       broker.image().backups().isClosed() ? ErrorCode.RESTORING : found.error(),
-                      topics(caller, after))));
+                      topics(caller, it.after()))));
     } else if (request instanceof DescribeReplica it) {
-      describe(caller, Objects.requireNonNull(it.partition(), "partition"), answer);
+      describe(caller, it.partition(), answer);
     } else if (request instanceof AskController it) {
       control(
           caller,
-          Objects.requireNonNull(it.request(), "request"),
+          it.request(),
           bytes,
           response -> answer.accept(new ControllerAnswered(it.requestId(), response)));
     } else if (request instanceof AskGroup it) {
-      Objects.requireNonNull(it.request().groupId(), "groupId");
+
       CompletableFuture<GroupResponse> once = new CompletableFuture<>();
       once.thenAccept(
           response -> answer.accept(new GroupAnswered(it.requestId(), response.forNativeClient())));

@@ -172,6 +172,11 @@ public final class JournalState implements ReplicatedState {
     return run(command);
   }
 
+  @Override
+  public ByteBuffer refusal(ErrorCode error, String reason) {
+    return Result.failure(error, reason);
+  }
+
   private ByteBuffer run(JournalCommand command) {
     if (command instanceof Append append) {
       return append(append);

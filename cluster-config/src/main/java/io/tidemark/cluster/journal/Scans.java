@@ -119,7 +119,7 @@ final class Scans {
       fetch(
           range.start(),
           (int) Math.max(1, bytes),
-          it -> answer.accept(pageOf(scan, range.start(), limit, it)));
+          it -> host.runQuery(answer, to -> to.accept(pageOf(scan, range.start(), limit, it))));
     }
   }
 

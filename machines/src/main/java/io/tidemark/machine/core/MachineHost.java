@@ -186,6 +186,11 @@ public final class MachineHost<S> implements ReplicatedState {
   }
 
   @Override
+  public ByteBuffer refusal(ErrorCode error, String reason) {
+    return new CallFailure(error, reason).reply();
+  }
+
+  @Override
   public void prefetch(ByteBuffer command) {
     try {
       MachineCall call = decode(command);
@@ -310,7 +315,7 @@ public final class MachineHost<S> implements ReplicatedState {
       }
       MachineState<S> tip = store.find(call.id());
       if (tip == null) {
-        if (!store.load(call.id(), () -> query(bytes, answer))) {
+        if (!store.load(call.id(), () -> host.runQuery(answer, it -> query(bytes, it)))) {
           answer.accept(null);
         }
         return;

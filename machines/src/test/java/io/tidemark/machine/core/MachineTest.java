@@ -112,6 +112,10 @@ class MachineTest {
                   case "memory" -> MemoryBudget.unlimited().open((MemoryUse) it[0], "test");
                   case "partition" -> null;
                   case "warn" -> warnings.add((String) it[0]);
+                  case "runQuery" -> {
+                    ((Consumer<Object>) it[1]).accept(it[0]);
+                    yield null;
+                  }
                   case "offload" -> {
                     ((Consumer<Object>) it[1]).accept(((Supplier<?>) it[0]).get());
                     yield null;

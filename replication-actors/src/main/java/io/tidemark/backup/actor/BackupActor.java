@@ -12,8 +12,8 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
-import io.tidemark.backup.BackupCore;
 import io.tidemark.backup.BackupPort;
+import io.tidemark.backup.BackupRuns;
 import io.tidemark.backup.BackupSettings;
 import io.tidemark.catalog.Catalogs;
 import io.tidemark.clock.actor.ClusterClock;
@@ -24,6 +24,7 @@ import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.replica.actor.BackgroundLog;
+import io.tidemark.replica.actor.FaultLog;
 import io.tidemark.replica.actor.RemoteReplicas;
 import io.tidemark.supervision.BackgroundFailures;
 import io.tidemark.wire.ReplicaMessage;
@@ -34,7 +35,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** The actor around a {@link BackupCore}. It is a child of the active controller. */
+/** The actor around {@link BackupRuns}. It is a child of the active controller. */
 public final class BackupActor extends AbstractBehavior<BackupMessage> implements BackupPort {
 
   private static final Duration TICK = Duration.ofMillis(100);
@@ -59,8 +60,9 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
   private final long origin = System.nanoTime();
   private final BackgroundFailures failures = BackgroundFailures.get(getContext().getSystem());
   private final Set<String> failing = new HashSet<>();
+  private final FaultLog faults = new FaultLog(getContext());
+  private final BackupRuns core;
   private BackupMessage.Metadata metadata;
-  private BackupCore core;
 
   private BackupActor(
       ActorContext<BackupMessage> context,
@@ -72,6 +74,7 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
     this.setup = setup;
     this.timers = timers;
     this.controller = controller;
+    this.core = new BackupRuns(setup.settings(), this, this::fault);
     this.replies = context.messageAdapter(ReplicaMessage.Reply.class, Answered::new);
   }
 
@@ -89,7 +92,7 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
             it -> run(() -> core.answered(it.reply().requestId(), it.reply().response())))
         .onMessage(Callback.class, it -> run(it.action()))
         .onMessage(Tick.class, it -> run(() -> {}))
-        .onMessage(BackupMessage.Metadata.class, it -> run(() -> metadataChanged(it)))
+        .onMessage(BackupMessage.Metadata.class, it -> run(() -> metadata = it))
         .onMessage(
             BackupMessage.Asked.class,
             it -> run(() -> it.answer().accept(core.asked(it.request()))))
@@ -98,9 +101,9 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
         .build();
   }
 
-  private void metadataChanged(BackupMessage.Metadata newer) {
-    metadata = newer;
-    core = core == null ? new BackupCore(setup.settings(), this) : core;
+  private void fault(RuntimeException cause) {
+    failing.forEach(failures::clear);
+    faults.report("the backup", cause);
   }
 
   private Behavior<BackupMessage> run(Runnable input) {
@@ -139,19 +142,19 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
 
   @Override
   public void send(int broker, long requestId, ReplicaRequest<?> request) {
-    setup.replicas().ask(broker, new ReplicaMessage.Ask(requestId, request, replies));
+    setup.replicas().ask(broker, new ReplicaMessage.Ask(core.sentId(requestId), request, replies));
   }
 
   @Override
   public void decide(Decision decision, Consumer<ControllerResponse> answer) {
-    controller.tell(
-        new ControllerReplica.Decide(
-            self, decision, it -> self.tell(new Callback(() -> answer.accept(it)))));
+    controller.tell(new ControllerReplica.Decide(self, decision, inActor(answer)));
   }
 
   @Override
   public <T> void offload(
       Function<Catalogs, T> work, Consumer<T> done, Consumer<RuntimeException> failed) {
+    Consumer<T> onResult = inActor(done);
+    Consumer<RuntimeException> onFailure = inActor(failed);
     getContext()
         .getSystem()
         .dispatchers()
@@ -159,12 +162,16 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
         .execute(
             () -> {
               try {
-                T result = work.apply(setup.catalogs());
-                self.tell(new Callback(() -> done.accept(result)));
+                onResult.accept(work.apply(setup.catalogs()));
               } catch (RuntimeException e) {
-                self.tell(new Callback(() -> failed.accept(e)));
+                onFailure.accept(e);
               }
             });
+  }
+
+  private <T> Consumer<T> inActor(Consumer<T> callback) {
+    Consumer<T> bound = core.bound(callback);
+    return result -> self.tell(new Callback(() -> bound.accept(result)));
   }
 
   @Override

@@ -36,6 +36,7 @@ import io.tidemark.quorum.QuorumSettings;
 import io.tidemark.replica.PendingRequests;
 import io.tidemark.replica.actor.BackgroundLog;
 import io.tidemark.replica.actor.DeadlineTimer;
+import io.tidemark.replica.actor.FaultLog;
 import io.tidemark.replica.actor.FetchResponder;
 import io.tidemark.replica.actor.LogAccess;
 import io.tidemark.replica.actor.PartitionReplica;
@@ -125,6 +126,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
 
   private final Setup setup;
   private final BackgroundLog logger = new BackgroundLog(getContext());
+  private final FaultLog faults = new FaultLog(getContext());
   private final AtomicReference<MetadataImage> applied;
   private final QuorumCore quorum;
   private final ControllerReplicaCore core;
@@ -410,6 +412,11 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
     } else {
       logger.info(message);
     }
+  }
+
+  @Override
+  public void fault(RuntimeException cause) {
+    faults.report("the controller", cause);
   }
 
   @Override

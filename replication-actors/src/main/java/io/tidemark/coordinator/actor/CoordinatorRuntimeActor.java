@@ -21,6 +21,7 @@ import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;
 import io.tidemark.replica.ReplicaInput;
+import io.tidemark.replica.actor.FaultLog;
 import io.tidemark.replica.actor.RemoteReplicas;
 import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
@@ -78,6 +79,7 @@ public final class CoordinatorRuntimeActor
   private final TimerScheduler<Command> timers;
   private final Setup setup;
   private final CoordinatorCore core;
+  private final FaultLog faults = new FaultLog(getContext());
   private final ClusterClock clock = ClusterClock.get(getContext().getSystem());
 
   private final ActorRef<ReplicaMessage.Reply> replies;
@@ -212,6 +214,8 @@ public final class CoordinatorRuntimeActor
                       .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"))),
               (done, failure) ->
                   failure == null ? new Answered(offload.requestId(), done) : new Failed(failure));
+    } else if (effect instanceof CoordinatorRuntimeEffect.Fault fault) {
+      faults.report(fault.decider(), fault.cause());
     } else if (effect instanceof CoordinatorRuntimeEffect.Report report) {
       if (report.warning()) {
         getContext().getLog().warn(report.message());

@@ -42,7 +42,7 @@ public final class TransactionCoordinator
   private final TransactionStore store;
   private final Markers markers;
   private final TransactionRules rules;
-  private final Map<String, List<Call>> waiting = new TreeMap<>();
+  private final Map<String, List<Runnable>> waiting = new TreeMap<>();
 
   /** The next new producer ID; −1 until the controller has given one. */
   private long spareId = -1;
@@ -136,7 +136,9 @@ public final class TransactionCoordinator
                 ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
                 "the transaction coordinator waits for a producer id from the controller");
     if (response.error().isRetriable() && now < call.deadline()) {
-      waiting.computeIfAbsent(id, key -> new ArrayList<>()).add(call);
+      waiting
+          .computeIfAbsent(id, key -> new ArrayList<>())
+          .add(log.ofThisRequest(() -> decide(call)));
     } else {
       store.confirm();
       call.answer().accept(response);
@@ -178,9 +180,9 @@ public final class TransactionCoordinator
   }
 
   private void resume(String id) {
-    List<Call> calls = waiting.remove(id);
+    List<Runnable> calls = waiting.remove(id);
     if (calls != null) {
-      calls.forEach(this::decide);
+      calls.forEach(Runnable::run);
     }
   }
 

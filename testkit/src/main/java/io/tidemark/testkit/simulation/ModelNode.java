@@ -147,6 +147,8 @@ final class ModelNode {
       answerTo(own, offload.requestId()).accept(offload.work().get());
     } else if (effect instanceof CoordinatorRuntimeEffect.LimitCompaction limit) {
       log.compactionLimit = limit.offset();
+    } else if (effect instanceof CoordinatorRuntimeEffect.Fault fault) {
+      throw fault.cause();
     } else if (effect instanceof CoordinatorRuntimeEffect.Report report) {
       time.step(report::message);
     } else {

@@ -1,0 +1,54 @@
+package io.tidemark.security;
+
+import io.tidemark.protocol.MayBeNull;
+import java.lang.reflect.RecordComponent;
+import java.util.Iterator;
+import java.util.List;
+
+/** Finds the nulls in a request, so that no code behind the gate must expect one. */
+public final class MissingFields {
+  private static final ClassValue<RecordComponent[]> COMPONENTS =
+      new ClassValue<>() {
+        @Override
+        protected RecordComponent[] computeValue(Class<?> type) {
+          return type.isRecord() ? type.getRecordComponents() : new RecordComponent[0];
+        }
+      };
+
+  private MissingFields() {}
+
+  /** Returns the name of the first field that is null or lists a null; null if there is none. */
+  public static String firstIn(Object request) {
+    return find(request, "request");
+  }
+
+  private static String find(Object value, String name) {
+    if (value == null) {
+      return name;
+    }
+    String missing = null;
+    if (value instanceof List<?> list) {
+      for (Iterator<?> all = list.iterator(); missing == null && all.hasNext(); ) {
+        missing = find(all.next(), name);
+      }
+    }
+    for (RecordComponent each : COMPONENTS.get(value.getClass())) {
+      if (missing == null && !each.getType().isPrimitive()) {
+        Object part = read(each, value);
+        missing =
+            part == null && each.isAnnotationPresent(MayBeNull.class)
+                ? null
+                : find(part, each.getName());
+      }
+    }
+    return missing;
+  }
+
+  private static Object read(RecordComponent component, Object record) {
+    try {
+      return component.getAccessor().invoke(record);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("cannot read " + component, e);
+    }
+  }
+}

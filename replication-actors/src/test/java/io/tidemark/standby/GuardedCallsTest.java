@@ -1,0 +1,154 @@
+package io.tidemark.standby;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.clock.AgreedTime;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.coordinator.CoordinatorRuntimeEffect;
+import io.tidemark.coordinator.MemoryReplica;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.Parts;
+import io.tidemark.protocol.Response;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.SessionRequest.Kind;
+import io.tidemark.protocol.SessionResponse;
+import io.tidemark.record.Record;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class GuardedCallsTest {
+  private static final PartitionId PARTITION = new PartitionId(new UUID(1, 1), 0);
+
+  /** Stores each command as a key. Some words have a bug. */
+  private final class Words implements ReplicatedState {
+    private StateLog log;
+
+    @Override
+    public void apply(Record record, Object attachment) {
+      applied.add(text(record.key()));
+    }
+
+    @Override
+    public void lead(StateLog led) {
+      log = led;
+    }
+
+    @Override
+    public void stepDown() {
+      log = null;
+    }
+
+    @Override
+    public ByteBuffer command(ByteBuffer word) {
+      log.append(
+          word.slice(),
+          ByteBuffer.allocate(text(word).equals("huge") ? 2 << 20 : 0),
+          List.of(),
+          null);
+      return echo(word);
+    }
+
+    @Override
+    public void query(ByteBuffer word, Consumer<ByteBuffer> answer) {
+      answer.accept(echo(word));
+    }
+
+    private ByteBuffer echo(ByteBuffer word) {
+      if (text(word).equals("bug")) {
+        throw new IllegalStateException("a bug");
+      }
+      return word;
+    }
+
+    @Override
+    public ByteBuffer refusal(ErrorCode error, String reason) {
+      return UTF_8.encode("refused");
+    }
+  }
+
+  private final List<String> applied = new ArrayList<>();
+  private final MemoryReplica replica = new MemoryReplica();
+  private final Standby standby =
+      new Standby(
+          new Standby.Setup(
+              1,
+              PARTITION,
+              host -> new Words(),
+              status -> {},
+              SessionRequest.SESSION_TIMEOUT_NANOS),
+          0);
+  private final List<CoordinatorRuntimeEffect> effects = new ArrayList<>();
+  private final long session;
+  private long now;
+  private int faults;
+
+  GuardedCallsTest() {
+    var state = new PartitionState(List.of(1), List.of(1), List.of(), 1, 1, 1, false);
+    effects.addAll(
+        standby.imageChanged(
+            MetadataImage.EMPTY
+                .apply(
+                    0, new MetadataRecord.TopicCreated("__journal", PARTITION.topicId(), Map.of()))
+                .apply(1, new MetadataRecord.PartitionChanged(PARTITION, state))));
+    session = call(Kind.OPEN).position();
+  }
+
+  private static String text(ByteBuffer bytes) {
+    return UTF_8.decode(bytes.duplicate()).toString();
+  }
+
+  private void step() {
+    now += 1_000_000;
+    effects.addAll(standby.at(now, AgreedTime.exactly(0)).timePassed());
+    for (int left = effects.size(); left > 0; left--) {
+      CoordinatorRuntimeEffect effect = effects.remove(0);
+      faults += effect instanceof CoordinatorRuntimeEffect.Fault ? 1 : 0;
+      if (effect instanceof CoordinatorRuntimeEffect.Send it) {
+        effects.addAll(standby.answered(it.requestId(), replica.answer(it.request())));
+      }
+    }
+  }
+
+  /** Retries as a client does. */
+  private SessionResponse call(Kind kind, String... words) {
+    List<Response> answers = new ArrayList<>();
+    for (int i = 0; i < 100 && answers.isEmpty(); i++) {
+      ByteBuffer calls = Parts.join(Stream.of(words).map(UTF_8::encode).toList());
+      effects.addAll(
+          standby.asked(
+              new SessionRequest(PARTITION, kind, session, 0, 0, 0, calls), answers::add));
+      step();
+      answers.removeIf(it -> it.error().isRetriable());
+    }
+    return (SessionResponse) answers.get(0);
+  }
+
+  private List<String> replies(Kind kind, String... words) {
+    return Parts.split(call(kind, words).replies()).stream().map(GuardedCallsTest::text).toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"bug", "huge", ""})
+  void a_bad_command_fails_alone_and_leaves_no_record(String bad) {
+    assertEquals(List.of("a", "refused", "b"), replies(Kind.COMMANDS, "a", bad, "b"));
+    assertEquals(List.of("a", "b"), applied);
+    assertEquals(1, faults);
+  }
+
+  @Test
+  void a_query_that_throws_fails_alone() {
+    assertEquals(List.of("a", "refused", "b"), replies(Kind.READ_LOCAL, "a", "bug", "b"));
+  }
+}

@@ -1,0 +1,256 @@
+package io.tidemark.fuzz;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.broker.CoordinatorKinds;
+import io.tidemark.clock.AgreedTime;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.QuorumDescription;
+import io.tidemark.controller.ControllerCore;
+import io.tidemark.controller.ControllerEffect;
+import io.tidemark.controller.ControllerInput;
+import io.tidemark.controller.ControllerSettings;
+import io.tidemark.coordinator.CoordinatorRuntime;
+import io.tidemark.coordinator.CoordinatorRuntimeEffect;
+import io.tidemark.coordinator.group.GroupSettings;
+import io.tidemark.metadata.MetadataFeed;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.MetadataSnapshot;
+import io.tidemark.protocol.Access;
+import io.tidemark.protocol.ClockReading;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.CoordinatorRequest;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.Hosting;
+import io.tidemark.protocol.ListOffsetsRequest;
+import io.tidemark.protocol.ListOffsetsResponse;
+import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
+import io.tidemark.protocol.RestoreOrder;
+import io.tidemark.protocol.Retention;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.protocol.TransactionRequest;
+import io.tidemark.security.MissingFields;
+import io.tidemark.version.Build;
+import io.tidemark.version.FeatureLevel;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Random requests to the cores of the controller and the coordinators. The runtimes would survive
+ * an exception, but each one is a missing check, so it fails this test.
+ */
+class RandomDecisionsTest {
+  private static final int REQUESTS = Integer.getInteger("tidemark.fuzz.requests", 4_000);
+
+  /** The quorum and the backups decide these; {@link RandomAdministrationTest} sends them. */
+  private static final Set<Class<?>> OF_OTHERS =
+      Set.of(
+          ControllerRequest.DescribeQuorum.class,
+          ControllerRequest.AddVoter.class,
+          ControllerRequest.RemoveVoter.class,
+          ControllerRequest.RunBackupTask.class);
+
+  private final Random random = new Random(RandomFields.seed());
+  private final ControllerCore controller = new ControllerCore(ControllerSettings.DEFAULT);
+  private final CoordinatorRuntime coordinators =
+      new CoordinatorRuntime(1, CoordinatorKinds.all(GroupSettings.DEFAULT), 0);
+  private final Deque<CoordinatorRuntimeEffect> effects = new ArrayDeque<>();
+  private final Map<PartitionId, ByteBuffer> firstBatches = new HashMap<>();
+  private final List<Response> answers = new ArrayList<>();
+
+  /** As another node reads it from the log. */
+  private MetadataImage image =
+      MetadataImage.EMPTY.apply(
+          0, new MetadataRecord.FeatureLevelSet(FeatureLevel.of(Build.CURRENT.maxLevel())));
+
+  private long now;
+
+  private void start(int brokers) {
+    control(new ControllerInput.Activated(1, image, image.nextOffset()));
+    for (int id = 1; id <= brokers; id++) {
+      UUID own = new UUID(id, id);
+      ask(
+          new ControllerRequest.RegisterBroker(
+              id,
+              own,
+              own,
+              null,
+              "host:" + id,
+              0,
+              "",
+              2 << 20,
+              true,
+              List.of(),
+              "",
+              0,
+              false,
+              image.nextOffset(),
+              "",
+              1,
+              Build.CURRENT.maxLevel(),
+              RestoreOrder.NONE));
+    }
+    beat();
+    for (String name : List.of(TopicName.GROUPS, TopicName.TRANSACTIONS)) {
+      ask(new ControllerRequest.CreateInternalTopic(name, newId(), 1, brokers));
+    }
+    for (String name : List.of(TopicName.JOURNAL, TopicName.LOCKS)) {
+      ask(
+          new ControllerRequest.HostState(
+              new ControllerRequest.CreateTopic(newId(), name, 2, brokers, Map.of()),
+              new Hosting.Host(1, new UUID(1, 1), Retention.NONE)));
+    }
+    ask(new ControllerRequest.CreateTopic(newId(), "plain", 4, brokers, Map.of()));
+    assertEquals(5, image.topicsByName().size());
+  }
+
+  private UUID newId() {
+    return new UUID(random.nextLong(), random.nextLong());
+  }
+
+  private void beat() {
+    image
+        .brokers()
+        .forEach(
+            (id, it) ->
+                ask(
+                    new ControllerRequest.Heartbeat(
+                        id, it.epoch(), image.nextOffset(), false, List.of(), ClockReading.NONE)));
+  }
+
+  private Response ask(ControllerRequest request) {
+    control(new ControllerInput.Requested(0, request));
+    control(new ControllerInput.Committed(image.nextOffset()));
+    return answers.remove(answers.size() - 1);
+  }
+
+  private void control(ControllerInput input) {
+    for (ControllerEffect effect : controller.on(input, now)) {
+      if (effect instanceof ControllerEffect.Append append) {
+        ByteBuffer batch =
+            MetadataFeed.batchOf(append.records(), 0).putLong(0, append.baseOffset());
+        image = MetadataFeed.change(image, batch, Long.MAX_VALUE).after();
+      } else if (effect instanceof ControllerEffect.Reply reply) {
+        answers.add(reply.response());
+      } else if (effect instanceof ControllerEffect.Fault fault) {
+        throw new AssertionError("%.1000s".formatted(input), fault.cause());
+      }
+    }
+  }
+
+  /** Only those that the gate lets pass. */
+  private <T> Stream<T> requests(Class<T> type) {
+    List<Class<?>> leaves = ClientPortRequests.leavesOf(type);
+    return Stream.generate(() -> build(leaves.get(random.nextInt(leaves.size()))))
+        .filter(it -> MissingFields.firstIn(it) == null)
+        .map(type::cast);
+  }
+
+  private Object build(Class<?> leaf) {
+    try {
+      return new ClientPortRequests(new RandomFields(random, image), leaf, null).record(leaf, "");
+    } catch (IllegalArgumentException byConstructor) {
+      return null;
+    }
+  }
+
+  private void assertManySucceeded() {
+    long done = answers.stream().filter(it -> it.error() == ErrorCode.NONE).count();
+    assertTrue(done > REQUESTS / 10, done + " requests have succeeded");
+  }
+
+  @Test
+  void the_controller_decides_each_request_and_other_nodes_can_apply_the_result() {
+    start(3);
+
+    requests(ControllerRequest.class)
+        .filter(
+            it -> !OF_OTHERS.contains(it.getClass()) && !it.access().equals(Access.CLUSTER_ACTION))
+        .limit(REQUESTS)
+        .forEach(
+            request -> {
+              answers.add(ask(request));
+              now += 20_000_000;
+              if (answers.size() % 20 == 0) {
+                beat();
+                control(new ControllerInput.Tick());
+                control(
+                    new ControllerInput.Heal(
+                        List.of(),
+                        new QuorumDescription(1, 1, image.nextOffset(), List.of(), List.of()),
+                        List.of()));
+              }
+            });
+
+    assertManySucceeded();
+    assertEquals(
+        image.topicsByName(),
+        MetadataSnapshot.load(MetadataSnapshot.of(image), image.nextOffset()).topicsByName());
+  }
+
+  @Test
+  void the_coordinators_decide_each_request() {
+    start(1);
+    effects.addAll(coordinators.imageChanged(image));
+    PartitionId log = image.partitionsOf(TopicName.TRANSACTIONS).get(0);
+    Iterator<GroupRequest> groups = requests(GroupRequest.class).iterator();
+    Iterator<TransactionRequest> transactions = requests(TransactionRequest.class).iterator();
+
+    for (int i = 0; i < REQUESTS; i++) {
+      Request<?> request =
+          i % 4 == 0 ? new CoordinatorRequest(log, transactions.next()) : groups.next();
+      now += 20_000_000;
+      effects.addAll(coordinators.at(now, AgreedTime.exactly(now / 1_000_000)).timePassed());
+      effects.addAll(coordinators.asked(request, answers::add));
+      while (!effects.isEmpty() && random.nextInt(20) > 0) {
+        perform(effects.remove());
+      }
+    }
+
+    assertManySucceeded();
+  }
+
+  private void perform(CoordinatorRuntimeEffect effect) {
+    if (effect instanceof CoordinatorRuntimeEffect.Send it) {
+      effects.addAll(coordinators.answered(it.requestId(), answerOfLog(it.request())));
+    } else if (effect instanceof CoordinatorRuntimeEffect.AskController it) {
+      effects.addAll(coordinators.answered(it.requestId(), ask(it.request())));
+    } else if (effect instanceof CoordinatorRuntimeEffect.Fault fault) {
+      throw fault.cause();
+    }
+  }
+
+  /** A log that keeps only its first batch. The runtime itself loads each record on trial. */
+  private Response answerOfLog(ReplicaRequest<?> request) {
+    var leader = FetchResponse.CurrentLeader.UNKNOWN;
+    if (request instanceof ProduceRequest it) {
+      firstBatches.putIfAbsent(it.partition(), it.batches());
+      return new ProduceResponse(ErrorCode.NONE, 0, 0, leader, "");
+    } else if (request instanceof FetchRequest) {
+      return FetchResponse.of(1, 0, 1, 0).withRecords(firstBatches.get(request.partition()));
+    }
+    return request instanceof ListOffsetsRequest
+        ? ListOffsetsResponse.of(0, leader)
+        : request.refused(ErrorCode.REQUEST_TIMED_OUT, "");
+  }
+}
