@@ -134,6 +134,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private MemoryAccount memory;
 
   private long countAt = Long.MIN_VALUE;
+
   /** The token of the request whose work runs now. An exception leaves it set. */
   private long deciding = NO_REQUEST;
 
