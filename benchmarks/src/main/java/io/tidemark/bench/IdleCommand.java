@@ -1,10 +1,13 @@
 package io.tidemark.bench;
 
+import io.tidemark.testkit.processes.NodeProcesses;
+import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -21,6 +24,8 @@ final class IdleCommand implements Callable<Integer> {
   private static final int MAX_PARTITIONS = 5_000;
   private static final double MINUTE = 60;
   private static final double MIB = 1 << 20;
+  private static final int PAIRS = 5;
+  private static final List<String> JVM = List.of("-XX:-UseDynamicNumberOfCompilerThreads");
 
   @Mixin private ClusterOptions cluster;
   @Mixin private TimeOptions time;
@@ -31,6 +36,12 @@ final class IdleCommand implements Callable<Integer> {
       description = "With a replica on each node (default: ${DEFAULT-VALUE}).")
   private int partitions = 100;
 
+  @Option(
+      names = "--against-plain",
+      description =
+          "Compares five times with a cluster without Tidemark, not counting compilers. It needs Linux.")
+  private boolean againstPlain;
+
   @Override
   public Integer call() throws Exception {
     cluster.check();
@@ -40,12 +51,43 @@ final class IdleCommand implements Callable<Integer> {
     parameters.put("partitions", partitions);
     time.addTo(parameters);
     cluster.addTo(parameters);
-    return Runs.execute(cluster, parameters, List.of(), this::measure);
+    return Runs.execute(cluster, parameters, JVM, this::measure);
   }
 
   private Figures measure(BenchCluster bench) throws Exception {
     bench.createTopic(TOPIC, partitions);
-    return measureIdle(bench, time, new Figures());
+    return againstPlain ? compare(bench) : measureIdle(bench, time, new Figures());
+  }
+
+  /** Both clusters run at the same time, so they meet the same machine. */
+  private Figures compare(BenchCluster bench) throws Exception {
+    List<String> jvm = Stream.concat(JVM.stream(), cluster.nodeOptions().stream()).toList();
+    Figures figures = new Figures();
+    double[] ratios = new double[PAIRS];
+    try (NodeProcesses plain =
+        PlainAkka.start(bench.nodes().directoryOf(1).resolveSibling("plain"), jvm)) {
+      bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.warmup()));
+      for (int pair = 1; pair <= PAIRS; pair++) {
+        double ours = secondsOf(bench.nodes());
+        double theirs = secondsOf(plain);
+        bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.seconds()));
+        ours = (secondsOf(bench.nodes()) - ours) * MINUTE / time.seconds();
+        theirs = (secondsOf(plain) - theirs) * MINUTE / time.seconds();
+        ratios[pair - 1] = ours / theirs;
+        figures
+            .add("tidemark" + pair, "CPU seconds a minute of a node, pair " + pair, ours, 2)
+            .add("plain" + pair, "the same without Tidemark", theirs, 2);
+      }
+    }
+    return figures.add("ratio", "median ratio", Window.median(ratios), 2);
+  }
+
+  private static double secondsOf(NodeProcesses nodes) throws IOException {
+    double seconds = 0;
+    for (int id : BenchCluster.IDS) {
+      seconds += Machine.secondsWithoutCompilers(nodes.process(id));
+    }
+    return seconds / BenchCluster.NODES;
   }
 
   static Figures measureIdle(BenchCluster bench, TimeOptions time, Figures figures)

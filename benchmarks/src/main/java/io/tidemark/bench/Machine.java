@@ -93,6 +93,18 @@ final class Machine {
     return sleeps;
   }
 
+  /** The processor time of a JVM without that of its living compiler threads, in seconds. */
+  static double secondsWithoutCompilers(Process jvm) throws IOException {
+    try (Stream<Path> threads = Files.list(Path.of("/proc/" + jvm.pid() + "/task"))) {
+      long compilers =
+          threads
+              .filter(it -> read(it.resolve("comm")).contains("CompilerThre"))
+              .mapToLong(it -> Long.parseLong(read(it.resolve("schedstat")).split(" ")[0]))
+              .sum();
+      return (jvm.info().totalCpuDuration().orElseThrow().toNanos() - compilers) / 1e9;
+    }
+  }
+
   private static long sum(Path file, String... fields) {
     return read(file)
         .lines()

@@ -36,7 +36,7 @@ import java.util.function.Supplier;
  * clock, randomness or I/O.
  */
 public class BrokerCore {
-  public static final long TICK_NANOS = 50_000_000;
+  public static final long TICK_NANOS = BrokerTicks.BUSY_NANOS;
 
   private static final long REPORT_AGAIN_NANOS = 1_000_000_000;
   private static final long ASK_AGAIN_NANOS = 100_000_000;
@@ -70,6 +70,7 @@ public class BrokerCore {
   private final ControllerLink link;
   private final BrokerMetadataCache cluster = new BrokerMetadataCache();
   private final Readiness readiness;
+  private final BrokerTicks ticks = new BrokerTicks();
   private MetadataImage image = MetadataImage.EMPTY;
   private final RequestIds ids = new RequestIds(1);
   private final RequestState reporting = new RequestState(ids);
@@ -143,12 +144,19 @@ public class BrokerCore {
     } else {
       throw new IllegalArgumentException("unknown input " + input);
     }
+    ticks.ran(input, out, now);
     return out;
+  }
+
+  /** How long the next tick may wait. Each input can shorten it. */
+  public long nanosToTick(long now) {
+    return ticks.nanosToNext(lifecycle.dueAt(), now);
   }
 
   /** Like {@link #on}, for a notice from a replica of this broker. */
   public List<BrokerEffect> noticed(ReplicaNotice notice, long now) {
     List<BrokerEffect> out = new ArrayList<>();
+    ticks.busy(now);
     if (notice instanceof ReplicaNotice.ViewTaken taken) {
       views.confirmed(taken.partition(), taken.view());
       sendViews(now, out);

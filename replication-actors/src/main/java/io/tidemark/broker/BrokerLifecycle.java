@@ -167,6 +167,10 @@ final class BrokerLifecycle {
     }
   }
 
+  long dueAt() {
+    return request.dueAt();
+  }
+
   Phase phase() {
     return phase;
   }

@@ -100,6 +100,16 @@ class BrokerCoreTest {
   }
 
   @Test
+  void an_idle_broker_ticks_seldom_until_its_disk_works() {
+    passTo(4_500);
+    assertEquals(4 * BrokerCore.TICK_NANOS, core.nanosToTick(now));
+
+    give(new BrokerInput.DiskChecked(1, false, 1 << 30));
+
+    assertEquals(BrokerCore.TICK_NANOS, core.nanosToTick(now));
+  }
+
+  @Test
   void a_request_of_a_new_level_is_refused_here_while_an_older_node_may_be_the_controller() {
     apply(new MetadataRecord.FeatureLevelSet(FeatureLevel.of(1)));
 

@@ -123,7 +123,8 @@ final class BrokerShell {
     give(node.checkDisk());
     give(new BrokerInput.ClockRead(sim.clocks.ownMs(node)));
     give(new BrokerInput.TimePassed());
-    node.after(TICK, Kind.TIMER, "broker tick", this::tick);
+    node.after(
+        Math.max(TICK, core.nanosToTick(node.clock())), Kind.TIMER, "broker tick", this::tick);
   }
 
   SessionShell sessions() {

@@ -22,6 +22,9 @@ final class ClusterChoice {
   /** Members see each other within seconds. After this time, a difference means two clusters. */
   static final long STRAY_NANOS = 15_000_000_000L;
 
+  /** A member that has found itself in the leader's cluster checks that only so often. */
+  static final long CONFIRMED_NANOS = 5_000_000_000L;
+
   /** The next step. */
   sealed interface Decision {
     record Wait() implements Decision {}
@@ -57,6 +60,8 @@ final class ClusterChoice {
   private String leader;
   private long probingSince;
   private long strayedSince = -1;
+  private long confirmedUntil;
+  private boolean isConfirmed;
 
   ClusterChoice(String self, List<String> voters) {
     this.self = self;
@@ -76,7 +81,7 @@ final class ClusterChoice {
 
   /** The nodes to ask whether they are in a cluster. */
   List<String> toAsk(JoinState joinState) {
-    if (joinState.leader() == null) {
+    if (joinState.leader() == null || (isConfirmed && joinState.joined())) {
       return List.of();
     }
     if (!joinState.leader().equals(self)) {
@@ -99,6 +104,7 @@ final class ClusterChoice {
     if (!joinState.leader().equals(leader)) {
       leader = joinState.leader();
       probingSince = now;
+      confirmedUntil = now;
       strayedSince = -1;
       answers.clear();
     }
@@ -142,6 +148,10 @@ final class ClusterChoice {
     } else if (differs && strayedSince < 0) {
       strayedSince = now;
     }
+    if (answer != null && answer.oldest() != null && !differs) {
+      confirmedUntil = answer.at() + CONFIRMED_NANOS;
+    }
+    isConfirmed = now < confirmedUntil;
     return differs && now - strayedSince >= STRAY_NANOS ? new Decision.RestartNode() : WAIT;
   }
 }

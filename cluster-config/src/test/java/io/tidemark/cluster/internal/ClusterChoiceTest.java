@@ -22,6 +22,23 @@ class ClusterChoiceTest {
   }
 
   @Test
+  void a_member_of_the_leaders_cluster_asks_seldom_but_a_new_leader_at_once() {
+    choice.decide(in("b", "b"), 0);
+    choice.answered("b", true, "b", 0);
+    choice.decide(in("b", "b"), 1);
+    assertEquals(List.of(), choice.toAsk(in("b", "b")));
+
+    long later = ClusterChoice.CONFIRMED_NANOS;
+    choice.decide(in("b", "b"), later);
+    assertEquals(List.of("b"), choice.toAsk(in("b", "b")));
+
+    choice.answered("b", true, "b", later);
+    choice.decide(in("b", "b"), later);
+    choice.decide(in("c", "b"), later);
+    assertEquals(List.of("c"), choice.toAsk(in("c", "b")));
+  }
+
+  @Test
   void a_node_waits_while_the_quorum_has_no_leader() {
     assertEquals(WAIT, choice.decide(alone(null, true), 0));
     assertEquals(List.of(), choice.toAsk(alone(null, true)));

@@ -139,6 +139,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   private final LogDisk disk;
   private final DiskWork diskWork;
   private final BrokerCore core;
+  private final TimerScheduler<BrokerMessage> timers;
   private final ClusterClock clock = ClusterClock.get(getContext().getSystem());
   private final StatusBoard board = new StatusBoard();
   private final ActorRef<ControllerAnswered> answers;
@@ -148,6 +149,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   private final List<ActorRef<Left>> leaving = new ArrayList<>();
 
   private Consumer<ReplicaMessage.ControllerAsk> controller;
+  private long tickAt = Long.MAX_VALUE;
   private long nextToken;
 
   private BrokerNode(
@@ -193,7 +195,8 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
                         running::limitCompaction))),
             "coordinators",
             DispatcherSelector.sameAsParent());
-    timers.startTimerWithFixedDelay(new Tick(), Duration.ofNanos(BrokerCore.TICK_NANOS));
+    this.timers = timers;
+    scheduleTick();
   }
 
   public static Behavior<BrokerMessage> create(Setup setup) {
@@ -325,13 +328,24 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
 
   private Behavior<BrokerMessage> onNotice(ReplicaNotice notice) {
     core.noticed(notice, clock.nanos()).forEach(this::perform);
+    scheduleTick();
     return this;
   }
 
   private Behavior<BrokerMessage> run(BrokerInput input) {
     core.on(input, clock.nanos()).forEach(this::perform);
     clock.set(core.clock());
+    scheduleTick();
     return this;
+  }
+
+  private void scheduleTick() {
+    long now = clock.nanos();
+    long wait = core.nanosToTick(now);
+    if (now + wait < tickAt) {
+      tickAt = now + wait;
+      timers.startSingleTimer(new Tick(), Duration.ofNanos(wait));
+    }
   }
 
   private void perform(BrokerEffect effect) {
@@ -364,6 +378,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
     run(new BrokerInput.StandbysLoaded(running.loaded()));
     run(disk.check());
     run(new BrokerInput.ClockRead(System.currentTimeMillis()));
+    tickAt = Long.MAX_VALUE;
     return run(new BrokerInput.TimePassed());
   }
 
