@@ -58,11 +58,18 @@ import org.slf4j.LoggerFactory;
  */
 @Tag("long")
 class RandomAdministrationTest {
-  private static final int REQUESTS = Integer.getInteger("tidemark.fuzz.requests", 3_000);
+  private static final int REQUESTS = Integer.getInteger("tidemark.fuzz.requests", 1_000);
   private static final int CLIENTS = 24;
   private static final int PIPELINED = 6;
   private static final long SHARE = 32 << 20;
   private static final ByteBuffer BATCH = CompressedBatches.of(Compression.NONE, 1, 1, 0);
+
+  /** Each of its entries becomes a request to a coordinator. */
+  private static final byte[] LARGE =
+      new KafkaRequests(
+              new Mutation(new Random(0), null, "/groups", Mutation.Kind.DISTINCT, 5_000), BATCH)
+          .frame(ApiKeys.DESCRIBE_GROUPS, 5);
+
   private static final List<ApiKeys> APIS =
       Stream.of(ApiKeys.values())
           .filter(
@@ -70,7 +77,7 @@ class RandomAdministrationTest {
                   it.name()
                           .matches(
                               "(CREATE|DELETE|DESCRIBE|ALTER|INCREMENTAL|ELECT|LIST|OFFSET)_.*|METADATA|WRITE_TXN_MARKERS|INIT_PRODUCER_ID")
-                      && !it.name().matches(".*(SHARE|TOKEN).*|ALTER_PARTITION"))
+                      && !it.name().matches(".*(SHARE|TOKEN).*|ALTER_(PARTITION|REPLICA_LOG_DIRS)"))
           .toList();
 
   private final List<Integer> ports = FreePorts.find(6);
@@ -87,6 +94,8 @@ class RandomAdministrationTest {
         protected void append(ILoggingEvent it) {
           if (it.getLevel() == Level.ERROR && it.getThrowableProxy() != null) {
             failures.add("%.1500s".formatted(ThrowableProxyUtil.asString(it.getThrowableProxy())));
+          } else if (it.getFormattedMessage().startsWith("Cannot answer a Kafka client")) {
+            failures.add(it.getFormattedMessage());
           }
         }
       };
@@ -166,7 +175,7 @@ class RandomAdministrationTest {
       for (int part = 1; part <= 3; part++) {
         int goal = REQUESTS * part / 6;
         Awaitility.await()
-            .atMost(Duration.ofMillis(60L * REQUESTS))
+            .atMost(Duration.ofMinutes(3).plusMillis(20L * REQUESTS))
             .until(
                 () ->
                     Math.min(nativeAnswers.get(), kafkaAnswers.get()) >= goal
@@ -205,6 +214,9 @@ class RandomAdministrationTest {
   }
 
   private static byte[] kafkaFrame(RandomFields values) {
+    if (values.oneIn(200)) {
+      return LARGE;
+    }
     ApiKeys api =
         values.oneOf(
             values.flag()

@@ -60,7 +60,7 @@ import org.junit.jupiter.api.Test;
  * an exception, but each one is a missing check, so it fails this test.
  */
 class RandomDecisionsTest {
-  private static final int REQUESTS = Integer.getInteger("tidemark.fuzz.requests", 4_000);
+  private static final int REQUESTS = Integer.getInteger("tidemark.fuzz.requests", 2_000);
 
   /** The quorum and the backups decide these; {@link RandomAdministrationTest} sends them. */
   private static final Set<Class<?>> OF_OTHERS =

@@ -74,7 +74,7 @@ final class RandomFields implements FieldValues {
     return seed;
   }
 
-  private boolean oneIn(int times) {
+  boolean oneIn(int times) {
     return random.nextInt(times) == 0;
   }
 

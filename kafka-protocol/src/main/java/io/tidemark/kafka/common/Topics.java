@@ -25,10 +25,11 @@ public final class Topics {
 
   /**
    * @param name null or empty in versions that have ids
+   * @param id null in requests that have none
    * @return null when there is no such topic
    */
   public Topic find(String name, Uuid id) {
-    return name == null || name.isEmpty()
+    return id != null && (name == null || name.isEmpty())
         ? image
             .topicsById()
             .get(new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits()))

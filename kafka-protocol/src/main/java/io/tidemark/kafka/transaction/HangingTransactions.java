@@ -150,7 +150,10 @@ public final class HangingTransactions {
     PartitionId id =
         new Topics(broker.image())
             .partition(partition.topic(), Uuid.ZERO_UUID, partition.partition());
-    if (id == null || partition.topic().equals(TopicName.TRANSACTIONS)) {
+    // The leader of any internal topic would pass the marker to a coordinator of groups.
+    if (id == null
+        || (TopicName.isInternal(partition.topic())
+            && !partition.topic().equals(TopicName.GROUPS))) {
       reply.accept(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
       return;
     }
