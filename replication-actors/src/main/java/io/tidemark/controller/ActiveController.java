@@ -1,5 +1,7 @@
 package io.tidemark.controller;
 
+import static io.tidemark.controller.GuardedSteps.answer;
+import static io.tidemark.controller.GuardedSteps.attempt;
 import static io.tidemark.controller.Refusal.refuse;
 
 import io.tidemark.clock.ClockPoll;
@@ -101,7 +103,7 @@ final class ActiveController {
     Versions versions = latest.versions();
     ControllerResponse response =
         versions.allowsAllOf(requested.request())
-            ? changes.answer(effects, it -> decide(requested, it, nowNanos, effects))
+            ? answer(changes, effects, it -> decide(requested, it, nowNanos, effects))
             : null;
     if (response == null || !versions.allowsAllOf(changes.records())) {
       int needed = NeededLevel.of(List.of(requested.request(), changes.records()));
@@ -130,7 +132,7 @@ final class ActiveController {
       return;
     }
     MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
-    Reply reply = new Reply(input.token(), changes.answer(effects, input.decision()));
+    Reply reply = new Reply(input.token(), answer(changes, effects, input.decision()));
     if (!latest.versions().allowsAllOf(changes.records())) {
       int needed = NeededLevel.of(changes.records());
       effects.add(
@@ -153,15 +155,16 @@ final class ActiveController {
 
   void tick(long nowNanos, List<ControllerEffect> effects) {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
-    changes.attempt(effects, () -> liveness.expire(changes, nowNanos));
-    changes.attempt(
+    attempt(changes, effects, () -> liveness.expire(changes, nowNanos));
+    attempt(
+        changes,
         effects,
         () ->
             standbys
                 .toMove(changes.image(), nowNanos)
                 .forEach(it -> changes.reelect(it, LeaderElection::preferFirst)));
-    changes.attempt(effects, () -> uncleanElections.decide(changes, nowNanos, effects));
-    changes.attempt(effects, () -> balance.step(changes, nowNanos));
+    attempt(changes, effects, () -> uncleanElections.decide(changes, nowNanos, effects));
+    attempt(changes, effects, () -> balance.step(changes, nowNanos));
     append(changes, effects);
   }
 
@@ -171,7 +174,7 @@ final class ActiveController {
     if (highWatermark >= healedAt) {
       MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
       List<ControllerEffect> afterwards = new ArrayList<>();
-      changes.attempt(effects, () -> afterwards.addAll(healing.step(input, changes, nowNanos)));
+      attempt(changes, effects, () -> afterwards.addAll(healing.step(input, changes, nowNanos)));
       append(changes, effects);
       healedAt = changes.isEmpty() ? healedAt : latest.nextOffset();
       effects.addAll(afterwards);
@@ -180,7 +183,7 @@ final class ActiveController {
 
   void checkLevel(ControllerInput.CheckLevel input, long nowNanos, List<ControllerEffect> effects) {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
-    changes.attempt(effects, () -> levels.step(input.voters(), changes, nowNanos, effects));
+    attempt(changes, effects, () -> levels.step(input.voters(), changes, nowNanos, effects));
     append(changes, effects);
   }
 
@@ -351,7 +354,7 @@ final class ActiveController {
       if (broker.fenced() && !heartbeat.wantShutdown()) {
         // Others end a broker that stays fenced. It learns of its return from the metadata.
         MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
-        changes.answer(effects, it -> decide(requested, it, nowNanos, effects));
+        answer(changes, effects, it -> decide(requested, it, nowNanos, effects));
         append(changes, effects);
       }
     }

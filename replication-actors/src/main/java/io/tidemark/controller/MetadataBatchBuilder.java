@@ -5,7 +5,6 @@ import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.MetadataRecordCodec;
 import io.tidemark.metadata.Topic;
-import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.BrokerFenced;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
@@ -63,33 +62,14 @@ public final class MetadataBatchBuilder {
     records.add(read);
   }
 
-  /**
-   * Runs a step. If it throws, a {@link ControllerEffect.Fault} replaces its records and effects.
-   *
-   * @return its exception
-   */
-  Optional<RuntimeException> attempt(List<ControllerEffect> effects, Runnable step) {
+  /** Returns an action that removes all records that are added from now on. */
+  Runnable savepoint() {
     MetadataImage before = image;
-    int earlierRecords = records.size();
-    int earlierEffects = effects.size();
-    try {
-      step.run();
-      return Optional.empty();
-    } catch (RuntimeException e) {
+    int count = records.size();
+    return () -> {
       image = before;
-      records.subList(earlierRecords, records.size()).clear();
-      effects.subList(earlierEffects, effects.size()).clear();
-      effects.add(new ControllerEffect.Fault(e));
-      return Optional.of(e);
-    }
-  }
-
-  /** The same for a step with an answer. */
-  ControllerResponse answer(List<ControllerEffect> effects, Decision decision) {
-    ControllerResponse[] answer = {null};
-    attempt(effects, () -> answer[0] = decision.decide(this))
-        .ifPresent(it -> answer[0] = Refusal.after(it));
-    return answer[0];
+      records.subList(count, records.size()).clear();
+    };
   }
 
   /** A rule of {@link LeaderElection}. */

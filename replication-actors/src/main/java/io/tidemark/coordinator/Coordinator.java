@@ -280,15 +280,15 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
    * Encodes the records of an append. It also loads them into an empty shard, so that it throws if
    * the next coordinator would. A log may begin at any record.
    */
-  Deque<byte[]> encode(List<R> records, CoordinatorKind<Q, A, R> kind) {
+  Deque<byte[]> encode(List<R> records, Function<R, byte[]> encoder, Function<byte[], R> decoder) {
     CoordinatorShard<Q, A, R> trial = shards.apply(new UnusedLog<>());
     Deque<byte[]> encoded = new ArrayDeque<>();
     for (R record : records) {
       decide(
           causes.getOrDefault(record, NO_REQUEST),
           () -> {
-            encoded.add(kind.encode(record));
-            trial.load(kind.decode(encoded.getLast()));
+            encoded.add(encoder.apply(record));
+            trial.load(decoder.apply(encoded.getLast()));
           });
     }
     return encoded;

@@ -255,7 +255,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
   private void perform(List<CoordinatorEffect<A, R>> effects) {
     for (CoordinatorEffect<A, R> effect : effects) {
       if (effect instanceof CoordinatorEffect.Append<A, R> append) {
-        append(core.encode(append.records(), kind), -1);
+        append(core.encode(append.records(), kind::encode, kind::decode), -1);
       } else if (effect instanceof CoordinatorEffect.Read<A, R> read) {
         read(read.offset());
       } else if (effect instanceof CoordinatorEffect.Reply<A, R> reply) {
