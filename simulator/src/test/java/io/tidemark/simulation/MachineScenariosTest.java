@@ -10,6 +10,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.machine.core.MachineSettings;
 import io.tidemark.machine.core.MachinesStatus;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.protocol.CompactRequest;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.FetchRequest;
@@ -440,6 +441,35 @@ class MachineScenariosTest {
     sim.nodes().stream().filter(it -> !it.isUp()).forEach(Node::start);
     cleanAndRestartAll();
     assertEquals("a1,a2,fa2,", committed());
+  }
+
+  @Test
+  void a_timer_creates_its_machine_although_the_memory_is_full() {
+    start();
+    await(caller.command(ID, "start", " t 500"));
+    await(caller.command(ID, "clear", ""));
+    var others = leader().broker().standby(partition).host.memory(MemoryUse.TIMERS);
+    others.set(1L << 50);
+
+    pass(1_000);
+
+    assertEquals("fa2,", committed());
+    others.close();
+  }
+
+  @Test
+  void timers_and_their_machines_are_read_from_a_cleaned_log() {
+    start(Mutant.NONE, machines -> machines.settings = machines.settings.withMaxInMemory(1));
+    for (int i = 0; i < 40; i++) {
+      await(caller.command("m" + i % 2, "at", " t%d 30000".formatted(i % 30)));
+    }
+    cleanAndRestartAll();
+    sim.machines.until(() -> statusOn(leader()).timers() == 30);
+
+    pass(30_000);
+
+    assertEquals(0, statusOn(leader()).timers());
+    assertEquals(15, committed().chars().filter(it -> it == 'f').count());
   }
 
   private boolean hasFired() {

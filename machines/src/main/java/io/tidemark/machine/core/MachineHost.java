@@ -215,7 +215,8 @@ public final class MachineHost<S> implements ReplicatedState {
     }
     long bytes = bytesOf(tip.id(), outcome, key);
     CallFailure.requireFits(bytes, host.maxBytes() - RESERVE_BYTES, "its events, timers and reply");
-    if (tip.offset() < 0 && !outcome.events().isEmpty() && !outcome.isEmpty()) {
+    // A timer may always create its machine. Otherwise, timers that fill the memory never leave it.
+    if (fired == null && tip.offset() < 0 && !outcome.events().isEmpty() && !outcome.isEmpty()) {
       store.requireRoom();
     }
     if (key != null) {
