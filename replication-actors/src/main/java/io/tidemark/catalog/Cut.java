@@ -33,7 +33,7 @@ public record Cut(
     Map<PartitionId, Part> partitions,
     Map<PartitionId, Long> older) {
 
-  private static final byte VERSION = 3;
+  private static final byte VERSION = 4;
   private static final int HEAD_BYTES = 1 + 4 * Long.BYTES + 2 * Integer.BYTES;
   private static final int PART_BYTES = 6 * Long.BYTES + 2 * Integer.BYTES;
   private static final int EPOCH_BYTES = Integer.BYTES + Long.BYTES;
