@@ -153,6 +153,10 @@ final class ActiveController {
     pending.release(highWatermark, effects);
   }
 
+  boolean fencesBy(long nanos) {
+    return !sessions.expired(latest, nanos).isEmpty();
+  }
+
   void tick(long nowNanos, List<ControllerEffect> effects) {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
     attempt(changes, effects, () -> liveness.expire(changes, nowNanos));

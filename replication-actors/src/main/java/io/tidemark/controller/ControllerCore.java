@@ -84,6 +84,11 @@ public final class ControllerCore {
     return effects;
   }
 
+  /** Returns whether a broker is fenced by that time, unless it sends a heartbeat. */
+  boolean fencesBy(long nanos) {
+    return active != null && active.fencesBy(nanos);
+  }
+
   private void ifActive(Consumer<ActiveController> action) {
     if (active != null) {
       action.accept(active);

@@ -32,6 +32,11 @@ public class ControllerReplicaCore {
   private static final long TICK_NANOS = 50_000_000;
   private static final long HEAL_NANOS = 250_000_000;
 
+  /** Well below the step that {@link BrokerSessions} takes for a pause. */
+  private static final long IDLE_TICK_NANOS = HEAL_NANOS / 2;
+
+  private static final long IDLE_AFTER_NANOS = 3_000_000_000L;
+
   private final ControllerParts parts;
   private final QuorumMember me;
   private final QuorumCore quorum;
@@ -47,6 +52,7 @@ public class ControllerReplicaCore {
   private long tickAt = Long.MAX_VALUE;
 
   private long healAt;
+  private long busyUntil;
   private RestoreOrders orders;
 
   /**
@@ -146,7 +152,7 @@ public class ControllerReplicaCore {
   public void timePassed() {
     long now = port.now();
     boolean ticks = now >= tickAt;
-    tickAt = ticks ? now + TICK_NANOS : tickAt;
+    tickAt = ticks ? nextTick(now) : tickAt;
     give(new QuorumInput.TimePassed());
     if (ticks) {
       control(new ControllerInput.Tick());
@@ -159,6 +165,12 @@ public class ControllerReplicaCore {
         control(new ControllerInput.Heal(quorum.voters(), quorum.describe(now), me.lateVoters()));
       }
     }
+  }
+
+  /** Ticks are short only after a change, and before a session ends. */
+  private long nextTick(long now) {
+    boolean isBusy = now < busyUntil || parts.controller().fencesBy(now + IDLE_TICK_NANOS);
+    return now + (isBusy ? TICK_NANOS : IDLE_TICK_NANOS);
   }
 
   /** The result of {@link ControllerPort#read}. */
@@ -244,6 +256,7 @@ public class ControllerReplicaCore {
 
   private void catchUp() {
     if (metadata.catchUp()) {
+      busyUntil = port.now() + IDLE_AFTER_NANOS;
       activate();
       control(new ControllerInput.Committed(quorum.highWatermark()));
     }
