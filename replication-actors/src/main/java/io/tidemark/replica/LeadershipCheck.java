@@ -8,8 +8,12 @@ import io.tidemark.replication.PauseAwareTimer;
 import io.tidemark.replication.ReplicaEffect.Send;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
+import io.tidemark.retry.Pacing;
 import io.tidemark.retry.RequestIds;
+import io.tidemark.retry.RoundPacer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,28 +25,35 @@ import java.util.function.Consumer;
  * asks all replicas that may have become leader whether they are still in its epoch (Raft thesis
  * §6.4, with the in-sync replicas instead of the majority).
  *
- * <p>Invariant: a round of questions is valid only for requests that arrived before it began. There
- * is one round at a time, which covers all waiting requests.
+ * <p>Invariant: a round of questions is valid only for requests that arrived before it began. So it
+ * also confirms the rounds before it, which may still be under way (M22).
  */
 final class LeadershipCheck {
   static final int MAX_WAITING = 1_000;
 
   private record Waiting(ReplicaInput.Asked ask, Consumer<Step> answer) {}
 
+  /**
+   * @param questions the replicas that have not confirmed, by request ID
+   */
+  private record Round(long startedAt, List<Waiting> covered, Map<Long, Integer> questions) {}
+
   private final LeaderCore leader;
   private final InSyncReplicas isr;
   private final SlowFollowers slow;
   private final ReplicaSettings settings;
+  private final RoundPacer pacer = new RoundPacer(Pacing.DEFAULT);
+
+  /** The requests for the next round. */
   private final List<Waiting> waiting = new ArrayList<>();
 
-  /**
-   * How many of the waiting requests the current round covers, counted from the first; 0 when there
-   * is no round.
-   */
+  /** Oldest first. Only the oldest is timed and repeated. */
+  private final Deque<Round> rounds = new ArrayDeque<>();
+
+  /** How many requests these rounds have. */
   private int covered;
 
-  /** The replicas that have not confirmed in this round, by request ID. */
-  private final Map<Long, Integer> questions = new LinkedHashMap<>();
+  private long nextRoundAt = Long.MAX_VALUE;
 
   private final RequestIds ids;
   private final PauseAwareTimer silence = new PauseAwareTimer();
@@ -65,7 +76,7 @@ final class LeadershipCheck {
 
   /** Runs {@code answer} when the leadership is confirmed, and refuses the request otherwise. */
   void confirm(ReplicaInput.Asked ask, Consumer<Step> answer, Step step) {
-    if (waiting.size() >= MAX_WAITING) {
+    if (covered + waiting.size() >= MAX_WAITING) {
       fail(new Waiting(ask, answer), ErrorCode.REQUEST_TIMED_OUT, step);
       return;
     }
@@ -74,23 +85,40 @@ final class LeadershipCheck {
   }
 
   private void next(Step step) {
-    if (covered > 0 || waiting.isEmpty()) {
+    boolean starts = !waiting.isEmpty() && pacer.tryStart(0, false, step.now());
+    nextRoundAt = pacer.nextDeadline(step.now());
+    if (!starts) {
       return;
     }
-    covered = waiting.size();
-    isr.electable().forEach(replica -> questions.put(ids.next(), replica));
-    silence.start(step.now());
-    checkSilence(step);
-    expiresAt = step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
-    ask(step);
+    Round round = new Round(step.now(), List.copyOf(waiting), new LinkedHashMap<>());
+    covered += waiting.size();
+    waiting.clear();
+    isr.electable().forEach(replica -> round.questions().put(ids.next(), replica));
+    rounds.add(round);
+    if (rounds.size() == 1) {
+      timeOldest(step);
+    }
+    ask(round, step);
     settle(step);
   }
 
-  private void ask(Step step) {
-    askAgainAt = step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS / 4;
+  private void timeOldest(Step step) {
+    if (!rounds.isEmpty()) {
+      silence.start(step.now());
+      checkSilence(step);
+      expiresAt = rounds.peek().startedAt() + timeoutNanos();
+      askAgainAt = step.now() + timeoutNanos() / 4;
+    }
+  }
+
+  private long timeoutNanos() {
+    return settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
+  }
+
+  private void ask(Round round, Step step) {
     OffsetsForLeaderEpochRequest question =
         new OffsetsForLeaderEpochRequest(isr.view().partition(), leader.epoch(), leader.epoch());
-    questions.forEach((id, replica) -> step.add(new Send(id, replica, question)));
+    round.questions().forEach((id, replica) -> step.add(new Send(id, replica, question)));
   }
 
   /**
@@ -99,11 +127,16 @@ final class LeadershipCheck {
    * is repeated: the replica may have just started, and may have been the leader since.
    */
   void answered(long id, OffsetsForLeaderEpochResponse response, Step step) {
-    if (!questions.containsKey(id)) {
+    Round round =
+        rounds.stream().filter(it -> it.questions().containsKey(id)).findFirst().orElse(null);
+    if (round == null) {
       return;
     }
     if (response.error() == ErrorCode.NOT_LEADER_OR_FOLLOWER) {
-      questions.remove(id);
+      Integer replica = round.questions().remove(id);
+      rounds.stream()
+          .takeWhile(it -> it != round)
+          .forEach(it -> it.questions().values().remove(replica));
       settle(step);
     } else if (response.error() == ErrorCode.FENCED_LEADER_EPOCH) {
       end(ErrorCode.NOT_LEADER_OR_FOLLOWER, step);
@@ -111,57 +144,63 @@ final class LeadershipCheck {
   }
 
   private void settle(Step step) {
-    if (covered > 0 && questions.isEmpty()) {
-      takeCovered().forEach(each -> each.answer().accept(step));
-      next(step);
+    while (!rounds.isEmpty() && rounds.peek().questions().isEmpty()) {
+      pacer.ended(rounds.peek().startedAt(), 0, 0, step.now());
+      takeOldest().forEach(each -> each.answer().accept(step));
+      timeOldest(step);
     }
+    next(step);
   }
 
-  private List<Waiting> takeCovered() {
-    List<Waiting> first = waiting.subList(0, covered);
-    List<Waiting> taken = List.copyOf(first);
-    first.clear();
-    covered = 0;
-    questions.clear();
-    return taken;
+  private List<Waiting> takeOldest() {
+    covered -= rounds.peek().covered().size();
+    return rounds.remove().covered();
+  }
+
+  private void failOldest(ErrorCode error, Step step) {
+    pacer.dropped(rounds.peek().startedAt());
+    takeOldest().forEach(each -> fail(each, error, step));
   }
 
   /** A replica that can no longer lead, by a decision of this epoch, need not confirm. */
   void membersChanged(Step step) {
-    questions.values().retainAll(isr.electable());
+    rounds.forEach(it -> it.questions().values().retainAll(isr.electable()));
     settle(step);
   }
 
   void timePassed(Step step) {
     if (covered > 0 && step.now() >= expiresAt) {
-      takeCovered().forEach(each -> fail(each, ErrorCode.OFFSET_NOT_AVAILABLE, step));
-      next(step);
+      failOldest(ErrorCode.OFFSET_NOT_AVAILABLE, step);
+      timeOldest(step);
     } else if (covered > 0) {
       checkSilence(step);
       if (step.now() >= askAgainAt) {
-        ask(step);
+        askAgainAt = step.now() + timeoutNanos() / 4;
+        ask(rounds.peek(), step);
       }
     }
+    settle(step);
   }
 
   private void checkSilence(Step step) {
     overdue =
         silence.isOver(settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS, step.now());
     if (overdue) {
-      slow.maybeRemoveSilent(questions.values(), leader, step);
+      slow.maybeRemoveSilent(rounds.peek().questions().values(), leader, step);
     }
   }
 
   long nextDeadline() {
     long next = overdue ? askAgainAt : Math.min(askAgainAt, silence.nextLook());
-    return covered == 0 ? Long.MAX_VALUE : Math.min(next, expiresAt);
+    return covered == 0 ? Long.MAX_VALUE : Math.min(Math.min(next, nextRoundAt), expiresAt);
   }
 
   void end(ErrorCode error, Step step) {
+    while (!rounds.isEmpty()) {
+      failOldest(error, step);
+    }
     waiting.forEach(each -> fail(each, error, step));
     waiting.clear();
-    questions.clear();
-    covered = 0;
   }
 
   private void fail(Waiting each, ErrorCode error, Step step) {

@@ -38,6 +38,12 @@ final class PartitionFetchPolicy implements FetchPolicy {
     return isr.contains(replica) ? null : throttle;
   }
 
+  /** The writers of internal topics pace their appends. Producers' would each cost a message. */
+  @Override
+  public boolean pushesTo(int replica) {
+    return isr.view().topic().internal() && isr.contains(replica);
+  }
+
   /** Among several candidates, selects the one with the highest end offset. */
   @Override
   public int preferredReadReplica(FetchRequest request, Map<Integer, FollowerProgress> followers) {

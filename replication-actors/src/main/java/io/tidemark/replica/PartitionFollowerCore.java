@@ -107,6 +107,7 @@ final class PartitionFollowerCore implements Role.Active {
     follower.setInSync(newer.state().isr().contains(self), limits, step.now());
     follower.keepCommittedSince(newer.state().uncleanEpoch());
     isInternal = newer.topic().internal();
+    follower.setTakesPushes(isInternal);
     follower.setCleans(newer.topic().compaction() != null);
   }
 

@@ -226,8 +226,18 @@ final class PartitionLeaderCore implements Role.Active {
         || !isCurrent(request)
         || !leader.knowsLatest()) {
       leader.listOffsets(ask.token(), request, step);
-    } else {
+    } else if (ask.internal()) {
       leadership.confirm(ask, later -> leader.listOffsets(ask.token(), request, later), step);
+    } else {
+      // A follower's standby may wait for this offset. It applies the records during the check.
+      leader.pushHighWatermark(step);
+      leadership.confirm(
+          ask,
+          later -> {
+            leader.pushHighWatermark(later);
+            leader.listOffsets(ask.token(), request, later);
+          },
+          step);
     }
   }
 

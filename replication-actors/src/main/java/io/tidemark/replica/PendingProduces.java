@@ -134,6 +134,17 @@ final class PendingProduces {
       firstBatches.refused(batch, producers, step.now());
       return;
     }
+    if (ask.internal() && batch.baseOffset() > 0 && batch.baseOffset() != endOffset()) {
+      // A standby names the offset of a batch that depends on an earlier one, which was refused.
+      String message =
+          "the batch belongs at offset %d, but the log ends at %d; nothing was written";
+      fail(
+          token,
+          ErrorCode.NOT_ENOUGH_REPLICAS,
+          message.formatted(batch.baseOffset(), endOffset()),
+          step);
+      return;
+    }
     TopicRestore restore = isr.view().restore();
     if (restore.sealed()) {
       firstBatches.refused(batch, producers, step.now());

@@ -1,5 +1,6 @@
 package io.tidemark.replica;
 
+import io.tidemark.replication.ReplicaEffect;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -7,6 +8,7 @@ import java.util.function.Consumer;
 /** The senders that wait for a core's answers. The core identifies them only by a token. */
 public final class PendingRequests {
   private final Map<Long, Consumer<?>> callers = new HashMap<>();
+  private final Map<Integer, Consumer<?>> followers = new HashMap<>();
   private long nextToken;
 
   /**
@@ -18,6 +20,15 @@ public final class PendingRequests {
     long token = nextToken++;
     callers.put(token, caller);
     return token;
+  }
+
+  public void keep(ReplicaEffect.KeepFetch fetch) {
+    followers.put(fetch.follower(), callers.get(fetch.token()));
+  }
+
+  @SuppressWarnings("unchecked")
+  public void push(ReplicaEffect.Push push) {
+    ((Consumer<Object>) followers.get(push.follower())).accept(push.response());
   }
 
   public void answer(long token, Object response) {

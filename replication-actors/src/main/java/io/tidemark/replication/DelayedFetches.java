@@ -44,8 +44,9 @@ public final class DelayedFetches {
     return replicas.remove(replicaId);
   }
 
-  boolean hasFetchOf(int replicaId) {
-    return replicas.containsKey(replicaId);
+  /** Null when none waits. */
+  DelayedFetch fetchOf(int replicaId) {
+    return replicas.get(replicaId);
   }
 
   /** Removes and returns the fetches that are ready. */

@@ -36,6 +36,14 @@ public interface FetchPolicy {
     return true;
   }
 
+  /**
+   * Returns whether this follower gets each append at once, also while its next fetch is still on
+   * its way.
+   */
+  default boolean pushesTo(int replica) {
+    return false;
+  }
+
   /** A replica that is closer to the reader and can serve it; −1 for none (KIP-392). */
   default int preferredReadReplica(FetchRequest request, Map<Integer, FollowerProgress> followers) {
     return -1;

@@ -29,7 +29,8 @@ import java.util.UUID;
  *
  * <p>Invariants: at most one request is outstanding, and only its answer counts. While the log is
  * being written, the follower fetches only the records after the append in flight, and their answer
- * waits for the disk. So an answer always fits the log for which it was requested.
+ * waits for the disk. So an answer always fits the log for which it was requested. Further answers
+ * count only by the rule of {@link PushedRecords}.
  */
 public final class FollowerCore {
 
@@ -92,9 +93,6 @@ public final class FollowerCore {
   /** Null in a quorum. Its fetches are heartbeats, which are neither delayed nor parked. */
   private RetryPacer retries;
 
-  /** Whether the last request waits at the leader for {@link FetchRequest#PARKED_WAIT_MS}. */
-  private boolean parked;
-
   /** Whether the deadline leads to a retry that has not reserved its time yet. */
   private boolean retriesNext;
 
@@ -122,6 +120,12 @@ public final class FollowerCore {
   private String trailerFailure;
   private boolean cleans;
 
+  private final PushedRecords pushed;
+  private boolean takesPushes;
+
+  /** Null before the first one. */
+  private FetchRequest lastFetch;
+
   public FollowerCore(
       Following who,
       ReplicaSettings settings,
@@ -132,6 +136,7 @@ public final class FollowerCore {
     this.settings = settings;
     this.writer = writer;
     this.request = new RequestState(ids);
+    this.pushed = new PushedRecords(who.leaderEpoch(), settings.fetchMaxBytes());
     this.waitMs = settings.fetchMaxWaitMs();
     this.highWatermark = highWatermark;
     this.leaderHighWatermark = highWatermark;
@@ -180,7 +185,7 @@ public final class FollowerCore {
   }
 
   private boolean isParked() {
-    return parked && phase == Phase.FETCHING;
+    return phase == Phase.FETCHING && lastFetch.isParked();
   }
 
   /** Stops following or pauses, so that other replicas can catch up. */
@@ -225,11 +230,43 @@ public final class FollowerCore {
     return request.awaits(answeredId);
   }
 
+  /** See {@link FetchPolicy#pushesTo}. */
+  public void setTakesPushes(boolean takes) {
+    takesPushes = takes;
+  }
+
   public void fetchAnswered(long answeredId, FetchResponse response, Step step) {
-    if (request.awaits(answeredId) && phase == Phase.FETCHING) {
+    if (phase != Phase.FETCHING && phase != Phase.WRITING) {
+      return;
+    }
+    List<RecordBatch> batches = pushed.received(answeredId, response, writer.log());
+    boolean skips =
+        batches != null
+            && !batches.isEmpty()
+            && batches.get(0).baseOffset() > lastFetch.fetchOffset();
+    boolean isAwaited = request.awaits(answeredId) && fetchedAhead == null && !skips;
+    if (isAwaited && phase == Phase.FETCHING) {
       answered(response, step);
-    } else if (request.awaits(answeredId) && phase == Phase.WRITING) {
+    } else if (isAwaited) {
       fetchedAhead = response;
+    } else if (batches != null) {
+      pushed.keep(response, batches);
+      leaderHighWatermark = Math.max(leaderHighWatermark, pushed.highWatermark());
+      highWatermark = clamp(leaderHighWatermark);
+      takePushed(step);
+    }
+  }
+
+  /** Pushed records replace the answer to the outstanding fetch. */
+  private void takePushed(Step step) {
+    if (phase != Phase.FETCHING) {
+      return;
+    }
+    FetchResponse next = pushed.take(writer.log().endOffset());
+    if (next != null) {
+      answered(next, step);
+    } else if (pushed.areMissing(writer.log().endOffset()) && lastFetch.maxWaitMs() > 0) {
+      fetch(step);
     }
   }
 
@@ -264,6 +301,7 @@ public final class FollowerCore {
   }
 
   private void askForEpochOffsets(Step step) {
+    pushed.reset();
     phase = Phase.FETCHING_EPOCH_OFFSETS;
     int epoch = Math.max(0, writer.log().lastEpoch());
     ask(new OffsetsForLeaderEpochRequest(who.partition(), who.leaderEpoch(), epoch), 0, step);
@@ -271,7 +309,7 @@ public final class FollowerCore {
 
   /** Appends the fetched batches. Other work can continue while the valid batches are written. */
   private void take(FetchResponse response, Step step) {
-    leaderHighWatermark = response.highWatermark();
+    leaderHighWatermark = Math.max(response.highWatermark(), pushed.highWatermark());
     leaderStart = response.logStartOffset();
     archived = response.archived();
     if (archived.localStartOffset() > writer.log().endOffset()) {
@@ -312,6 +350,9 @@ public final class FollowerCore {
     } else if (checked.problem() != null) {
       backOff(step.now());
     } else {
+      if (lastFetch.maxWaitMs() == 0) {
+        pushed.forgetMissing();
+      }
       // A lagging replica gets no records only while the leader throttles it.
       boolean isBehind = missing(writer.log()) > 0;
       boolean news = fetchingAhead || isBehind || clamp(leaderHighWatermark) != highWatermark;
@@ -328,6 +369,7 @@ public final class FollowerCore {
   /** Other replicas may catch up meanwhile. The read always ends, so it needs no deadline. */
   private void readTrailer(Step step) {
     end();
+    pushed.reset();
     phase = Phase.READING_TRAILER;
     fetchingAhead = false;
     long id = request.send(NEVER);
@@ -565,6 +607,9 @@ public final class FollowerCore {
   }
 
   private void write(LogEvent event, Step step) {
+    if (event instanceof LogTruncated || event instanceof LogRestarted) {
+      pushed.reset();
+    }
     phase = Phase.WRITING;
     fetchingAhead = false;
     request.end(NEVER);
@@ -579,16 +624,17 @@ public final class FollowerCore {
     if (phase != Phase.WRITING || waits) {
       return;
     }
-    if (!fetchingAhead) {
-      fetch(step);
-      return;
-    }
-    phase = Phase.FETCHING;
     FetchResponse response = fetchedAhead;
     fetchedAhead = null;
+    if (fetchingAhead) {
+      phase = Phase.FETCHING;
+    } else {
+      fetch(step);
+    }
     if (response != null) {
       answered(response, step);
     }
+    takePushed(step);
   }
 
   /**
@@ -682,7 +728,9 @@ public final class FollowerCore {
       return;
     }
     phase = Phase.FETCHING;
-    send(writer.log(), fetchesOffsetsOnly() ? 0 : waitMs, step);
+    // The leader holds a fetch of records that it has pushed, unless the fetch may not wait.
+    boolean isUrgent = fetchesOffsetsOnly() || pushed.areMissing(writer.log().endOffset());
+    send(writer.log(), isUrgent ? 0 : waitMs, step);
   }
 
   private long mayFetchAt(LogState withInFlight, long now) {
@@ -700,9 +748,8 @@ public final class FollowerCore {
 
   private void send(LogState withInFlight, int maxWaitMs, Step step) {
     throttled = false;
-    parked = maxWaitMs == FetchRequest.PARKED_WAIT_MS;
-    int minBytes = parked ? 1 : settings.fetchMinBytes();
-    FetchRequest fetch =
+    int minBytes = maxWaitMs == FetchRequest.PARKED_WAIT_MS ? 1 : settings.fetchMinBytes();
+    lastFetch =
         new FetchRequest(
             who.self(),
             who.brokerEpoch(),
@@ -718,12 +765,17 @@ public final class FollowerCore {
             fetchesOffsetsOnly() ? 0 : settings.fetchMaxBytes(),
             highWatermark,
             "");
-    ask(fetch, maxWaitMs, step);
+    long id = ask(lastFetch, maxWaitMs, step);
+    if (takesPushes) {
+      pushed.fetchSent(id);
+    }
   }
 
-  private void ask(ReplicaRequest<?> question, int maxWaitMs, Step step) {
+  private long ask(ReplicaRequest<?> question, int maxWaitMs, Step step) {
     retriesNext = true;
     long timeout = (maxWaitMs + settings.requestTimeoutMs()) * ReplicaSettings.NANOS_PER_MS;
-    step.add(new Send(request.send(step.now() + timeout), who.leader(), question));
+    long id = request.send(step.now() + timeout);
+    step.add(new Send(id, who.leader(), question));
+    return id;
   }
 }

@@ -28,6 +28,8 @@ public final class FollowerProgress {
   private long lastContactNanos;
   private int wakeUps;
 
+  final PushWindow pushes = new PushWindow();
+
   /** What the last answer told this follower about the object store. */
   FetchResponse.Archived archived = FetchResponse.Archived.NONE;
 

@@ -164,16 +164,25 @@ public final class LeaderCore {
       follower.fetchedFrom(request.directoryId());
       follower.startsAt(request.logStartOffset());
       advance(step);
+      boolean takesPushes =
+          request.lastFetchedEpoch() == epoch && policy.pushesTo(request.replicaId());
+      follower.pushes.fetched(request, takesPushes, follower);
+      if (takesPushes) {
+        step.add(new ReplicaEffect.KeepFetch(request.replicaId(), token));
+      }
     } else if (sendToPreferredReadReplica(token, request, step)) {
       return false;
     }
-    long deadline = step.now() + request.maxWaitMs() * ReplicaSettings.NANOS_PER_MS;
+    int waitMs =
+        Math.min(request.maxWaitMs(), isPushed(request) ? PushWindow.RESEND_MS : Integer.MAX_VALUE);
+    long deadline = step.now() + waitMs * ReplicaSettings.NANOS_PER_MS;
     DelayedFetch fetch = new DelayedFetch(token, request, deadline, log.bytes());
     boolean answered =
         request.maxWaitMs() <= 0 || isReady(fetch, step.now()) || !delayed.add(fetch);
     if (answered) {
       answer(fetch, step);
     }
+    pushAppend(step);
     return request.isFromReplica();
   }
 
@@ -263,7 +272,7 @@ public final class LeaderCore {
 
   /** Returns whether a fetch of that follower waits here. */
   public boolean holdsFetchOf(int follower) {
-    return delayed.hasFetchOf(follower);
+    return delayed.fetchOf(follower) != null;
   }
 
   /** Answers waiting followers immediately with a newer log start offset. */
@@ -281,10 +290,66 @@ public final class LeaderCore {
         delayed.take(p -> isReady(p, step.now()) || p.deadlineNanos() - step.now() <= 0)) {
       answer(fetch, step);
     }
+    pushAppend(step);
+  }
+
+  /** Sends the append in flight to the followers that were sent all records before it. */
+  private void pushAppend(Step step) {
+    int bytes = writer.inFlightBytes();
+    if (bytes == 0) {
+      return;
+    }
+    long from = writer.log().endOffset();
+    followers.forEach(
+        (id, follower) -> {
+          if (follower.pushes.takes(from, bytes) && policy.pushesTo(id) && !waitsForBytes(id)) {
+            follower.pushes.pushed(writer.withInFlight().endOffset(), bytes, step.now());
+            push(id, head().withRecords(writer.inFlight(from, bytes)), step);
+          }
+        });
+  }
+
+  private boolean waitsForBytes(int follower) {
+    DelayedFetch waiting = delayed.fetchOf(follower);
+    return waiting != null && !isPushed(waiting.request());
+  }
+
+  /** A read waits at a follower, so the high watermark does not wait for its interval. */
+  public void pushHighWatermark(Step step) {
+    followers.forEach(
+        (id, follower) -> {
+          if (follower.pushes.isOpen()
+              && follower.pushes.highWatermark() < highWatermark
+              && policy.pushesTo(id)) {
+            push(id, head(), step);
+          }
+        });
+  }
+
+  /** A waiting fetch carries the push, which saves its own answer. */
+  private void push(int id, FetchResponse response, Step step) {
+    FollowerProgress follower = followers.get(id);
+    follower.pushes.highWatermarkSent(highWatermark);
+    follower.highWatermarkSent(step.now());
+    follower.archived = archived();
+    DelayedFetch waiting = delayed.takeOlder(id);
+    if (waiting == null) {
+      step.add(new ReplicaEffect.Push(id, response.with(archived)));
+    } else {
+      follower.answered(step.now());
+      step.answer(waiting.token(), response.with(archived));
+    }
+  }
+
+  private boolean isPushed(FetchRequest request) {
+    return request.isFromReplica() && followers.get(request.replicaId()).pushes.covers(request);
   }
 
   private boolean isReady(DelayedFetch fetch, long now) {
     FetchRequest request = fetch.request();
+    if (isPushed(request)) {
+      return false;
+    }
     LogState log = writer.withInFlight();
     if (request.isFromReplica()
         && !archived().equals(FetchResponse.Archived.NONE)
@@ -366,6 +431,7 @@ public final class LeaderCore {
     if (request.isFromReplica()) {
       followers.get(request.replicaId()).answered(step.now());
       followers.get(request.replicaId()).archived = archived();
+      followers.get(request.replicaId()).pushes.highWatermarkSent(highWatermark);
       head = head.with(archived());
       if (writer.log().hasRemotePart() && request.fetchOffset() < writer.log().localStartOffset()) {
         // The follower takes the remote part as it is.
@@ -377,6 +443,11 @@ public final class LeaderCore {
       // Records carry the high watermark too, so steady writes need no answers without records.
       // A follower with readers still gets those, because its readers wait for them.
       followers.get(request.replicaId()).highWatermarkSent(step.now());
+    }
+    if (request.isFromReplica() && mayRead(request, step.now())) {
+      long durable = writer.log().endOffset();
+      long limit = request.fetchOffset() < durable ? durable : limitFor(request);
+      followers.get(request.replicaId()).pushes.answered(request.fetchOffset(), limit);
     }
     if (mayRead(request, step.now()) && request.fetchOffset() >= writer.log().endOffset()) {
       ByteBuffer records = writer.inFlight(request.fetchOffset(), request.maxBytes());
@@ -491,7 +562,7 @@ public final class LeaderCore {
   public long nextDeadline(long now) {
     long next = delayed.nextDeadline();
     for (DelayedFetch fetch : delayed.ofReplicas()) {
-      if (lacksHighWatermark(fetch.request())) {
+      if (lacksHighWatermark(fetch.request()) && !isPushed(fetch.request())) {
         next = Math.min(next, highWatermarkUpdateAt(fetch.request(), now));
       }
       long maySendAt = maySendAt(fetch.request(), now);

@@ -63,6 +63,11 @@ public final class LogWriter {
     return RecordBatches.join(found);
   }
 
+  /** The size of the append in flight; 0 for none. */
+  int inFlightBytes() {
+    return inFlight instanceof BatchesAppended it ? it.batches().remaining() : 0;
+  }
+
   public boolean isBusy() {
     return inFlight != null;
   }

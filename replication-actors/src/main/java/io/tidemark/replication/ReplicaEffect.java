@@ -32,6 +32,14 @@ public sealed interface ReplicaEffect {
   record Answer(long token, ReplicaResponse response) implements ReplicaEffect {}
 
   /**
+   * Keeps the sender of this unanswered fetch for {@link Push}, in place of the follower's last.
+   */
+  record KeepFetch(int follower, long token) implements ReplicaEffect {}
+
+  /** Sends a further answer to the follower's kept fetch. */
+  record Push(int follower, FetchResponse response) implements ReplicaEffect {}
+
+  /**
    * Reads [{@code from}, {@code limit}) in the state {@code log}, adds the records to {@code head}
    * and sends it. All offsets in {@code head} are determined before the records are read.
    *

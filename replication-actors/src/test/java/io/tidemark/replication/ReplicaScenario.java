@@ -85,6 +85,7 @@ public final class ReplicaScenario {
   private final Map<Integer, ScenarioReplica> replicas = new LinkedHashMap<>();
   private final Map<Long, Requester> pendingRequests = new HashMap<>();
   private final Map<Long, ReplicaResponse> answers = new HashMap<>();
+  private final Map<List<Integer>, Requester> kept = new HashMap<>();
   private final ReplicaSettings settings;
   private PartitionState state;
   private TopicRules topic = TopicRules.keepingAll(1, 1 << 20);
@@ -303,6 +304,11 @@ public final class ReplicaScenario {
       }
     } else if (effect instanceof ReplicaEffect.FindAndAnswer find) {
       answered(replica.id, find.token(), replica.disk.find(find));
+    } else if (effect instanceof ReplicaEffect.KeepFetch fetch) {
+      kept.put(List.of(replica.id, fetch.follower()), pendingRequests.get(fetch.token()));
+    } else if (effect instanceof ReplicaEffect.Push push) {
+      long id = kept.get(List.of(replica.id, push.follower())).requestId();
+      transmit(replica.id, push.follower(), new ReplicaInput.Answered(id, push.response()));
     } else if (effect instanceof ReplicaEffect.ProposeIsr propose) {
       proposals.add(new Proposal(replica.id, propose));
     } else if (effect instanceof ReplicaEffect.CheckRetention) {

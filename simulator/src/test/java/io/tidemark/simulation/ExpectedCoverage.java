@@ -27,7 +27,7 @@ final class ExpectedCoverage {
     "epoch-end-UNKNOWN_LEADER_EPOCH epoch-end-UNKNOWN_TOPIC_ID",
     "fetch-FENCED_LEADER_EPOCH fetch-NONE fetch-NOT_LEADER_OR_FOLLOWER fetch-diverging",
     "fetch-OFFSET_OUT_OF_RANGE fetch-UNKNOWN_LEADER_EPOCH fetch-UNKNOWN_TOPIC_ID",
-    "fetch-ahead-of-disk fetch-of-leader-end-only",
+    "fetch-ahead-of-disk fetch-of-leader-end-only push-of-records push-of-high-watermark",
     "isr-expanded isr-shrunk replica-removed replica-restarted recovery-failed",
     "damaged-log-replaced batch-mended metadata-read-without-disk snapshot-read-without-disk",
     "list-offsets-FENCED_LEADER_EPOCH list-offsets-NONE list-offsets-NOT_LEADER_OR_FOLLOWER",

@@ -240,6 +240,12 @@ final class ReplicaShell {
           find.token(), find.log().hasRemotePart() ? archive.find(find, found(find)) : found(find));
     } else if (effect instanceof ReplicaEffect.WalkAndAnswer walk) {
       answerFromDisk(walk.token(), walked(walk));
+    } else if (effect instanceof ReplicaEffect.KeepFetch fetch) {
+      pendingRequests.keep(fetch);
+    } else if (effect instanceof ReplicaEffect.Push push) {
+      sim.coverage.count(
+          push.response().sizeInBytes() > 0 ? "push-of-records" : "push-of-high-watermark");
+      pendingRequests.push(push);
     } else if (effect instanceof ReplicaEffect.ProposeIsr propose) {
       broker.ask(
           propose.request(), it -> give(ReplicaInput.IsrAnswered.of(propose.requestId(), it)));

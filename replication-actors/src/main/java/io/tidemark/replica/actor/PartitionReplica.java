@@ -488,6 +488,10 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     } else if (effect instanceof ReplicaEffect.Send send) {
       send(send);
 
+    } else if (effect instanceof ReplicaEffect.KeepFetch fetch) {
+      pendingRequests.keep(fetch);
+    } else if (effect instanceof ReplicaEffect.Push push) {
+      pendingRequests.push(push);
     } else if (effect instanceof ReplicaEffect.ProposeIsr propose) {
       node.broker()
           .tell(
