@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 public final class PreciseTimer<T> {
   private final ActorRef<T> actor;
   private final T message;
+  private long firesAt;
 
   /** Completes with true when the delay has passed, with false when the timer is cancelled. */
   private CompletableFuture<Boolean> running = CompletableFuture.completedFuture(false);
@@ -40,6 +41,19 @@ public final class PreciseTimer<T> {
           }
         });
     running.completeOnTimeout(true, nanos, TimeUnit.NANOSECONDS);
+  }
+
+  /**
+   * Sends the message at the deadline, unless an earlier one is still to come. A busy core changes
+   * its deadline with each input, and most of them pass unused.
+   *
+   * @param deadline on the clock of {@code now}; {@code Long.MAX_VALUE} for never
+   */
+  public void scheduleBy(long deadline, long now) {
+    if (deadline != Long.MAX_VALUE && (deadline < firesAt || running.isDone())) {
+      firesAt = deadline;
+      scheduleIn(deadline - now);
+    }
   }
 
   /** Cancels the timer. A message that was already sent may still arrive. */

@@ -57,6 +57,15 @@ public final class Parts {
     return parts;
   }
 
+  /** The number of parts in a buffer that {@link #split} accepts. */
+  public static int count(ByteBuffer joined) {
+    int count = 0;
+    for (int at = joined.position(); at < joined.limit(); at += Integer.BYTES + joined.getInt(at)) {
+      count++;
+    }
+    return count;
+  }
+
   /** The first parts that fit together; at least one, if there is any. */
   public static List<ByteBuffer> fitting(List<ByteBuffer> parts, int maxBytes) {
     long bytes = 0;

@@ -14,6 +14,7 @@ import java.util.Deque;
  */
 public final class RoundPacer {
   private static final long MIN_GAP_NANOS = 500_000;
+  private static final long BUSY_NANOS = 1_000_000_000;
 
   private final Pacing pacing;
   private final RoundTimes times = new RoundTimes();
@@ -23,6 +24,7 @@ public final class RoundPacer {
   private final Deque<Long> starts = new ArrayDeque<>();
 
   private long dueAt = NEVER;
+  private long busyUntil;
 
   public RoundPacer(Pacing pacing) {
     this.pacing = pacing;
@@ -51,12 +53,12 @@ public final class RoundPacer {
     if (starts.isEmpty()) {
       return isFull ? now : gathering.dueAt(calls, 2 * times.usual(), now);
     }
-    // More rounds do not help a receiver that has stopped answering.
-    boolean isStalled = starts.size() > 1 && now - starts.peek() > 2 * times.usual();
-    if (starts.size() >= pacing.maxRounds() || isStalled) {
+    // More than two rounds do not help a receiver that is busy, or has stopped answering.
+    boolean isBusy = now < busyUntil || now - starts.peek() > 2 * times.usual();
+    if (starts.size() >= Math.min(pacing.maxRounds(), isBusy ? 2 : Integer.MAX_VALUE)) {
       return NEVER;
     }
-    if (isFull && starts.size() == 1) {
+    if ((isFull || now < busyUntil) && starts.size() == 1) {
       return now;
     }
     return isFar() ? starts.peekLast() + gapNanos() : NEVER;
@@ -86,9 +88,18 @@ public final class RoundPacer {
     }
   }
 
+  /** The receiver has answered only a part of a round, so it is the limit. */
+  public void receiverIsBusy(long now) {
+    busyUntil = now + BUSY_NANOS;
+  }
+
   /** A round has failed or was cancelled, so its time says nothing. */
   public void dropped(long startedAt) {
     starts.remove(startedAt);
+  }
+
+  public void droppedAll() {
+    starts.clear();
   }
 
   /** A message without work has gone the way of a round, and has returned. */

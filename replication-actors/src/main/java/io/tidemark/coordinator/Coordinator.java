@@ -68,6 +68,11 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
    */
   private record Unwritten<R>(long cause, Supplier<List<R>> records) {}
 
+  /**
+   * @param written the number of records that are committed with it
+   */
+  private record InFlight<R>(List<R> records, long written) {}
+
   private final class Log implements CoordinatorLog<R> {
     @Override
     public void appendAll(Supplier<List<R>> records) {
@@ -127,7 +132,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private final Deque<NodeTag> fenced = new ArrayDeque<>();
   private Phase phase = Phase.STARTING;
   private long firstOffset = -1;
-  private List<R> inFlight = List.of();
+  private final Deque<InFlight<R>> inFlight = new ArrayDeque<>();
   private long retryAt = Long.MAX_VALUE;
 
   /** Null if the state counts its memory itself. */
@@ -165,8 +170,8 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   }
 
   public List<CoordinatorEffect<A, R>> start() {
-    inFlight = List.of(machine.started());
-    return List.of(new Append<>(inFlight));
+    inFlight.add(new InFlight<>(List.of(machine.started()), 0));
+    return List.of(new Append<>(inFlight.peek().records()));
   }
 
   /** It closes the account when it stops. */
@@ -183,19 +188,25 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     return phase == Phase.STARTING;
   }
 
-  /** The last append is committed in this epoch, beginning at this offset. */
+  /** The oldest append is committed in this epoch, beginning at this offset. */
   public List<CoordinatorEffect<A, R>> appended(long baseOffset) {
+    InFlight<R> oldest = inFlight.poll();
     if (phase == Phase.STARTING) {
       phase = Phase.LOADING;
       firstOffset = baseOffset;
       effects.add(new Read<>(-1));
     } else if (phase == Phase.ACTIVE) {
-      committed = written;
-      inFlight.forEach(rewrite::written);
-      inFlight.forEach(causes::remove);
+      oldest.records().forEach(causes::remove);
+      committed = oldest.written();
+      oldest.records().forEach(rewrite::written);
       rewrite.appended(baseOffset).ifPresent(offset -> effects.add(new DeleteBefore<>(offset)));
     }
-    inFlight = List.of();
+    return finish();
+  }
+
+  /** See {@link CoordinatorShard#pacesAppends}. */
+  public List<CoordinatorEffect<A, R>> appendNext() {
+    append();
     return finish();
   }
 
@@ -332,7 +343,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     }
     if (retryAt <= now && !inFlight.isEmpty()) {
       retryAt = Long.MAX_VALUE;
-      effects.add(new Append<>(inFlight));
+      effects.add(new Append<>(inFlight.peek().records()));
     }
     if (phase == Phase.ACTIVE) {
       machine.timePassed(now, wallClockMs);
@@ -349,7 +360,8 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     if (memory != null) {
       memory.close();
     }
-    inFlight = List.of();
+
+    inFlight.clear();
     List.copyOf(unanswered).forEach(token -> reply(token, notCoordinator()));
     return finish();
   }
@@ -363,7 +375,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
       while (!deferred.isEmpty() && deferred.peek().after() <= committed) {
         deferred.poll().action().run();
       }
-      if (inFlight.isEmpty()) {
+      if (inFlight.isEmpty() && !machine.pacesAppends()) {
         append();
       }
     }
@@ -392,7 +404,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
       written++;
     }
     if (!records.isEmpty()) {
-      inFlight = records;
+      inFlight.add(new InFlight<>(records, written));
       effects.add(new Append<>(records));
     }
   }

@@ -30,6 +30,16 @@ public interface CoordinatorCore {
   /** Call {@link #timePassed} within this time; 0 when the core is idle. */
   int tickMs();
 
+  /** Call {@link #deadlineReached} at this time, far more exactly than a tick; or never. */
+  default long nextDeadline() {
+    return Long.MAX_VALUE;
+  }
+
+  /** It may be called early. */
+  default List<CoordinatorRuntimeEffect> deadlineReached() {
+    return List.of();
+  }
+
   /** Refuses the requests that wait. */
   void stop();
 }

@@ -8,7 +8,8 @@ public sealed interface CoordinatorEffect<A, R> {
 
   /**
    * Writes these records in order with acks=all. Report the result with {@code appended} or {@code
-   * appendRefused}, or with {@code stop} when it is unknown. At most one append is outstanding.
+   * appendRefused}, or with {@code stop} when it is unknown. Report them in order. Only {@link
+   * CoordinatorShard#pacesAppends} allows several at a time.
    */
   record Append<A, R>(List<R> records) implements CoordinatorEffect<A, R> {}
 

@@ -61,6 +61,11 @@ public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
     return 0;
   }
 
+  /** If so, its owner starts each append with {@link Coordinator#appendNext}, and repeats it. */
+  default boolean pacesAppends() {
+    return false;
+  }
+
   /**
    * The keys of the whole state. It is written again from time to time, so that older records can
    * be deleted.

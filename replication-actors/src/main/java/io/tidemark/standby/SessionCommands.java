@@ -6,6 +6,7 @@ import io.tidemark.log.compaction.KeepFrom;
 import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionResponse;
+import io.tidemark.retry.Pacing;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -28,7 +29,9 @@ final class SessionCommands {
   /** A session runs no commands while its client has not acknowledged this many bytes. */
   private static final int MAX_KEPT_BYTES = 4 << 20;
 
-  private static final int MAX_WAITING_REQUESTS = 4;
+  /** A client's requests under way, and a repetition of each. */
+  private static final int MAX_WAITING_REQUESTS = 2 * Pacing.DEFAULT.maxRounds();
+
   private static final long EXPIRY_CHECKS = 10;
 
   private final AppliedLog applied;

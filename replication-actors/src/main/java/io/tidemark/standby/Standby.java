@@ -15,6 +15,7 @@ import io.tidemark.protocol.Response;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionRequest.Kind;
 import io.tidemark.protocol.SessionResponse;
+import io.tidemark.retry.Pacing;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -91,6 +92,7 @@ public final class Standby implements CoordinatorCore {
   /** After an unclean election, the log may have records that the new leader lacks. */
   private boolean mayDiverge;
 
+  private Pacing pacing = Pacing.DEFAULT;
   private long fastUntil;
   private long busyUntil;
   private long nextSecond;
@@ -111,6 +113,12 @@ public final class Standby implements CoordinatorCore {
     this.setup = setup;
     this.calls = new CoordinatorCalls(setup.self(), List.of(), firstRequestId);
     calls.sinceInput = () -> work.getAsLong() - workAtInput;
+  }
+
+  /** For simulations, before the first input. */
+  public Standby pacedBy(Pacing limits) {
+    pacing = limits;
+    return this;
   }
 
   @Override
@@ -151,8 +159,8 @@ public final class Standby implements CoordinatorCore {
     log =
         new AppliedLog(
             setup.partition(), calls, setup.state(), setup.diskFull(), setup.memory(), isReload);
-    reads = new StandbyReads(log, calls);
-    watches = new StandbyReads(log, calls);
+    reads = new StandbyReads(log, calls, pacing);
+    watches = new StandbyReads(log, calls, pacing);
   }
 
   private void stopLeading() {
@@ -271,7 +279,9 @@ public final class Standby implements CoordinatorCore {
       load(true);
     }
     if (leader == null && mayLead && calls.time.isKnown() && partition.leader() == setup.self()) {
-      leader = new StandbyLeader(partition.leaderEpoch(), log, calls, setup.sessionTimeoutNanos());
+      leader =
+          new StandbyLeader(
+              partition.leaderEpoch(), log, calls, setup.sessionTimeoutNanos(), pacing);
     }
     reads.advance();
     watches.advance();
@@ -283,6 +293,18 @@ public final class Standby implements CoordinatorCore {
       log.follow();
     }
     return calls.takeEffects();
+  }
+
+  @Override
+  public long nextDeadline() {
+    long next =
+        log == null ? Long.MAX_VALUE : Math.min(reads.nextDeadline(), watches.nextDeadline());
+    return leader == null ? next : Math.min(next, leader.nextDeadline());
+  }
+
+  @Override
+  public List<CoordinatorRuntimeEffect> deadlineReached() {
+    return advance(false);
   }
 
   @Override

@@ -1,7 +1,5 @@
 package io.tidemark.standby;
 
-import io.tidemark.common.Acks;
-import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.coordinator.Coordinator;
 import io.tidemark.coordinator.CoordinatorCalls;
@@ -9,14 +7,11 @@ import io.tidemark.coordinator.CoordinatorEffect;
 import io.tidemark.coordinator.CoordinatorSettings;
 import io.tidemark.coordinator.CoordinatorShard;
 import io.tidemark.coordinator.TopicPartitions;
-import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionResponse;
-import io.tidemark.record.Record;
-import io.tidemark.record.RecordBatch;
-import io.tidemark.record.RecordBatchBuilder;
-import io.tidemark.standby.RecordGroups.Entry;
+import io.tidemark.retry.Pacing;
 import io.tidemark.standby.RecordGroups.Group;
 import java.nio.ByteBuffer;
 import java.util.Collection;
@@ -32,7 +27,6 @@ import java.util.function.Consumer;
  */
 final class StandbyLeader {
   private static final int MAX_PENDING_REPLIES = 10_000;
-  private static final int RETRY_BACKOFF_MS = 5;
 
   /** After this time, the replica may have restarted with older code. */
   private static final long REPORT_VALID_NANOS = 3_000_000_000L;
@@ -42,6 +36,7 @@ final class StandbyLeader {
   private final AppliedLog applied;
   private final CoordinatorCalls calls;
   private final long sessionTimeoutNanos;
+  private final StandbyAppends appends;
   private final Coordinator<SessionRequest, SessionResponse, Group> core;
   private final Map<Long, Consumer<SessionResponse>> asks = new HashMap<>();
   private final Map<Integer, Reported> versions = new HashMap<>();
@@ -55,13 +50,22 @@ final class StandbyLeader {
   private int writtenVersion;
   private boolean stopped;
 
-  StandbyLeader(int epoch, AppliedLog applied, CoordinatorCalls calls, long sessionTimeoutNanos) {
+  StandbyLeader(
+      int epoch,
+      AppliedLog applied,
+      CoordinatorCalls calls,
+      long sessionTimeoutNanos,
+      Pacing pacing) {
     this.applied = applied;
     this.calls = calls;
     this.sessionTimeoutNanos = sessionTimeoutNanos;
+    this.appends = new StandbyAppends(epoch, applied, calls, pacing, this::produced);
     CoordinatorSettings settings =
         new CoordinatorSettings(
-            MAX_PENDING_REPLIES, applied.maxBytes() / 6, Long.MAX_VALUE, RETRY_BACKOFF_MS);
+            MAX_PENDING_REPLIES,
+            appends.fullBytes(),
+            Long.MAX_VALUE,
+            StandbyAppends.RETRY_BACKOFF_MS);
     this.core =
         new Coordinator<>(
             epoch,
@@ -98,6 +102,7 @@ final class StandbyLeader {
     }
     long token = nextToken++;
     asks.put(token, answer);
+    appends.asked(Parts.count(request.calls()));
     decide(() -> perform(core.on(token, request, calls.now)));
   }
 
@@ -119,7 +124,15 @@ final class StandbyLeader {
     }
     if (!stopped) {
       perform(core.timePassed(calls.now, calls.time.earliestMs()));
+      appends.retryRefused();
     }
+    while (isActive() && appends.tryStart(log.uncommittedBytes())) {
+      perform(core.appendNext());
+    }
+  }
+
+  long nextDeadline() {
+    return appends.nextDeadline();
   }
 
   void timePassed(List<Integer> replicas) {
@@ -127,6 +140,7 @@ final class StandbyLeader {
       return;
     }
     log.endGroup();
+    appends.probe();
     sessions.timePassed();
     decide(sessions::resume);
     int lowest = applied.state.version();
@@ -167,30 +181,14 @@ final class StandbyLeader {
   private void perform(List<CoordinatorEffect<SessionResponse, Group>> effects) {
     for (CoordinatorEffect<SessionResponse, Group> effect : effects) {
       if (effect instanceof CoordinatorEffect.Append<SessionResponse, Group> append) {
-        append(append.records());
+        appends.add(append.records());
       } else if (effect instanceof CoordinatorEffect.Reply<SessionResponse, Group> reply) {
+        appends.replied(Parts.count(reply.response().replies()));
         asks.remove(reply.token()).accept(reply.response());
       } else if (!(effect instanceof CoordinatorEffect.Read)) {
         throw new IllegalArgumentException("unexpected effect " + effect);
       }
     }
-  }
-
-  private void append(List<Group> groups) {
-    int bytes = RecordBatch.HEADER_BYTES;
-    for (Group group : groups) {
-      bytes += group.estimatedBytes();
-    }
-    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, bytes);
-    for (Group group : groups) {
-      for (Entry entry : group.entries()) {
-        Record it = entry.record();
-        batch.append(it.timestamp(), it.key(), it.value(), it.headers());
-      }
-    }
-    calls.askLog(
-        new ProduceRequest(applied.partition(), epoch(), Acks.ALL, batch.build(0, -1)),
-        response -> produced(groups, response));
   }
 
   private void produced(List<Group> groups, ProduceResponse response) {
@@ -202,7 +200,7 @@ final class StandbyLeader {
       marker = response.baseOffset();
       applied.retryNow();
       perform(core.appended(marker));
-    } else if (error == ErrorCode.NOT_ENOUGH_REPLICAS || core.isStarting()) {
+    } else if (core.isStarting()) {
       // Either nothing was written, or a second marker does no harm.
       core.appendRefused(calls.now);
     } else if (error == ErrorCode.NONE && response.baseOffset() == applied.applied()) {
@@ -247,6 +245,11 @@ final class StandbyLeader {
     @Override
     public SessionResponse refused(ErrorCode error, String reason) {
       return SessionResponse.failed(error, reason);
+    }
+
+    @Override
+    public boolean pacesAppends() {
+      return true;
     }
 
     @Override

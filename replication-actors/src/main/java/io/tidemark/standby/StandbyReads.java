@@ -8,6 +8,8 @@ import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionRequest.Kind;
 import io.tidemark.protocol.SessionResponse;
+import io.tidemark.retry.Pacing;
+import io.tidemark.retry.RoundPacer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -78,10 +80,15 @@ final class StandbyReads {
           Comparator.<Read>comparingLong(it -> it.offset).thenComparingLong(it -> it.arrivedAt));
   private final Set<Read> changed = new LinkedHashSet<>();
   private List<Read> unconfirmed = new ArrayList<>();
-  private boolean confirming;
+  private final RoundPacer pacer;
+
+  /** A local read is behind. A round brings the high watermark, which is all that it waits for. */
+  private boolean needsHighWatermark;
+
   private long openBytes;
 
-  StandbyReads(AppliedLog log, CoordinatorCalls calls) {
+  StandbyReads(AppliedLog log, CoordinatorCalls calls, Pacing pacing) {
+    this.pacer = new RoundPacer(pacing);
     this.log = log;
     this.calls = calls;
     this.turn = new Turn(calls, () -> {});
@@ -104,18 +111,20 @@ final class StandbyReads {
       openBytes += request.calls().remaining();
       boolean isLocal = request.kind() == Kind.READ_LOCAL || request.kind() == Kind.PEER;
       (isLocal ? behind : unconfirmed).add(read);
+      needsHighWatermark |= request.kind() == Kind.READ_LOCAL && read.offset > log.applied();
     }
   }
 
   /** Ends the handling of an input. */
   void advance() {
-    if (!confirming && !unconfirmed.isEmpty()) {
+    if ((needsHighWatermark || !unconfirmed.isEmpty()) && pacer.tryStart(0, false, calls.now)) {
       List<Read> round = unconfirmed;
       unconfirmed = new ArrayList<>();
-      confirming = true;
+      needsHighWatermark = false;
+      long startedAt = calls.now;
       calls.ask(
           new ListOffsetsRequest(log.partition(), -1, ListOffsetsRequest.Position.LATEST, -1),
-          response -> confirmed(round, response));
+          response -> confirmed(round, startedAt, response));
     }
     if (hasWork()) {
       turn.run(this::work);
@@ -139,8 +148,16 @@ final class StandbyReads {
     }
   }
 
-  private void confirmed(List<Read> round, ListOffsetsResponse response) {
-    confirming = false;
+  long nextDeadline() {
+    return pacer.nextDeadline(calls.now);
+  }
+
+  private void confirmed(List<Read> round, long startedAt, ListOffsetsResponse response) {
+    if (response.error() == ErrorCode.NONE) {
+      pacer.ended(startedAt, 0, 0, calls.now);
+    } else {
+      pacer.dropped(startedAt);
+    }
     for (Read read : round) {
       if (response.error() == ErrorCode.NONE) {
         // A position above the latest offset belongs to records that the cluster has lost.

@@ -34,6 +34,7 @@ final class CoordinatorRuntimeShell {
   private final Simulation sim;
   private final CoordinatorCore core;
   private final Interceptor requests;
+  private final Alarm alarm;
   private int tickMs;
   private long ticks;
   private boolean stopped;
@@ -57,6 +58,13 @@ final class CoordinatorRuntimeShell {
     this.sim = node.sim;
     this.core = core;
     this.requests = requests;
+    this.alarm = new Alarm(node, "a round is due", this::deadlineReached);
+  }
+
+  private void deadlineReached() {
+    if (!stopped) {
+      perform(core().deadlineReached());
+    }
   }
 
   void stop() {
@@ -122,6 +130,7 @@ final class CoordinatorRuntimeShell {
         throw new IllegalArgumentException("unknown effect " + effect);
       }
     }
+    alarm.set(core.nextDeadline());
     int wanted = core.tickMs();
     if (wanted > 0 && (tickMs == 0 || wanted < tickMs)) {
       tickMs = wanted;

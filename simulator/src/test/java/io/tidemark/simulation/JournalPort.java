@@ -41,6 +41,7 @@ final class JournalPort implements Streams, SessionCore.Port, StreamReads.Port {
   private final Simulation sim;
   private final char name;
   private final SessionCore core;
+  private final SessionAlarm alarm = new SessionAlarm();
   private final StreamReads reads;
   private final Map<Integer, Deadlines> leaders = new HashMap<>();
   private boolean ticking;
@@ -64,8 +65,10 @@ final class JournalPort implements Streams, SessionCore.Port, StreamReads.Port {
     this.reads = new StreamReads(TopicName.JOURNAL, localBroker, ATTEMPT_NANOS, this);
     this.core =
         new SessionCore(
-            new SessionCore.Setup(TopicName.JOURNAL, localBroker, name, sim.machines.sessionNanos),
-            this);
+                new SessionCore.Setup(
+                    TopicName.JOURNAL, localBroker, name, sim.machines.sessionNanos),
+                this)
+            .pacedBy(sim.machines.pacing);
   }
 
   @Override
@@ -187,6 +190,7 @@ final class JournalPort implements Streams, SessionCore.Port, StreamReads.Port {
       return;
     }
     core.flush(sim.now);
+    alarm.set(sim, core, this::flush);
     if (!ticking) {
       ticking = true;
       sim.clients.after(

@@ -59,6 +59,7 @@ final class MachineCaller implements SessionCore.Port {
   private final MachineWatch watch;
   private final char name;
   private final SessionCore core;
+  private final SessionAlarm alarm = new SessionAlarm();
   private final List<Call> notRun = new ArrayList<>();
   private final Map<Integer, Long> seen = new HashMap<>();
   private final Map<String, String> watched = new TreeMap<>();
@@ -82,7 +83,9 @@ final class MachineCaller implements SessionCore.Port {
     this.name = name;
     this.core =
         new SessionCore(
-            new SessionCore.Setup(MachineWatch.TOPIC, localBroker, name, watch.sessionNanos), this);
+                new SessionCore.Setup(MachineWatch.TOPIC, localBroker, name, watch.sessionNanos),
+                this)
+            .pacedBy(sim.machines.pacing);
   }
 
   /** Makes random calls until the world is healed. */
@@ -285,6 +288,7 @@ final class MachineCaller implements SessionCore.Port {
     }
     if (sim.now >= pausedUntil) {
       core.flush(sim.now);
+      alarm.set(sim, core, this::flush);
     }
     if (!ticking) {
       ticking = true;

@@ -80,7 +80,7 @@ final class MachineMutants {
   private static ProduceRequest with(ProduceRequest request, List<Record> records) {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
     records.forEach(it -> batch.append(it.timestamp(), it.key(), it.value(), it.headers()));
-    return request.withBatches(batch.build(0, -1));
+    return request.withBatches(batch.build(RecordBatch.at(request.batches(), 0).baseOffset(), -1));
   }
 
   private static List<Record> recordsOf(ProduceRequest request) {
@@ -184,6 +184,19 @@ final class MachineMutants {
                             ? first
                             : produce.refused(ErrorCode.REQUEST_TIMED_OUT, "")));
           });
+    }
+  }
+
+  /** An append is written even if the one before it was refused. */
+  static final class AppendAtAnyOffset extends Rules {
+    @Override
+    void standbyAsks(
+        StandbyShell standby, ReplicaRequest<?> request, Consumer<Response> answer, Next next) {
+      next.send(
+          request instanceof ProduceRequest it
+              ? it.withBatches(Parts.copyOf(it.batches()).putLong(0, 0))
+              : request,
+          answer);
     }
   }
 

@@ -213,6 +213,37 @@ class MachineScenariosTest {
         });
   }
 
+  @Test
+  void an_append_is_not_written_before_an_earlier_one_that_was_refused() {
+    assertCaught(
+        Mutant.APPEND_AT_ANY_OFFSET,
+        mutant -> {
+          start(mutant, machines -> machines.pacing = machines.pacing.alwaysOverlapping());
+          sim.network.hold(ProduceRequest.class::isInstance);
+          Call first = caller.command(ID, "add", "");
+          Call second = caller.command(ID, "add", "");
+          sim.machines.until(() -> sim.network.held.size() == 2);
+          sim.network.hold(
+              it ->
+                  it instanceof ProduceRequest
+                      || it instanceof FetchRequest fetch && fetch.partition().equals(partition));
+          sim.nodes().stream()
+              .filter(it -> it != leader())
+              .forEach(it -> it.broker().replica(partition).fail());
+          pass(1_000);
+          assertEquals(1, state().isr().size());
+          sim.network.held.remove(0).run();
+          sim.network.hold(ProduceRequest.class::isInstance);
+          pass(3_000);
+          assertEquals(3, state().isr().size());
+          assertEquals("a1,", committed());
+          sim.network.release();
+
+          assertEquals("a1,a2,", await(first).reply);
+          assertEquals("a1,a2,a3,", await(second).reply);
+        });
+  }
+
   private void leaderWakesUp(Mutant mutant) {
     start(mutant, machines -> {});
     Node old = leader();

@@ -11,6 +11,7 @@ import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.TopicName;
+import io.tidemark.retry.Pacing;
 import io.tidemark.standby.StandbyStatus;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -42,6 +43,7 @@ final class MachineWatch implements Workload {
   MachineSettings settings = MachineSettings.DEFAULT.withSnapshots(150, 12);
 
   long sessionNanos = 60_000 * MS;
+  Pacing pacing = Pacing.DEFAULT;
   private int fetchBytes = 1 << 20;
 
   /** What a command or a query takes, and what all have taken. */
@@ -65,6 +67,12 @@ final class MachineWatch implements Workload {
     sessionNanos = random.oneOf(List.of(1_200 * MS, 60_000 * MS));
     handlerNanos = random.oneOf(List.of(0L, 7 * MS, 20 * MS));
     fetchBytes = random.oneOf(List.of(1, 1 << 20));
+    pacing =
+        new Pacing(
+            random.oneOf(List.of(1, 3, 32)),
+            random.oneOf(List.of(1, 3, 1_000)),
+            2,
+            random.oneOf(List.of(0L, 0L, Long.MAX_VALUE)));
     settings =
         settings
             .withSnapshots(150, random.oneOf(List.of(12, 12, 1_000)))

@@ -149,6 +149,8 @@ enum Mutant {
   SESSION_IN_NEXT_BATCH(MachineMutants.SessionInNextBatch::new, Profile.MACHINES),
   /** A read does not wait for the latest offset. */
   READ_BEFORE_APPLY(MachineMutants.ReadBeforeApply::new, Profile.SCRIPTED_MACHINES),
+  /** An append is written although the one before it was refused. */
+  APPEND_AT_ANY_OFFSET(MachineMutants.AppendAtAnyOffset::new, Profile.SCRIPTED_MACHINES),
   /** A read gets the latest offset of an earlier round. */
   READ_JOINS_OLD_ROUND(MachineMutants.ReadJoinsOldRound::new, Profile.SCRIPTED_MACHINES),
   /** A revision is the offset of its record, so it returns after a restore or a recovery. */

@@ -20,6 +20,7 @@ final class Network {
   private final long[][] cutUntil;
   private final long[][] lastArrival;
   private final long[][] latency;
+  long jitter = 1_500 * US;
   private double drop;
   private double duplicate;
   private double late;
@@ -141,7 +142,7 @@ final class Network {
   }
 
   private void transmit(int from, int to, Object what, Runnable delivery, boolean storm) {
-    long delay = latency[from][to] + 50 * US + random.below(1_500 * US);
+    long delay = latency[from][to] + 50 * US + random.below(jitter);
     if (storm) {
       delay += random.below(stormDelay);
     }

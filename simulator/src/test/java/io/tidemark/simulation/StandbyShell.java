@@ -43,7 +43,7 @@ final class StandbyShell {
     this.runtime =
         new CoordinatorRuntimeShell(
             broker,
-            new Standby(setup, 0, () -> sim.machines.work),
+            new Standby(setup, 0, () -> sim.machines.work).pacedBy(sim.machines.pacing),
             (request, answer, next) ->
                 sim.rules.standbyAsks(this, sim.machines.limited(request), answer, next));
   }

@@ -8,6 +8,7 @@ import io.tidemark.protocol.SessionRequest.Kind;
 import io.tidemark.protocol.SessionResponse;
 import io.tidemark.protocol.TimesLeft;
 import io.tidemark.retry.Backoff;
+import io.tidemark.retry.RoundPacer;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -21,7 +22,7 @@ import java.util.List;
  * <p>Invariant: a command that was sent in one session is never sent in another.
  */
 final class CommandQueue {
-  private static final int MAX_FLIGHTS = 2;
+
   private static final int MAX_REQUEST_BYTES = 128 << 10;
   private static final long NO_SESSION = -1;
 
@@ -34,6 +35,7 @@ final class CommandQueue {
   }
 
   private final SessionLink link;
+  private final RoundPacer pacer;
   private final Admission admission;
   private final long secret;
   private final long sessionTimeoutNanos;
@@ -69,6 +71,7 @@ final class CommandQueue {
 
   CommandQueue(SessionLink link, Admission admission, long secret, long sessionTimeoutNanos) {
     this.link = link;
+    this.pacer = new RoundPacer(link.pacing);
     this.admission = admission;
     this.secret = secret;
     this.sessionTimeoutNanos = sessionTimeoutNanos;
@@ -106,9 +109,15 @@ final class CommandQueue {
       }
       return;
     }
-    while (sent.size() < MAX_FLIGHTS && inFlight < calls.size()) {
+    while (inFlight < calls.size() && pacer.tryStart(calls.size() - inFlight, hasFullSize(), now)) {
       send(Kind.COMMANDS, nextBodies());
     }
+  }
+
+  /** An estimate: the newest command stands for all that are not sent. */
+  private boolean hasFullSize() {
+    long each = calls.get(calls.size() - 1).call.body().remaining();
+    return each * (calls.size() - inFlight) >= MAX_REQUEST_BYTES;
   }
 
   private List<ByteBuffer> nextBodies() {
@@ -169,7 +178,9 @@ final class CommandQueue {
         end(calls.get(i), replies.get(i), one);
       }
       removeFirst(replies.size());
+      pacer.ended(one.flight.firstSentAt, replies.size(), calls.size() - inFlight, link.now());
       if (replies.size() < one.count) {
+        pacer.receiverIsBusy(link.now());
         rewind();
       }
     } else if (error == ErrorCode.SESSION_ENDED) {
@@ -213,6 +224,7 @@ final class CommandQueue {
   private void rewind() {
     sent.forEach(it -> link.cancel(it.flight));
     sent.clear();
+    pacer.droppedAll();
     inFlight = 0;
   }
 
@@ -236,6 +248,10 @@ final class CommandQueue {
       removeFirst(count);
       rewind();
     }
+  }
+
+  long nextDeadline() {
+    return pacer.nextDeadline(link.now());
   }
 
   void failAll(ErrorCode error, String reason) {

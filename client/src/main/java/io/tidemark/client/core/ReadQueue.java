@@ -6,6 +6,7 @@ import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionRequest.Kind;
 import io.tidemark.protocol.SessionResponse;
+import io.tidemark.retry.RoundPacer;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -20,7 +21,7 @@ import java.util.Map;
  * leader for a while after that has failed.
  */
 final class ReadQueue {
-  private static final int MAX_FLIGHTS = 2;
+
   private static final int MAX_REQUEST_BYTES = 128 << 10;
   private static final long AVOID_NANOS = 1_000_000_000;
 
@@ -31,6 +32,7 @@ final class ReadQueue {
   private final Kind kind;
   private final Admission admission;
   private final SessionLink link;
+  private final RoundPacer pacer;
   private final int localBroker;
   private final Deque<PendingCall> unsent = new ArrayDeque<>();
   private final Map<Flight, List<PendingCall>> sent = new LinkedHashMap<>();
@@ -43,6 +45,7 @@ final class ReadQueue {
   ReadQueue(Kind kind, SessionLink link, Admission admission, int localBroker) {
     this.kind = kind;
     this.link = link;
+    this.pacer = new RoundPacer(link.pacing);
     this.admission = admission;
     this.localBroker = localBroker;
   }
@@ -69,9 +72,7 @@ final class ReadQueue {
    * @param unended the index of the partition's first command that has not ended
    */
   void send(long unended, long now) {
-    while (now >= sendAt
-        && isDue(unsent.peek(), unended)
-        && (kind == Kind.WATCH || sent.size() < MAX_FLIGHTS)) {
+    while (now >= sendAt && isDue(unsent.peek(), unended)) {
       if (unsent.peek().shed(admission, 0, now)) {
         unsent.remove();
         continue;
@@ -82,6 +83,9 @@ final class ReadQueue {
                   ? link.hasReplicaOn(localBroker)
                   : link.isInSync(localBroker));
       if (!isLocal && !link.hasLeader()) {
+        return;
+      }
+      if (kind != Kind.WATCH && !pacer.tryStart(unsent.size(), false, now)) {
         return;
       }
       send(isLocal ? localBroker : link.leader(), take(unended));
@@ -130,6 +134,14 @@ final class ReadQueue {
     long now = link.now();
     ErrorCode error = response.error();
     List<ByteBuffer> replies = Parts.split(response.replies());
+    if (error == ErrorCode.NONE) {
+      pacer.ended(flight.firstSentAt, replies.size(), unsent.size(), now);
+      if (replies.size() < calls.size()) {
+        pacer.receiverIsBusy(now);
+      }
+    } else {
+      pacer.dropped(flight.firstSentAt);
+    }
     for (int i = 0; i < replies.size(); i++) {
       admission.answered(calls.get(i).waited(now), now - flight.firstSentAt, now);
       calls.get(i).reply(replies.get(i), response.position());
@@ -165,14 +177,20 @@ final class ReadQueue {
       }
       if (haveEnded) {
         link.cancel(each.getKey());
+        pacer.dropped(each.getKey().firstSentAt);
         inFlight -= each.getValue().size();
         all.remove();
       }
     }
   }
 
+  long nextDeadline() {
+    return pacer.nextDeadline(link.now());
+  }
+
   void failAll(ErrorCode error, String reason) {
     sent.keySet().forEach(link::cancel);
+    pacer.droppedAll();
     sent.values().forEach(unsent::addAll);
     sent.clear();
     inFlight = 0;

@@ -7,6 +7,7 @@ import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionRequest.Kind;
 import io.tidemark.protocol.SessionResponse;
 import io.tidemark.protocol.TopicName;
+import io.tidemark.retry.Pacing;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -19,8 +20,8 @@ import java.util.stream.Stream;
 
 /**
  * The pure core of a client of one topic with replicated state. It has a session for each partition
- * that it sends commands to, gathers calls into requests without linger, and retries them until
- * their time is up (M5). All times are monotonic, in nanoseconds.
+ * that it sends commands to, gathers calls into requests (M22), and retries them until their time
+ * is up (M5). All times are monotonic, in nanoseconds.
  */
 public final class SessionCore {
   private static final long MS = 1_000_000;
@@ -63,6 +64,7 @@ public final class SessionCore {
   private final Map<Long, Consumer<SessionResponse>> handlers = new HashMap<>();
   private final Deque<PendingCall> unrouted = new ArrayDeque<>();
   private String unroutedReason = "no broker has answered";
+  private Pacing pacing = Pacing.DEFAULT;
   private UUID topicId;
   private long nextRequestId;
   private long describedAt = Long.MIN_VALUE / 2;
@@ -72,6 +74,12 @@ public final class SessionCore {
   public SessionCore(Setup setup, Port port) {
     this.setup = setup;
     this.port = port;
+  }
+
+  /** For simulations, before the first input. */
+  public SessionCore pacedBy(Pacing limits) {
+    pacing = limits;
+    return this;
   }
 
   /** Adds a call. Call {@link #flush} after the last one that is there now. */
@@ -133,6 +141,18 @@ public final class SessionCore {
     }
   }
 
+  /** After {@link #flush}: when to call it again, far more exactly than a tick; or never. */
+  public long nextDeadline() {
+    long next = Long.MAX_VALUE;
+    for (Partition partition : partitions) {
+      next = Math.min(next, partition.commands().nextDeadline());
+      for (ReadQueue reads : partition.reads()) {
+        next = Math.min(next, reads.nextDeadline());
+      }
+    }
+    return next;
+  }
+
   public void described(Described topic, long at) {
     if (topic.error() != ErrorCode.NONE) {
       if (!topic.error().isRetriable()) {
@@ -169,7 +189,10 @@ public final class SessionCore {
       int index = i;
       SessionLink link =
           new SessionLink(
-              new PartitionId(topicId, i), new Wire(), seen -> port.seen(index, count, seen));
+              new PartitionId(topicId, i),
+              new Wire(),
+              pacing.alwaysOverlapping(),
+              seen -> port.seen(index, count, seen));
       port.seen(i, count, 0);
       partitions.add(
           new Partition(

@@ -5,6 +5,7 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionResponse;
+import io.tidemark.retry.Pacing;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -57,6 +58,7 @@ final class SessionLink {
   }
 
   final PartitionId partition;
+  final Pacing pacing;
   private final Wire wire;
   private final LongConsumer seenObserver;
   private final Set<Flight> flights = new LinkedHashSet<>();
@@ -67,7 +69,8 @@ final class SessionLink {
   private String missing;
   private String lastProblem = "";
 
-  SessionLink(PartitionId partition, Wire wire, LongConsumer seenObserver) {
+  SessionLink(PartitionId partition, Wire wire, Pacing pacing, LongConsumer seenObserver) {
+    this.pacing = pacing;
     this.partition = partition;
     this.wire = wire;
     this.seenObserver = seenObserver;

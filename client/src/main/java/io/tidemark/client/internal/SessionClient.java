@@ -15,6 +15,7 @@ import io.tidemark.client.core.SessionCall;
 import io.tidemark.client.core.SessionCore;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.dispatch.ApplicationDispatcher;
+import io.tidemark.dispatch.PreciseTimer;
 import io.tidemark.memory.MemoryAccount;
 import io.tidemark.memory.MemoryUse;
 import io.tidemark.memory.NodeMemory;
@@ -175,6 +176,7 @@ public final class SessionClient {
     private final ClusterNodes nodes;
     private final String topic;
     private final SessionCore core;
+    private final PreciseTimer<Object> deadline;
 
     private final long origin = System.nanoTime();
     private Map<Integer, String> brokers = Map.of();
@@ -189,6 +191,7 @@ public final class SessionClient {
         SessionCore.Setup setup) {
       super(context);
       this.timers = timers;
+      this.deadline = new PreciseTimer<>(context.getSelf(), new Wake());
       this.nodes = nodes;
       this.topic = setup.topic();
       this.core = new SessionCore(setup, this);
@@ -231,8 +234,7 @@ public final class SessionClient {
               described.maxBatchBytes(),
               described.partitions()),
           now());
-      results.deliver();
-      return this;
+      return flush();
     }
 
     private Behavior<Object> onPostStop(PostStop signal) {
@@ -255,6 +257,7 @@ public final class SessionClient {
       memory.set(bytes.get());
       core.flush(now);
       results.deliver();
+      deadline.scheduleBy(core.nextDeadline(), now);
       Duration wanted = bytes.get() > 0 ? TICK : IDLE_TICK;
       if (tick == null || wanted.compareTo(tick) < 0) {
         tick = wanted;

@@ -14,6 +14,7 @@ import io.tidemark.clock.actor.ClusterClock;
 import io.tidemark.coordinator.CoordinatorCore;
 import io.tidemark.coordinator.CoordinatorRuntime;
 import io.tidemark.coordinator.CoordinatorRuntimeEffect;
+import io.tidemark.dispatch.PreciseTimer;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.PartitionId;
@@ -73,10 +74,13 @@ public final class CoordinatorRuntimeActor
 
   private record Tick() implements Command {}
 
+  private record Deadline() implements Command, DeadLetterSuppression {}
+
   private static final int MAX_DRAINED = 256;
   private static final long ORIGIN = System.nanoTime();
 
   private final TimerScheduler<Command> timers;
+  private final PreciseTimer<Command> deadline;
   private final Setup setup;
   private final CoordinatorCore core;
   private final FaultLog faults = new FaultLog(getContext());
@@ -98,6 +102,7 @@ public final class CoordinatorRuntimeActor
     super(context);
     context.setLoggerName(CoordinatorRuntimeActor.class);
     this.timers = timers;
+    this.deadline = new PreciseTimer<>(context.getSelf(), new Deadline());
     this.setup = setup;
     this.image = image;
     // Answers from before a restart must not match a new request.
@@ -123,6 +128,7 @@ public final class CoordinatorRuntimeActor
         .onMessage(Answered.class, it -> perform(core().answered(it.requestId(), it.response())))
         .onMessage(Asked.class, it -> perform(core().asked(it.request(), it.answer())))
         .onMessage(Drain.class, this::onDrain)
+        .onMessage(Deadline.class, it -> perform(core().deadlineReached()))
         .onMessage(Stop.class, this::onStop)
         .onMessage(Failed.class, this::onFailed)
         .onMessage(Tick.class, this::onTick)
@@ -177,6 +183,7 @@ public final class CoordinatorRuntimeActor
 
   private Behavior<Command> perform(List<CoordinatorRuntimeEffect> effects) {
     effects.forEach(this::perform);
+    deadline.scheduleBy(core.nextDeadline(), System.nanoTime() - ORIGIN);
     int wanted = core.tickMs();
     if (wanted > 0 && (tickMs == 0 || wanted < tickMs)) {
       tickMs = wanted;
