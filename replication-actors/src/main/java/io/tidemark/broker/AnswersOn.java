@@ -13,6 +13,7 @@ import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.SessionRequest;
 import io.tidemark.security.Caller;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.ReplicaMessage;
@@ -26,7 +27,8 @@ import java.util.function.Consumer;
  * answer grows with the client's request, and must not delay replicas, coordinators or heartbeats.
  *
  * <p>Answers to writes and fetches stay on the replica's thread. Each causes constant work, and a
- * change of threads for each partition would cost more than that.
+ * change of threads for each partition would cost more than that. Answers to sessions stay on the
+ * standby's thread, which has just built them.
  *
  * @param thread runs a task on the port's thread
  */
@@ -53,7 +55,8 @@ public record AnswersOn(Consumer<Runnable> thread, BrokerApi broker) implements 
   @Override
   public <A extends ReplicaResponse> void ask(
       Caller caller, ReplicaRequest<A> request, Consumer<A> answer) {
-    broker.ask(caller, request, request instanceof FetchRequest ? answer : moved(answer));
+    boolean stays = request instanceof FetchRequest || request instanceof SessionRequest;
+    broker.ask(caller, request, stays ? answer : moved(answer));
   }
 
   @Override

@@ -4,6 +4,7 @@ import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
+import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.PostStop;
 import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.AbstractBehavior;
@@ -89,7 +90,8 @@ public final class SessionClient {
                     context ->
                         Behaviors.withTimers(timers -> new Shell(context, timers, nodes, setup)))),
             "tidemark-session-" + UUID.randomUUID(),
-            Props.empty());
+            // The journal's callbacks run in this actor, and must not hold up replication.
+            isJournal ? Props.empty() : DispatcherSelector.fromConfig("tidemark.dispatcher"));
   }
 
   /** Starts a call. The commands of one thread to one partition run in the order of these calls. */

@@ -1,5 +1,6 @@
 package io.tidemark.journal.commit;
 
+import io.tidemark.dispatch.Trampoline;
 import io.tidemark.journal.commit.GroupCommit.Task;
 import io.tidemark.journal.log.SegmentLog;
 import io.tidemark.journal.log.WriteRefusedException;
@@ -179,16 +180,29 @@ public final class JournalWriter {
 
   private void run() {
     for (Round round = take(); !round.isEmpty(); round = take()) {
-      if (!round.small.isEmpty()) {
-        commit(round.small);
+      Round next = round;
+      if (round.small.size() == 1 && round.last == null) {
+        // Nothing else waits, so this thread also runs the actors that send the acknowledgement.
+        Trampoline.run(() -> run(next));
+      } else {
+        run(next);
       }
-      if (round.last != null && round.last.action() != null) {
-        commit.progress().stepBegins();
-        act(round.last);
-      } else if (round.last != null) {
-        commit(List.of(round.last));
-      }
-      commit.progress().idle();
+    }
+  }
+
+  private void run(Round round) {
+    if (!round.small.isEmpty()) {
+      commit(round.small);
+    }
+    if (round.last != null && round.last.action() != null) {
+      commit.progress().stepBegins();
+      act(round.last);
+    } else if (round.last != null) {
+      commit(List.of(round.last));
+    }
+    commit.progress().idle();
+    synchronized (this) {
+      busy = false;
     }
   }
 
@@ -207,7 +221,6 @@ public final class JournalWriter {
 
   /** Waits for at least one task. Returns null when the writer is closed and its queue is empty. */
   private synchronized Round take() {
-    busy = false;
     while (queue.isEmpty() && !closed || busy) {
       try {
         wait();

@@ -214,17 +214,20 @@ public final class LocalReplicas {
       return;
     }
     found.pending().add(pending);
-    found
-        .ref()
-        .tell(
-            Request.of(
-                request,
-                internal,
-                response -> {
-                  if (found.pending().remove(pending)) {
-                    answer.accept(response);
-                  }
-                }));
+    Request once =
+        Request.of(
+            request,
+            internal,
+            response -> {
+              if (found.pending().remove(pending)) {
+                answer.accept(response);
+              }
+            });
+    if (request instanceof SessionRequest call) {
+      askStandby(call, response -> once.answer().accept((ReplicaResponse) response));
+    } else {
+      found.ref().tell(once);
+    }
     if (running.get(request.partition()) != found) {
       // The replica may have stopped before this request was added, and would not answer it.
       refuse(found, pending);
