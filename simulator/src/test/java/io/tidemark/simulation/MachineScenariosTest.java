@@ -218,29 +218,34 @@ class MachineScenariosTest {
     assertCaught(
         Mutant.APPEND_AT_ANY_OFFSET,
         mutant -> {
-          start(mutant, machines -> machines.pacing = machines.pacing.alwaysOverlapping());
+          start(
+              mutant,
+              machines -> {
+                machines.settings = MachineSettings.DEFAULT;
+                sim.network.slow(1, 2, 10 * MS);
+                sim.network.slow(1, 3, 10 * MS);
+              });
           sim.network.hold(ProduceRequest.class::isInstance);
-          Call first = caller.command(ID, "add", "");
-          Call second = caller.command(ID, "add", "");
-          sim.machines.until(() -> sim.network.held.size() == 2);
+          List<Call> calls = new ArrayList<>();
+          while (calls.size() < 3) {
+            calls.add(caller.command(ID, "add", ""));
+            sim.machines.until(() -> sim.network.held.size() == calls.size());
+          }
+          // The followers miss the first append, so the second one finds too few in sync.
           sim.network.hold(
               it ->
                   it instanceof ProduceRequest
                       || it instanceof FetchRequest fetch && fetch.partition().equals(partition));
-          sim.nodes().stream()
-              .filter(it -> it != leader())
-              .forEach(it -> it.broker().replica(partition).fail());
-          pass(1_000);
-          assertEquals(1, state().isr().size());
+          sim.network.held.remove(0).run();
+          sim.machines.until(() -> state().isr().size() == 1);
+          pass(200);
           sim.network.held.remove(0).run();
           sim.network.hold(ProduceRequest.class::isInstance);
-          pass(3_000);
-          assertEquals(3, state().isr().size());
-          assertEquals("a1,", committed());
+          sim.machines.until(() -> state().isr().size() == 3);
+          pass(200);
           sim.network.release();
 
-          assertEquals("a1,a2,", await(first).reply);
-          assertEquals("a1,a2,a3,", await(second).reply);
+          assertEquals("a1,a2,a3,a4,", await(calls.get(2)).reply);
         });
   }
 
