@@ -166,7 +166,7 @@ public final class LeaderCore {
       advance(step);
       boolean takesPushes =
           request.lastFetchedEpoch() == epoch && policy.pushesTo(request.replicaId());
-      follower.pushes.fetched(request, takesPushes, follower);
+      follower.pushes.fetched(request, takesPushes, follower::caughtUpAt);
       if (takesPushes) {
         step.add(new ReplicaEffect.KeepFetch(request.replicaId(), token));
       }

@@ -3,6 +3,7 @@ package io.tidemark.replication;
 import io.tidemark.protocol.FetchRequest;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.function.LongConsumer;
 
 /**
  * The records that a leader has pushed to one follower: sent before a fetch asked for them.
@@ -32,12 +33,12 @@ final class PushWindow {
    * Under steady writes, a distant follower never reaches the leader's end. It has caught up as of
    * the last push that it acknowledges.
    */
-  void fetched(FetchRequest request, boolean takesPushes, FollowerProgress progress) {
+  void fetched(FetchRequest request, boolean takesPushes, LongConsumer caughtUpAt) {
     maxBytes = takesPushes ? request.maxBytes() : 0;
     while (!unacknowledged.isEmpty() && unacknowledged.peek().endOffset() <= request.ackOffset()) {
       Push push = unacknowledged.remove();
       bytes -= push.bytes();
-      progress.caughtUpAt(push.sentAt());
+      caughtUpAt.accept(push.sentAt());
     }
     if (request.fetchOffset() >= end) {
       from = request.fetchOffset();
