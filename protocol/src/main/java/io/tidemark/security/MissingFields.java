@@ -2,8 +2,9 @@ package io.tidemark.security;
 
 import io.tidemark.protocol.MayBeNull;
 import java.lang.reflect.RecordComponent;
+import java.util.Collection;
 import java.util.Iterator;
-import java.util.List;
+import java.util.Map;
 
 /** Finds the nulls in a request, so that no code behind the gate must expect one. */
 public final class MissingFields {
@@ -26,8 +27,12 @@ public final class MissingFields {
     if (value == null) {
       return name;
     }
+    if (value instanceof Map<?, ?> map) {
+      // A setting without a value gets a better error from the controller.
+      return find(map.keySet(), name);
+    }
     String missing = null;
-    if (value instanceof List<?> list) {
+    if (value instanceof Collection<?> list) {
       for (Iterator<?> all = list.iterator(); missing == null && all.hasNext(); ) {
         missing = find(all.next(), name);
       }
