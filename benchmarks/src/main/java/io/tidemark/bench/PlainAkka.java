@@ -1,7 +1,10 @@
 package io.tidemark.bench;
 
+import akka.actor.Address;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
+import akka.cluster.typed.Cluster;
+import akka.cluster.typed.JoinSeedNodes;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.testkit.processes.NodeProcesses;
 import java.io.IOException;
@@ -15,7 +18,6 @@ public final class PlainAkka {
       akka.actor.provider = cluster
       akka.remote.artery.canonical { hostname = "127.0.0.1", port = %d }
       akka.remote.artery.bind.bind-timeout = 30 s
-      akka.cluster.seed-nodes = ["akka://plain@127.0.0.1:%d"]
       """;
 
   private PlainAkka() {}
@@ -25,15 +27,23 @@ public final class PlainAkka {
         new NodeProcesses(
             dir, BenchCluster.NODES, new NodeProcesses.Launch(PlainAkka.class, id -> jvm));
     for (int id : BenchCluster.IDS) {
-      nodes.start(id, List.of(SETTINGS.formatted(nodes.arteryPortOf(id), nodes.arteryPortOf(1))));
+      nodes.start(
+          id,
+          List.of(
+              SETTINGS.formatted(nodes.arteryPortOf(id)), String.valueOf(nodes.arteryPortOf(1))));
     }
     return nodes;
   }
 
-  /** Runs with the settings in its argument, until its standard input ends. */
+  /** Takes its settings and the first node's port, and runs until its standard input ends. */
   public static void main(String[] args) throws IOException {
-    ActorSystem.create(
-        Behaviors.empty(), "plain", ConfigFactory.load(ConfigFactory.parseString(args[0])));
+    ActorSystem<?> system =
+        ActorSystem.create(
+            Behaviors.empty(), "plain", ConfigFactory.load(ConfigFactory.parseString(args[0])));
+    Address first =
+        new Address(
+            system.address().protocol(), system.name(), "127.0.0.1", Integer.parseInt(args[1]));
+    Cluster.get(system).manager().tell(new JoinSeedNodes(List.of(first)));
     System.in.readAllBytes();
     Runtime.getRuntime().halt(0);
   }
