@@ -36,7 +36,10 @@ public final class Standby implements CoordinatorCore {
 
   private static final long REPEAT_LIMIT_NANOS = 10_000_000_000L;
 
-  /** For a moment after a new epoch, because the replica may learn of it later than this core. */
+  /**
+   * At the start of an epoch, because the replica may learn of it later than this core. The ticks
+   * then slow down, or hundreds of standbys would keep their replicas from starting.
+   */
   private static final int FAST_TICK_MS = 10;
 
   private static final long SECOND = 1_000_000_000;
@@ -93,7 +96,7 @@ public final class Standby implements CoordinatorCore {
   private boolean mayDiverge;
 
   private Pacing pacing = Pacing.DEFAULT;
-  private long fastUntil;
+  private long epochAt;
   private long busyUntil;
   private long nextSecond;
   private long limitAgainAt;
@@ -146,7 +149,7 @@ public final class Standby implements CoordinatorCore {
       load(false);
     }
     if (isNewEpoch) {
-      fastUntil = calls.now + SECOND;
+      epochAt = calls.now;
       stopLeading();
     }
     mayDiverge = (mayDiverge || isUnclean) && !newer.isr().contains(setup.self());
@@ -309,20 +312,21 @@ public final class Standby implements CoordinatorCore {
 
   @Override
   public int tickMs() {
-    if (calls.now < fastUntil && (leader == null || !leader.isActive())) {
-      return FAST_TICK_MS;
+    if (log == null) {
+      return FOLLOWER_TICK_MS;
     }
-    boolean leads = partition != null && partition.leader() == setup.self();
-    boolean isIdle =
-        log != null
-            && calls.now >= busyUntil
-            && log.isCaughtUp()
-            && (!leads || leader != null && leader.isIdle())
-            && !log.state.isDueSoon();
-    if (isIdle) {
-      return IDLE_TICK_MS;
+    boolean leads = partition.leader() == setup.self();
+    long ageMs = (calls.now - epochAt) / 1_000_000;
+    if (leads ? leader == null || !leader.isActive() : calls.now - epochAt < SECOND) {
+      int most =
+          leads && leader == null && calls.time.isKnown() ? LEADER_TICK_MS : FOLLOWER_TICK_MS;
+      return (int) Math.max(FAST_TICK_MS, Math.min(most, leads ? ageMs / 8 : ageMs));
     }
-    return leads ? LEADER_TICK_MS : FOLLOWER_TICK_MS;
+    if (leads && (!leader.isIdle() || log.state.isDueSoon())) {
+      return LEADER_TICK_MS;
+    }
+    boolean isIdle = calls.now >= busyUntil && log.isCaughtUp() && !log.state.isDueSoon();
+    return isIdle ? IDLE_TICK_MS : FOLLOWER_TICK_MS;
   }
 
   @Override

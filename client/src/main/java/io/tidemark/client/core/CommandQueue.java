@@ -191,7 +191,7 @@ final class CommandQueue {
       first = 0;
     } else if (error.isRetriable()) {
       rewind();
-      sendAt = link.now() + SessionLink.BACKOFF_NANOS;
+      sendAt = link.now() + link.backoffNanos();
     } else {
       if (one.flight.attempts == 1) {
         // The only copy of this request was refused.

@@ -162,7 +162,7 @@ final class ReadQueue {
       localAt = link.now() + AVOID_NANOS;
     }
     if (error != ErrorCode.NONE) {
-      sendAt = link.now() + SessionLink.BACKOFF_NANOS;
+      sendAt = link.now() + link.backoffNanos();
     }
   }
 

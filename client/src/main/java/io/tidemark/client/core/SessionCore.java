@@ -68,6 +68,7 @@ public final class SessionCore {
   private UUID topicId;
   private long nextRequestId;
   private long describedAt = Long.MIN_VALUE / 2;
+  private long unroutedSince;
   private long expireAt;
   private long now;
 
@@ -85,6 +86,7 @@ public final class SessionCore {
   /** Adds a call. Call {@link #flush} after the last one that is there now. */
   public void submit(SessionCall call, long at) {
     now = at;
+    unroutedSince = unrouted.isEmpty() ? at : unroutedSince;
     route(new PendingCall(call, at + call.timeoutNanos()));
   }
 
@@ -133,8 +135,9 @@ public final class SessionCore {
       }
       suspects |= partition.link().suspectsLeader();
     }
-    if (now - describedAt >= (suspects ? DESCRIBE_NANOS : IDLE_DESCRIBE_NANOS)
-        && (suspects || waits)) {
+    long pause =
+        SessionLink.pauseAfter(unrouted.isEmpty() ? 0 : now - unroutedSince, DESCRIBE_NANOS);
+    if (now - describedAt >= (suspects ? pause : IDLE_DESCRIBE_NANOS) && (suspects || waits)) {
       describedAt = now;
       partitions.forEach(it -> it.link().lookedUp());
       port.describe();

@@ -23,7 +23,9 @@ final class SessionLink {
   /** After this time without an answer, the client asks whether the leader has changed. */
   private static final long SUSPECT_NANOS = 60 * MS;
 
-  static final long BACKOFF_NANOS = 15 * MS;
+  private static final long BACKOFF_NANOS = 15 * MS;
+  private static final long MAX_BACKOFF_NANOS = 500 * MS;
+  private static final long NEVER = Long.MAX_VALUE;
 
   /** The core's side of all links. */
   interface Wire {
@@ -66,6 +68,7 @@ final class SessionLink {
   private int maxBatchBytes;
   private long seen;
   private boolean suspects;
+  private long loadingSince = NEVER;
   private String missing;
   private String lastProblem = "";
 
@@ -120,6 +123,19 @@ final class SessionLink {
     return wire.now();
   }
 
+  /** The pause before a refused request is sent again. */
+  long backoffNanos() {
+    return pauseAfter(now() - Math.min(loadingSince, now()), BACKOFF_NANOS);
+  }
+
+  /**
+   * Adds at most an eighth to a wait. With fixed pauses, the callers of many types would take the
+   * processor from the nodes that start them.
+   */
+  static long pauseAfter(long waitedNanos, long leastNanos) {
+    return Math.max(leastNanos, Math.min(MAX_BACKOFF_NANOS, waitedNanos / 8));
+  }
+
   long seen() {
     return seen;
   }
@@ -156,6 +172,8 @@ final class SessionLink {
   private void note(SessionRequest request, SessionResponse response) {
     boolean failed = response.error() != ErrorCode.NONE;
     suspects |= failed;
+    boolean isLoading = response.error() == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
+    loadingSince = isLoading ? Math.min(loadingSince, now()) : NEVER;
     lastProblem = response.message();
     boolean isRead =
         request.kind() == SessionRequest.Kind.READ

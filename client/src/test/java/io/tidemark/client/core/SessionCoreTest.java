@@ -28,6 +28,7 @@ class SessionCoreTest implements SessionCore.Port, SessionCall.Callback {
 
   private long now;
   private int replies;
+  private int lookUps;
 
   private record Request(long id, SessionRequest request, long at) {}
 
@@ -69,6 +70,30 @@ class SessionCoreTest implements SessionCore.Port, SessionCall.Callback {
   }
 
   @Test
+  void a_caller_asks_less_often_the_longer_a_type_takes_to_start() {
+    core.submit(
+        new SessionCall(Kind.COMMANDS, count -> 0, ByteBuffer.allocate(1), 0, 60 * SECOND, this),
+        0);
+    for (; now < 10 * SECOND; now += SECOND / 50) {
+      core.timePassed(now);
+    }
+    assertTrue(lookUps < 50, lookUps + " look-ups");
+
+    described(new UUID(1, 1));
+    int refused = 0;
+    for (; now < 20 * SECOND; now += SECOND / 50) {
+      for (; !requests.isEmpty(); refused++) {
+        core.answered(
+            requests.remove().id(),
+            SessionResponse.failed(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ""),
+            now);
+      }
+      core.timePassed(now);
+    }
+    assertTrue(refused > 20 && refused < 50, refused + " requests");
+  }
+
+  @Test
   void a_time_out_says_that_the_topic_was_deleted() {
     described(new UUID(1, 1));
     read(0);
@@ -107,7 +132,9 @@ class SessionCoreTest implements SessionCore.Port, SessionCall.Callback {
   }
 
   @Override
-  public void describe() {}
+  public void describe() {
+    lookUps++;
+  }
 
   @Override
   public void seen(int partition, int partitions, long position) {}
