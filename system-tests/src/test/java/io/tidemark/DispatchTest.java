@@ -88,7 +88,7 @@ class DispatchTest {
               "BatchesAppended BatchesCleaned CleaningStarted CleaningStopped"
                   + " HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced"
                   + " SnapshotTaken VoteRecorded VotersRecorded LocalStartAdvanced RemotePartInstalled"
-                  + " ProducersLearned"),
+                  + " ProducersAged ProducersLearned"),
           new Exemption(
               "MembersReader GroupRecord",
               "they change no members; GroupCoordinator loads them",
@@ -114,7 +114,7 @@ class DispatchTest {
               "no others change what the cache holds",
               "BatchesCleaned CleaningStarted CleaningStopped"
                   + " HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced SnapshotTaken"
-                  + " VoteRecorded VotersRecorded LocalStartAdvanced ProducersLearned"),
+                  + " VoteRecorded VotersRecorded LocalStartAdvanced ProducersAged ProducersLearned"),
           new Exemption(
               "LogRepairs MendProgress",
               "MendAttempts handles the steps, and the last branch the end",
@@ -141,7 +141,7 @@ class DispatchTest {
           new Exemption(
               "PartitionLog LogEvent",
               "no others free space on the disk",
-              "CleaningStarted LeaderEpochStarted LogTruncated ProducersLearned VoteRecorded VotersRecorded"),
+              "CleaningStarted LeaderEpochStarted LogTruncated ProducersAged ProducersLearned VoteRecorded VotersRecorded"),
           new Exemption(
               "QuorumCore ReplicaResponse",
               "refused: members do not ask for them",

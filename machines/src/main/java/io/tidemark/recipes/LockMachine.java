@@ -5,6 +5,8 @@ import io.tidemark.machine.Effect;
 import io.tidemark.machine.Effects;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Query;
+import io.tidemark.memory.Limit;
+import io.tidemark.memory.Limited;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
@@ -27,8 +29,18 @@ final class LockMachine {
   /**
    * @param revoked whether the holder may no longer renew
    */
-  record Queue(List<String> claims, long token, boolean revoked) {
+  record Queue(List<String> claims, long token, boolean revoked) implements Limited {
     static final Queue FREE = new Queue(List.of(), NO_TOKEN, false);
+
+    @Override
+    public Limit limit() {
+      return Limit.LOCK_CLAIMS;
+    }
+
+    @Override
+    public double usedRatio() {
+      return (double) claims.size() / MAX_CLAIMS;
+    }
 
     Head head() {
       return new Head(claims.isEmpty() ? "" : claims.get(0), token);

@@ -6,13 +6,9 @@ import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.tidemark.cluster.internal.Node;
 import io.tidemark.controller.ClusterLimits;
-import io.tidemark.coordinator.group.GroupSettings;
-import io.tidemark.management.watch.ClusterWatch;
+import io.tidemark.memory.Limit;
 import io.tidemark.memory.MemoryBudget;
 import io.tidemark.memory.MemoryUse;
-import io.tidemark.metadata.Topic;
-import io.tidemark.protocol.TopicName;
-import io.tidemark.standby.StandbyStatus;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -24,14 +20,12 @@ final class LimitMeters {
   /** For each use. The smaller ones share a series. */
   private static final int MAX_OWNERS = 10;
 
-  private final Node node;
   private final MemoryBudget memory;
   private final MultiGauge used;
   private volatile Map<Tags, Long> bytes = Map.of();
-  private volatile int groups;
 
   LimitMeters(MeterRegistry registry, Node node, MemoryBudget memory) {
-    this.node = node;
+
     this.memory = memory;
     this.used =
         MultiGauge.builder("tidemark.memory.used")
@@ -47,19 +41,10 @@ final class LimitMeters {
             .register(registry);
       }
     }
-    ratio(
-        registry,
-        "memory",
-        () -> (double) memory.used(MemoryUse.INDEXES) / memory.limit(MemoryUse.INDEXES));
-    ratio(registry, "groups", this::groupRatio);
-    ratio(
-        registry,
-        "sessions",
-        () ->
-            node.standbys().status().stream()
-                .mapToDouble(it -> (double) it.sessions() / StandbyStatus.MAX_SESSIONS)
-                .max()
-                .orElse(0));
+    ratio(registry, "memory", memory::residentRatio);
+    for (Limit limit : Limit.values()) {
+      ratio(registry, limit.label(), () -> memory.usedRatio(limit));
+    }
     ClusterLimits.RATIOS.forEach(
         (name, of) -> ratio(registry, name, () -> of.applyAsDouble(node.broker().image())));
   }
@@ -71,16 +56,7 @@ final class LimitMeters {
         .register(registry);
   }
 
-  /** Their hashes spread the groups evenly. */
-  private double groupRatio() {
-    Topic topic = node.broker().image().topicsByName().get(TopicName.GROUPS);
-    return topic == null
-        ? 0
-        : (double) groups / topic.partitions() / GroupSettings.DEFAULT.maxGroups();
-  }
-
-  void update(ClusterWatch.Snapshot snapshot) {
-    groups = snapshot.groups().size();
+  void update() {
     Map<Tags, Long> all = new HashMap<>();
     for (MemoryUse use : MemoryUse.values()) {
       var owners = new ArrayList<>(memory.byOwner(use).entrySet());

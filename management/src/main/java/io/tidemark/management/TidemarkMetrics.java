@@ -49,7 +49,8 @@ public final class TidemarkMetrics implements MeterBinder {
     watch.onSnapshot(new CompactionMeters(registry)::update);
     watch.onSnapshot(new JournalMeters(registry, node)::update);
     watch.onSnapshot(new MachineMeters(registry)::update);
-    watch.onSnapshot(new LimitMeters(registry, node, memory)::update);
+    LimitMeters limits = new LimitMeters(registry, node, memory);
+    watch.onSnapshot(snapshot -> limits.update());
     new RequestMetrics(node).bindTo(registry);
     new StorageMeters(node.storage()).bindTo(registry);
   }

@@ -79,6 +79,9 @@ final class EventFields {
       kind("high-watermark-checkpointed").with("highWatermark", e.highWatermark());
     } else if (event instanceof LogEvent.ProducersLearned e) {
       kind("producers-learned").with("producers", e.earlier().ids().size());
+    } else if (event instanceof LogEvent.ProducersAged e) {
+      kind(e.forgets() ? "producers-expired" : "producers-aged")
+          .with("highWatermark", e.highWatermark());
     } else if (event instanceof LogStartAdvanced e) {
       kind("log-start-advanced").with("startOffset", e.startOffset());
     } else if (event instanceof LogEvent.LocalStartAdvanced e) {

@@ -100,6 +100,13 @@ public sealed interface LogEvent {
   /** The leader has named the producers of the batches that this replica never had. */
   record ProducersLearned(EarlierProducers earlier) implements LogEvent {}
 
+  /**
+   * The replica has run for another hour. Counted hours survive restarts and wrong clocks.
+   *
+   * @param forgets whether the producers go that have been silent for a day
+   */
+  record ProducersAged(long highWatermark, boolean forgets) implements LogEvent {}
+
   /** Records below {@code startOffset} are no longer served and may be deleted. */
   record LogStartAdvanced(long startOffset) implements LogEvent {}
 

@@ -49,6 +49,7 @@ public final class LogEventCodec {
   private static final byte LOCAL_START_ADVANCED = 15;
   private static final byte REMOTE_PART_INSTALLED = 16;
   private static final byte PRODUCERS_LEARNED = 17;
+  private static final byte PRODUCERS_AGED = 18;
 
   private static final ParsedBatches NO_BATCHES = new ParsedBatches(ByteBuffer.allocate(0));
 
@@ -113,6 +114,12 @@ public final class LogEventCodec {
       put(out, REMOTE_PART_INSTALLED, e, LogEventCodec::putInstalled);
     } else if (event instanceof LogEvent.ProducersLearned e) {
       put(out, PRODUCERS_LEARNED, e, (f, it) -> f.put(it.earlier().bytes()));
+    } else if (event instanceof LogEvent.ProducersAged e) {
+      put(
+          out,
+          PRODUCERS_AGED,
+          e,
+          (f, it) -> f.putLong(it.highWatermark()).put((byte) (it.forgets() ? 1 : 0)));
     } else if (event instanceof VoteRecorded e) {
       put(out, VOTED, e, (f, it) -> putVote(f, it.vote()));
     } else if (event instanceof VotersRecorded e) {
@@ -214,6 +221,7 @@ public final class LogEventCodec {
               EpochsAndProducersCodec.epochs(in),
               EpochsAndProducersCodec.producers(in).with(TransactionsCodec.get(in)));
       case PRODUCERS_LEARNED -> new LogEvent.ProducersLearned(EarlierProducers.get(in));
+      case PRODUCERS_AGED -> new LogEvent.ProducersAged(in.getLong(), in.get() != 0);
       case VOTED -> new VoteRecorded(getVote(in));
       case VOTERS -> new VotersRecorded(VoterCodec.getVoters(in));
       case SNAPSHOT_TAKEN -> {

@@ -275,6 +275,12 @@ public record LogState(
           .withLocalStart(end);
     } else if (event instanceof LogEvent.ProducersLearned learned) {
       return with(seq, producers.with(learned.earlier()), layout, cleaning);
+    } else if (event instanceof LogEvent.ProducersAged aged) {
+      return with(
+          seq,
+          producers.aged(Math.min(aged.highWatermark(), endOffset), aged.forgets()),
+          layout,
+          cleaning);
     } else if (event instanceof VoteRecorded recorded) {
       return with(seq, quorum.with(recorded.vote()));
     } else if (event instanceof VotersRecorded recorded) {
@@ -507,5 +513,9 @@ public record LogState(
               + endOffset
               + ")");
     }
+  }
+
+  LogState withProducerHours(List<Long> hours) {
+    return with(sequenceNr, producers.withHours(hours), layout, cleaning);
   }
 }

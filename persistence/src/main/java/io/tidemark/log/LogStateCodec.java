@@ -39,11 +39,17 @@ final class LogStateCodec {
         + sizeOf(state.layout())
         + (versionOf(state) >= CLEANED ? sizeOf(state.cleaning()) : 0)
         + (state.hasRemotePart() ? 8 : 0)
-        + (hasEarlierProducers(state) ? state.producers().earlier().sizeInBytes() : 0);
+        + (hasEarlierProducers(state) ? state.producers().earlier().sizeInBytes() : 0)
+        + 8 * state.producers().hours().size()
+        + (hasHours(state) ? 4 : 0);
   }
 
   private static boolean hasEarlierProducers(LogState state) {
-    return !state.producers().earlier().equals(EarlierProducers.NONE);
+    return hasHours(state) || !state.producers().earlier().equals(EarlierProducers.NONE);
+  }
+
+  private static boolean hasHours(LogState state) {
+    return !state.producers().hours().isEmpty();
   }
 
   private static int sizeOf(Layout layout) {
@@ -92,6 +98,10 @@ final class LogStateCodec {
     }
     if (hasEarlierProducers(state)) {
       out.put(state.producers().earlier().bytes());
+    }
+    if (hasHours(state)) {
+      out.putInt(state.producers().hours().size());
+      state.producers().hours().forEach(out::putLong);
     }
   }
 
@@ -167,10 +177,19 @@ final class LogStateCodec {
                   .with(f.hasRemaining() ? TransactionsCodec.get(f) : Transactions.NONE)
                   .with(version >= CLEANED ? cleaning(f) : Cleaning.NONE)
                   .withLocalStart(version == VERSION ? f.getLong() : 0)
-                  .with(f.hasRemaining() ? EarlierProducers.get(f) : EarlierProducers.NONE));
+                  .with(f.hasRemaining() ? EarlierProducers.get(f) : EarlierProducers.NONE)
+                  .withProducerHours(hours(f)));
     } catch (BufferUnderflowException e) {
       throw new IllegalArgumentException("log snapshot ends too early", e);
     }
+  }
+
+  private static List<Long> hours(ByteBuffer in) {
+    List<Long> hours = new ArrayList<>();
+    for (int left = in.hasRemaining() ? in.getInt() : 0; left > 0; left--) {
+      hours.add(in.getLong());
+    }
+    return hours;
   }
 
   private static QuorumLogState quorum(ByteBuffer in) {

@@ -2,10 +2,12 @@ package io.tidemark.log;
 
 import io.tidemark.record.ProducerIds;
 import io.tidemark.record.RecordBatch;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
 
@@ -28,6 +30,9 @@ public final class ProducerStates {
    */
   static final int MAX_PRODUCERS = EarlierProducers.MAX_IDS;
 
+  /** The longest delivery time-out, and Kafka's {@code producer.id.expiration.ms}. */
+  private static final int SILENT_HOURS = 24;
+
   /** One batch of a producer. Sequences wrap at 2³¹−1. */
   public record Batch(
       short producerEpoch, int firstSequence, int lastSequence, long baseOffset, long lastOffset) {}
@@ -48,7 +53,7 @@ public final class ProducerStates {
   }
 
   public static final ProducerStates EMPTY =
-      new ProducerStates(HashTreePMap.empty(), Transactions.NONE, EarlierProducers.NONE);
+      new ProducerStates(HashTreePMap.empty(), Transactions.NONE, EarlierProducers.NONE, List.of());
   private static final Verdict ACCEPT = new Verdict.Accept();
 
   private final PMap<Long, List<Batch>> producers;
@@ -57,8 +62,15 @@ public final class ProducerStates {
 
   private final EarlierProducers earlier;
 
+  /** The high watermark at each of the last hours, oldest first. Each replica has its own. */
+  private final List<Long> hours;
+
   private ProducerStates(
-      PMap<Long, List<Batch>> producers, Transactions transactions, EarlierProducers earlier) {
+      PMap<Long, List<Batch>> producers,
+      Transactions transactions,
+      EarlierProducers earlier,
+      List<Long> hours) {
+    this.hours = hours;
     this.earlier = earlier;
     this.transactions = transactions;
     this.producers = producers;
@@ -66,7 +78,7 @@ public final class ProducerStates {
 
   static ProducerStates of(Map<Long, List<Batch>> producers) {
     return new ProducerStates(
-        HashTreePMap.from(producers), Transactions.NONE, EarlierProducers.NONE);
+        HashTreePMap.from(producers), Transactions.NONE, EarlierProducers.NONE, List.of());
   }
 
   public Transactions transactions() {
@@ -74,7 +86,7 @@ public final class ProducerStates {
   }
 
   ProducerStates with(Transactions others) {
-    return new ProducerStates(producers, others, earlier);
+    return new ProducerStates(producers, others, earlier, hours);
   }
 
   /** Replicas can differ in this, so {@link #equals} ignores it. */
@@ -83,7 +95,47 @@ public final class ProducerStates {
   }
 
   ProducerStates with(EarlierProducers others) {
-    return new ProducerStates(producers, transactions, others);
+    return new ProducerStates(producers, transactions, others, hours);
+  }
+
+  List<Long> hours() {
+    return hours;
+  }
+
+  ProducerStates withHours(List<Long> others) {
+    return new ProducerStates(producers, transactions, earlier, List.copyOf(others));
+  }
+
+  /**
+   * Counts an hour.
+   *
+   * @param forgets whether to drop the producers without a batch or a marker for a day
+   */
+  public ProducerStates aged(long highWatermark, boolean forgets) {
+    List<Long> later = new ArrayList<>(hours);
+    later.add(highWatermark);
+    long dayAgo = later.size() > SILENT_HOURS ? later.remove(0) : 0;
+    return (forgets ? withoutSilentSince(dayAgo) : this).withHours(later);
+  }
+
+  private ProducerStates withoutSilentSince(long offset) {
+    List<Long> silent =
+        Stream.concat(producers.keySet().stream(), transactions.markers().keySet().stream())
+            .filter(id -> !transactions.needs(id))
+            .filter(id -> Math.max(lastOffsetOf(id), transactions.markerOf(id).offset()) < offset)
+            .toList();
+    return silent.isEmpty()
+        ? this
+        : new ProducerStates(
+            producers.minusAll(silent),
+            transactions.withoutMarkersOf(silent),
+            EarlierProducers.UNKNOWN,
+            hours);
+  }
+
+  private long lastOffsetOf(long producerId) {
+    List<Batch> known = producers.get(producerId);
+    return known == null ? -1 : known.get(known.size() - 1).lastOffset();
   }
 
   /** All producers that have written below the high watermark, for a replica that lacks batches. */
@@ -177,7 +229,8 @@ public final class ProducerStates {
     return new ProducerStates(
         room.plus(batch.producerId(), List.of(next)),
         after,
-        room.size() < producers.size() ? EarlierProducers.UNKNOWN : earlier);
+        room.size() < producers.size() ? EarlierProducers.UNKNOWN : earlier,
+        hours);
   }
 
   public ProducerStates truncateFromEnd(long endOffset) {
@@ -191,7 +244,11 @@ public final class ProducerStates {
         kept = kept.plus(producer.getKey(), below);
       }
     }
-    return new ProducerStates(kept, transactions.truncateFromEnd(endOffset), earlier);
+    return new ProducerStates(
+        kept,
+        transactions.truncateFromEnd(endOffset),
+        earlier,
+        hours.stream().map(it -> Math.min(it, endOffset)).toList());
   }
 
   public ProducerStates truncateFromStart(long startOffset) {
@@ -200,8 +257,7 @@ public final class ProducerStates {
 
   private List<Long> longestSilent() {
     return ProducerIds.toForget(
-        producers.keySet().stream().filter(id -> !transactions.needs(id)),
-        id -> producers.get(id).get(producers.get(id).size() - 1).lastOffset());
+        producers.keySet().stream().filter(id -> !transactions.needs(id)), this::lastOffsetOf);
   }
 
   @Override

@@ -169,4 +169,8 @@ public record Transactions(
     return new Transactions(
         open, markers, recent, undoableFrom, aborted.keep(startOffset, Long.MAX_VALUE));
   }
+
+  Transactions withoutMarkersOf(List<Long> producerIds) {
+    return new Transactions(open, markers.minusAll(producerIds), recent, undoableFrom, aborted);
+  }
 }

@@ -1,5 +1,7 @@
 package io.tidemark.memory;
 
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
@@ -11,10 +13,18 @@ public final class MemoryAccount {
    */
   private static final int TIMES_FREE = 8;
 
+  /** A use gets this fraction of its part even of a full pool, so that clients can still work. */
+  private static final int ASSURED_FRACTION = 8;
+
   final MemoryUse use;
   final String owner;
   private final AtomicLong ofOwner;
   private final MemoryPool pool;
+
+  /** What its use may take of the pool; null for all. */
+  private final MemoryPool part;
+
+  private final Map<Limit, Double> reports = new ConcurrentHashMap<>();
   private final Consumer<MemoryAccount> onClose;
   private volatile long bytes;
   private boolean isClosed;
@@ -24,18 +34,42 @@ public final class MemoryAccount {
       String owner,
       AtomicLong ofOwner,
       MemoryPool pool,
+      MemoryPool part,
       Consumer<MemoryAccount> onClose) {
     this.use = use;
     this.owner = owner;
     this.ofOwner = ofOwner;
     this.pool = pool;
+    this.part = part;
     this.onClose = onClose;
-    pool.accounts().incrementAndGet();
+    narrowest().accounts().incrementAndGet();
   }
 
   /** Returns whether its owner may take this much more. It reserves nothing. */
   public boolean hasRoom(long more) {
-    return ofOwner.get() + more <= TIMES_FREE * (pool.free() - more);
+    if (part == null) {
+      return fits(pool, more);
+    }
+    return (part.used().get() + more) * ASSURED_FRACTION <= part.limit().getAsLong()
+        || (fits(part, more) && fits(pool, more));
+  }
+
+  private boolean fits(MemoryPool into, long more) {
+    return ofOwner.get() + more <= TIMES_FREE * (into.free() - more);
+  }
+
+  /** Returns whether over half of the pool, or of its use's part, is taken. */
+  public boolean isScarce() {
+    return pool.usedRatio() > 0.5 || narrowest().usedRatio() > 0.5;
+  }
+
+  /** Says how much of a limit this holder uses, from 0 to 1. It counts until the account closes. */
+  public void report(Limit limit, double ratio) {
+    reports.put(limit, ratio);
+  }
+
+  double reported(Limit limit) {
+    return reports.getOrDefault(limit, 0.0);
   }
 
   /** The same, but work of any size may run alone. */
@@ -45,10 +79,16 @@ public final class MemoryAccount {
 
   /**
    * Returns whether this holder should give memory back. If all do so, the large ones end with
-   * equal shares. A small one never has to.
+   * equal shares. A small one never has to. If its use has a part, other uses do not count.
    */
   public boolean isAboveShare() {
-    return bytes > TIMES_FREE * pool.free() && bytes * TIMES_FREE * pool.accounts().get() > limit();
+    MemoryPool of = narrowest();
+    return bytes > TIMES_FREE * of.free()
+        && bytes * TIMES_FREE * of.accounts().get() > of.limit().getAsLong();
+  }
+
+  private MemoryPool narrowest() {
+    return part == null ? pool : part;
   }
 
   /** Counts also beyond the limit, since a replica must apply what is committed. */
@@ -57,6 +97,9 @@ public final class MemoryAccount {
       bytes += change;
       ofOwner.addAndGet(change);
       pool.used().addAndGet(change);
+      if (part != null) {
+        part.used().addAndGet(change);
+      }
     }
   }
 
@@ -75,15 +118,21 @@ public final class MemoryAccount {
 
   /** Says why there is no room, and what to do. */
   public String refusal() {
+    MemoryPool full = narrowest().free() < pool.free() ? narrowest() : pool;
     return "the node has no memory for more %s: %s holds %d KiB, and all together %d of %d KiB. Raise tidemark.memory or the heap, or see docs/reference/limits.md"
-        .formatted(use.label(), owner, ofOwner.get() >> 10, pool.used().get() >> 10, limit() >> 10);
+        .formatted(
+            use.label(),
+            owner,
+            ofOwner.get() >> 10,
+            full.used().get() >> 10,
+            full.limit().getAsLong() >> 10);
   }
 
   /** Frees all. Later changes are ignored. */
   public void close() {
     synchronized (this) {
       set(0);
-      pool.accounts().addAndGet(isClosed ? 0 : -1);
+      narrowest().accounts().addAndGet(isClosed ? 0 : -1);
       isClosed = true;
     }
     onClose.accept(this);

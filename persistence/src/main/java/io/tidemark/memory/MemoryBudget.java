@@ -27,6 +27,7 @@ public final class MemoryBudget {
   private final long total;
 
   private final Map<MemoryUse, MemoryPool> pools = new EnumMap<>(MemoryUse.class);
+  private final Map<MemoryUse, MemoryPool> parts = new EnumMap<>(MemoryUse.class);
   private final Map<ShareId, Share> shares = new HashMap<>();
 
   public MemoryBudget(long total) {
@@ -37,6 +38,9 @@ public final class MemoryBudget {
       LongSupplier ofRest =
           () -> (total - Math.min(most, resident.used().get())) * use.percent / 100;
       pools.put(use, use.isResident() ? resident : new MemoryPool(ofRest));
+      if (use.percentOfPool() < 100) {
+        parts.put(use, new MemoryPool(() -> most * use.percentOfPool() / 100));
+      }
     }
   }
 
@@ -51,7 +55,7 @@ public final class MemoryBudget {
   public synchronized MemoryAccount open(MemoryUse use, String owner) {
     Share share = shares.computeIfAbsent(new ShareId(use.pool(), owner), it -> new Share());
     MemoryAccount account =
-        new MemoryAccount(use, owner, share.bytes, pools.get(use), this::closed);
+        new MemoryAccount(use, owner, share.bytes, pools.get(use), parts.get(use), this::closed);
     share.accounts.add(account);
     return account;
   }
@@ -84,5 +88,21 @@ public final class MemoryBudget {
         .filter(it -> it.use == use)
         .forEach(it -> all.merge(it.owner, it.bytes(), Long::sum));
     return all;
+  }
+
+  /** Of the resident pool, or of its fullest part. */
+  public double residentRatio() {
+    return parts.values().stream()
+        .mapToDouble(MemoryPool::usedRatio)
+        .reduce(pools.get(MemoryUse.INDEXES).usedRatio(), Math::max);
+  }
+
+  /** The highest report of an open account. */
+  public synchronized double usedRatio(Limit limit) {
+    return shares.values().stream()
+        .flatMap(it -> it.accounts.stream())
+        .mapToDouble(it -> it.reported(limit))
+        .max()
+        .orElse(0);
   }
 }

@@ -14,4 +14,8 @@ record MemoryPool(LongSupplier limit, AtomicLong used, AtomicInteger accounts) {
   long free() {
     return limit.getAsLong() - used.get();
   }
+
+  double usedRatio() {
+    return (double) used.get() / limit.getAsLong();
+  }
 }

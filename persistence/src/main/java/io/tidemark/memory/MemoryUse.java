@@ -42,6 +42,17 @@ public enum MemoryUse {
     return percent == 0;
   }
 
+  /**
+   * The most that it takes of its pool. What clients leave behind must not displace stored data.
+   */
+  int percentOfPool() {
+    return switch (this) {
+      case PRODUCERS, COORDINATORS -> 40;
+      case SESSIONS -> 10;
+      default -> 100;
+    };
+  }
+
   /** Its name in metrics and messages. */
   public String label() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');

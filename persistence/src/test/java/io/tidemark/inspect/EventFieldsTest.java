@@ -53,6 +53,7 @@ class EventFieldsTest {
               new BatchesAppended(ByteBuffer.allocate(0), 8).content(), 8, null),
           new LogEvent.LocalStartAdvanced(4),
           new LogEvent.ProducersLearned(EarlierProducers.NONE),
+          new LogEvent.ProducersAged(1, true),
           new LogEvent.RemotePartInstalled(2, 4, LeaderEpochs.EMPTY, ProducerStates.EMPTY));
 
   private static FoundEntry entry(LogEvent event) {
@@ -80,7 +81,7 @@ class EventFieldsTest {
       assertTrue(!entry.event().isEmpty(), event::toString);
       assertEquals(hasContent, !entry.fields().isEmpty(), event::toString);
     }
-    assertEquals(16, ALL.stream().map(event -> entry(event).event()).distinct().count());
+    assertEquals(17, ALL.stream().map(event -> entry(event).event()).distinct().count());
     assertEquals(
         "{startOffset=30, endOffset=40, epoch=3, contentBytes=7, voters=[1 %s host:1]}"
             .formatted(DIRECTORY),

@@ -228,6 +228,17 @@ class RetentionTest {
     assertEquals(new EarlierProducers(true, List.of(4L, 6L)), fromSnapshot().producers().earlier());
   }
 
+  @Test
+  void the_hours_that_producers_have_aged_survive_a_restart() {
+    append(10);
+    LogEvent aged = new LogEvent.ProducersAged(1, true);
+    ByteBuffer bytes = ByteBuffer.allocate(64);
+    LogEventCodec.encode(aged, bytes);
+    assertEquals(aged, LogEventCodec.decode(bytes.flip()));
+    log.add(aged);
+    assertEquals(List.of(1L), fromSnapshot().producers().hours());
+  }
+
   private LogState fromSnapshot() {
     ByteBuffer bytes = ByteBuffer.allocate(LogStateCodec.sizeOf(log.state()));
     LogStateCodec.encode(log.state(), bytes);

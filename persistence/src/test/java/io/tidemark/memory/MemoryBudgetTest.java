@@ -77,4 +77,17 @@ class MemoryBudgetTest {
     assertEquals(7, next.getNow(0));
     assertEquals(0, budget.used(MemoryUse.READS));
   }
+
+  @Test
+  void producers_leave_room_for_keys_and_the_alert_sees_their_part() {
+    for (int topic = 0; topic < 50; topic++) {
+      MemoryAccount producers = budget.open(MemoryUse.PRODUCERS, "topic" + topic);
+      while (producers.hasRoom(10)) {
+        producers.add(10);
+      }
+    }
+
+    assertTrue(budget.open(MemoryUse.KEYS, "orders").hasRoom(3_000));
+    assertTrue(budget.residentRatio() > 0.9);
+  }
 }

@@ -340,6 +340,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     if (memory != null && now >= countAt) {
       countAt = now + 1_000 * NANOS_PER_MS;
       memory.set(machine.heapBytes());
+      machine.usedRatios().forEach(memory::report);
     }
     if (retryAt <= now && !inFlight.isEmpty()) {
       retryAt = Long.MAX_VALUE;

@@ -1,6 +1,7 @@
 package io.tidemark.coordinator;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.memory.Limit;
 import io.tidemark.metadata.TopicRestore;
 import io.tidemark.protocol.NodeTag;
 import java.util.Collection;
@@ -74,4 +75,9 @@ public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
 
   /** The records that restore the state of one key; none for a key that no longer exists. */
   List<R> stateOf(String key);
+
+  /** How much of its limits is used, from 0 to 1. Called once a second. */
+  default Map<Limit, Double> usedRatios() {
+    return Map.of();
+  }
 }

@@ -47,4 +47,10 @@ public final class PrincipalLimits {
   public boolean hasRoom(int principal, int free) {
     return countOf(principal) < free;
   }
+
+  /** From 0 to 1, where the first principal is refused. */
+  public double usedRatio(int used, int max) {
+    int most = counts.values().stream().reduce(0, Math::max);
+    return Math.min(1, (double) (used + most) / max);
+  }
 }

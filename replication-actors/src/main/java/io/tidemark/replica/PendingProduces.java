@@ -280,6 +280,8 @@ final class PendingProduces {
     if (event instanceof BatchesAppended appended) {
       pendingBytes -= appended.batches().remaining();
       memory.countUnwritten(pendingBytes);
+    } else if (event instanceof LogEvent.ProducersAged aged) {
+      producers = producers.aged(aged.highWatermark(), aged.forgets());
     } else {
       LogState log = writer.log();
       producers = producers.truncateFromStart(Math.max(log.startOffset(), log.cleaning().end()));

@@ -161,7 +161,7 @@ public class ReplicaCore {
   /** Answers waiting readers of a follower when its high watermark has advanced. */
   private void afterwards(Step step) {
     if (writer != null) {
-      memory.count(writer.log().producers());
+      memory.count(writer.log().producers(), step.now());
     }
     if (role instanceof Active active) {
       highWatermark = active.highWatermark();
@@ -456,6 +456,9 @@ public class ReplicaCore {
     if (isCheckpointDue() && step.now() >= nextCheckpoint && !writer.isBusy()) {
       writer.write(new HighWatermarkCheckpointed(highWatermark), step);
     }
+    if (role instanceof Active && step.now() >= memory.agesAt()) {
+      writer.write(memory.age(highWatermark, step.now()), step);
+    }
   }
 
   private boolean isCheckpointDue() {
@@ -464,7 +467,10 @@ public class ReplicaCore {
 
   /** When {@link ReplicaInput.TimePassed} is due, on the clock of {@code now}. */
   public long nextDeadline(long now) {
-    long next = role instanceof Active active ? active.nextDeadline(now) : Long.MAX_VALUE;
+    long next =
+        role instanceof Active active
+            ? Math.min(active.nextDeadline(now), memory.agesAt())
+            : Long.MAX_VALUE;
     next = mayCompact() ? Math.min(next, compaction.nextDeadline()) : next;
     return isCheckpointDue() && !writer.isBusy() ? Math.min(next, nextCheckpoint) : next;
   }

@@ -1,5 +1,6 @@
 package io.tidemark.replica;
 
+import io.tidemark.log.LogEvent;
 import io.tidemark.log.ProducerStates;
 import io.tidemark.memory.MemoryAccount;
 import io.tidemark.memory.MemoryBudget;
@@ -11,19 +12,40 @@ public final class ReplicaMemory {
   /** With five batches. */
   private static final int PRODUCER_BYTES = 360;
 
+  private static final int MARKER_BYTES = 160;
+  private static final long HOUR_NANOS = 3_600_000_000_000L;
+
   /** A partition takes so many, whatever fills the memory. */
   private static final int FEW_PRODUCERS = 20;
 
   private final MemoryAccount producers;
   private final MemoryAccount writes;
+  private long agesAt = Long.MAX_VALUE;
 
   public ReplicaMemory(MemoryBudget budget, String topic) {
     this.producers = budget.open(MemoryUse.PRODUCERS, topic);
     this.writes = budget.open(MemoryUse.WRITES, topic);
   }
 
-  void count(ProducerStates states) {
-    producers.set((long) PRODUCER_BYTES * states.asMap().size());
+  void count(ProducerStates states, long now) {
+    long bytes =
+        (long) PRODUCER_BYTES * states.asMap().size()
+            + (long) MARKER_BYTES * states.transactions().markers().size();
+    producers.set(bytes);
+    agesAt =
+        bytes < FEW_PRODUCERS * PRODUCER_BYTES
+            ? Long.MAX_VALUE
+            : Math.min(agesAt, now + HOUR_NANOS);
+  }
+
+  /** When {@link #age} is due. */
+  long agesAt() {
+    return agesAt;
+  }
+
+  LogEvent age(long highWatermark, long now) {
+    agesAt = now + HOUR_NANOS;
+    return new LogEvent.ProducersAged(highWatermark, producers.isScarce());
   }
 
   void countUnwritten(long bytes) {

@@ -24,7 +24,7 @@ import java.util.function.Consumer;
  * <p>Invariant: a command's records and its reply are in one group.
  */
 final class SessionCommands {
-  static final int MAX_SESSIONS = StandbyStatus.MAX_SESSIONS;
+  static final int MAX_SESSIONS = 10_000;
 
   /** A session runs no commands while its client has not acknowledged this many bytes. */
   private static final int MAX_KEPT_BYTES = 4 << 20;
@@ -92,6 +92,7 @@ final class SessionCommands {
     if (sessions.size() >= MAX_SESSIONS) {
       return retry("the partition already has %d sessions".formatted(MAX_SESSIONS));
     }
+    // Only sessions count here: a client needs one to delete what else fills the memory.
     if (applied.sessionMemory.isAboveShare()) {
       return retry(applied.sessionMemory.refusal());
     }

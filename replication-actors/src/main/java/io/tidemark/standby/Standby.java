@@ -6,6 +6,7 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.coordinator.CoordinatorCalls;
 import io.tidemark.coordinator.CoordinatorCore;
 import io.tidemark.coordinator.CoordinatorRuntimeEffect;
+import io.tidemark.memory.Limit;
 import io.tidemark.memory.MemoryBudget;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
@@ -235,6 +236,8 @@ public final class Standby implements CoordinatorCore {
     if (calls.now >= nextSecond) {
       nextSecond = calls.now + SECOND;
       log.sessionMemory.set(log.runtime.sessionBytes());
+      log.sessionMemory.report(
+          Limit.SESSIONS, (double) log.runtime.sessions.size() / SessionCommands.MAX_SESSIONS);
       reportVersion();
     }
     setup.status().accept(status());

@@ -19,7 +19,4 @@ public record StandbyStatus(
     long applied,
     int sessions,
     long atMs,
-    Object state) {
-  /** Of a partition. */
-  public static final int MAX_SESSIONS = 10_000;
-}
+    Object state) {}

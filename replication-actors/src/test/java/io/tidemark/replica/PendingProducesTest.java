@@ -12,6 +12,7 @@ import io.tidemark.memory.MemoryBudget;
 import io.tidemark.replication.ReplicaScenario;
 import io.tidemark.replication.ReplicaSettings;
 import java.nio.ByteBuffer;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -340,6 +341,48 @@ class PendingProducesTest {
 
     assertEquals(ErrorCode.MEMORY_FULL, scenario.errorOf(last));
     assertEquals(ErrorCode.NONE, scenario.errorOf(known));
+  }
+
+  private ErrorCode firstWriteOf(int producer) {
+    long write = scenario.produce(A, Acks.LEADER, batchOf(producer, 0, 0, "m"));
+    scenario.pump();
+    return scenario.errorOf(write);
+  }
+
+  private void passHours(int hours) {
+    for (int i = 0; i < hours; i++) {
+      scenario.pass(3_600_000);
+      scenario.pump();
+    }
+  }
+
+  @Test
+  void a_day_of_silence_makes_room_for_new_producers_and_spares_the_others() {
+    leadWithMemory(20_000);
+    for (int producer = 100; producer < 140; producer++) {
+      firstWriteOf(producer);
+    }
+    passHours(24);
+    assertEquals(ErrorCode.MEMORY_FULL, firstWriteOf(200));
+    scenario.produce(A, Acks.LEADER, batchOf(100, 0, 1, "m"));
+    passHours(1);
+
+    assertEquals(ErrorCode.NONE, firstWriteOf(200));
+    assertEquals(Set.of(100L, 200L), a.core.log().producers().asMap().keySet());
+    long resumed = scenario.produce(A, Acks.LEADER, batchOf(101, 0, 1, "m"));
+    scenario.pump();
+    assertEquals(ErrorCode.NONE, scenario.errorOf(resumed));
+  }
+
+  @Test
+  void with_enough_memory_no_producer_expires() {
+    leadWithMemory(1 << 20);
+    for (int producer = 100; producer < 140; producer++) {
+      firstWriteOf(producer);
+    }
+    passHours(50);
+
+    assertEquals(40, a.core.log().producers().asMap().size());
   }
 
   @Test

@@ -8,6 +8,9 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.coordinator.CoordinatorRuntimeEffect;
 import io.tidemark.coordinator.MemoryReplica;
+import io.tidemark.memory.Limit;
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.PartitionId;
@@ -80,6 +83,7 @@ class GuardedCallsTest {
 
   private final List<String> applied = new ArrayList<>();
   private final MemoryReplica replica = new MemoryReplica();
+  private final MemoryBudget memory = new MemoryBudget(100_000);
   private final Standby standby =
       new Standby(
           new Standby.Setup(
@@ -87,7 +91,9 @@ class GuardedCallsTest {
               PARTITION,
               host -> new Words(),
               status -> {},
-              SessionRequest.SESSION_TIMEOUT_NANOS),
+              SessionRequest.SESSION_TIMEOUT_NANOS,
+              () -> null,
+              memory),
           0);
   private final List<CoordinatorRuntimeEffect> effects = new ArrayList<>();
   private final long session;
@@ -130,7 +136,9 @@ class GuardedCallsTest {
           standby.asked(
               new SessionRequest(PARTITION, kind, session, 0, 0, 0, calls), answers::add));
       step();
-      answers.removeIf(it -> it.error().isRetriable());
+      if (i < 99) {
+        answers.removeIf(it -> it.error().isRetriable());
+      }
     }
     return (SessionResponse) answers.get(0);
   }
@@ -150,5 +158,32 @@ class GuardedCallsTest {
   @Test
   void a_query_that_throws_fails_alone() {
     assertEquals(List.of("a", "refused", "b"), replies(Kind.READ_LOCAL, "a", "bug", "b"));
+  }
+
+  private void passSeconds(int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      now += 1_000_000_000;
+      step();
+    }
+  }
+
+  @Test
+  void a_session_opens_although_stored_data_fills_the_memory() {
+    replies(Kind.COMMANDS, "x".repeat(4_500));
+    memory.open(MemoryUse.INDEXES, "__journal").set(memory.total());
+    passSeconds(2);
+
+    assertEquals(1.0 / SessionCommands.MAX_SESSIONS, memory.usedRatio(Limit.SESSIONS));
+    assertEquals(ErrorCode.NONE, call(Kind.OPEN).error());
+  }
+
+  @Test
+  void sessions_that_fill_their_memory_hold_up_new_ones_until_they_expire() {
+    replies(Kind.COMMANDS, "x".repeat(10_000));
+    passSeconds(2);
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, call(Kind.OPEN).error());
+
+    passSeconds(80);
+    assertEquals(ErrorCode.NONE, call(Kind.OPEN).error());
   }
 }

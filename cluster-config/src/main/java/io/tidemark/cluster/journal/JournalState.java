@@ -10,6 +10,7 @@ import io.tidemark.cluster.journal.JournalCommand.Result;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
 import io.tidemark.log.compaction.KeepFrom;
+import io.tidemark.memory.Limit;
 import io.tidemark.memory.MemoryAccount;
 import io.tidemark.memory.MemoryUse;
 import io.tidemark.record.Record;
@@ -364,6 +365,7 @@ public final class JournalState implements ReplicatedState {
   @Override
   public void timePassed() {
     scans.timePassed();
+    indexMemory.report(Limit.OUTBOXES, (double) holds.size() / MAX_HOLDS);
     if (copyMemory.bytes() > 0
         || bytesSinceCheckpoint < Math.max(checkpointBytes, index.bytes())
         || !host.isCaughtUp()

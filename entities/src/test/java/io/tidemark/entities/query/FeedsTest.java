@@ -9,6 +9,7 @@ import io.tidemark.cluster.journal.LogPosition;
 import io.tidemark.cluster.journal.Scan;
 import io.tidemark.cluster.journal.ScanFilter;
 import io.tidemark.cluster.journal.Term;
+import io.tidemark.memory.MemoryAccount;
 import io.tidemark.memory.MemoryBudget;
 import io.tidemark.memory.MemoryUse;
 import java.time.Duration;
@@ -30,6 +31,7 @@ class FeedsTest {
   private final Random random = new Random(SEED);
   private ModelPartition log;
   private Feeds feeds;
+  private MemoryAccount memory;
 
   /** Polls as a stream does: only on demand, and after an empty poll only when it is woken. */
   private final class Query {
@@ -85,7 +87,8 @@ class FeedsTest {
 
   private void start(long topic) {
     log = new ModelPartition(topic, random);
-    feeds = new Feeds(1, new MemoryBudget(20 * MAX_BYTES).open(MemoryUse.READS, "queries"), log);
+    memory = new MemoryBudget(20 * MAX_BYTES).open(MemoryUse.READS, "queries");
+    feeds = new Feeds(1, memory, log);
   }
 
   private void settle() {
@@ -173,6 +176,22 @@ class FeedsTest {
     int buffered = queries.stream().mapToInt(it -> it.request(200).offsets.size() - 1).sum();
 
     assertTrue(buffered > 0 && buffered * 400 < MAX_BYTES, buffered + " records");
+  }
+
+  @Test
+  void fifty_slow_queries_by_tag_catch_up_within_the_bytes_of_their_pool() {
+    var written = IntStream.range(0, 50).mapToObj(it -> write(20, "A|" + it, "t" + it)).toList();
+    var queries = IntStream.range(0, 50).mapToObj(it -> byTag("t" + it, Reach.LIVE)).toList();
+    long most = 0;
+    for (int round = 0; round < 4; round++) {
+      queries.forEach(it -> it.request(5));
+      while (log.step()) {
+        most = Math.max(most, memory.bytes());
+      }
+    }
+
+    assertTrue(most > MAX_BYTES / 2 && most <= MAX_BYTES, most + " bytes");
+    assertEquals(written, queries.stream().map(it -> it.offsets).toList());
   }
 
   @Test

@@ -72,6 +72,10 @@ final class ModelPartition implements ScanPort {
               case "memory" -> MemoryBudget.unlimited().open((MemoryUse) args[0], "test");
               case "checkpoint" -> ByteBuffer.allocate(0);
               case "offload" -> ((Supplier<?>) args[0]).get();
+              case "runQuery" -> {
+                ((Consumer<Object>) args[1]).accept(args[0]);
+                yield null;
+              }
               case "askLog" ->
                   steps.add(
                       () -> ((Consumer<Object>) args[1]).accept(fetch((FetchRequest) args[0])));

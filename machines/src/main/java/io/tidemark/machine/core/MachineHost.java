@@ -42,6 +42,7 @@ public final class MachineHost<S> implements ReplicatedState {
   private final MachineStore<S> store;
   private final Succession succession;
   private final Stopwatch stopwatch;
+  private final FullestMachines fullest;
   private final MachineTimers timers;
   private final TimerGuard guard;
   private final IdempotencyKeys keys;
@@ -71,6 +72,7 @@ public final class MachineHost<S> implements ReplicatedState {
     this.store = new MachineStore<>(logic, host, problems, salt);
     this.succession = new Succession(logic, host, store, problems);
     this.stopwatch = new Stopwatch(host);
+    this.fullest = new FullestMachines(host.memory(MemoryUse.INDEXES));
     this.timers = new MachineTimers(stopwatch, host.memory(MemoryUse.TIMERS), salt);
     this.keys = new IdempotencyKeys(logic, host, stopwatch, salt);
   }
@@ -121,6 +123,7 @@ public final class MachineHost<S> implements ReplicatedState {
 
   @Override
   public void stepDown() {
+    fullest.stepDown();
     earlierSnapshots += writer.snapshots();
     writer.close();
     writer = null;
@@ -219,13 +222,15 @@ public final class MachineHost<S> implements ReplicatedState {
     if (fired == null && tip.offset() < 0 && !outcome.events().isEmpty() && !outcome.isEmpty()) {
       store.requireRoom();
     }
-    if (key != null) {
+    // A deletion frees more than its key takes.
+    if (key != null && !(outcome.isEmpty() && tip.offset() >= 0)) {
       keys.requireRoom();
     }
     if (!changes.isEmpty()) {
       due.requireRoom(changes);
     }
     MachineState<S> after = append(tip, outcome);
+    fullest.ran(tip.id(), after.state());
     long room = host.maxBytes() - RESERVE_BYTES - bytes;
     if (key != null) {
       room = keys.append(key, command, outcome.reply(), room, log);

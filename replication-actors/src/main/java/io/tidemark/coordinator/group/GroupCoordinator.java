@@ -5,6 +5,7 @@ import io.tidemark.coordinator.Coordinator;
 import io.tidemark.coordinator.CoordinatorLog;
 import io.tidemark.coordinator.CoordinatorShard;
 import io.tidemark.coordinator.TopicPartitions;
+import io.tidemark.memory.Limit;
 import io.tidemark.metadata.TopicRestore;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequests;
@@ -176,6 +177,11 @@ public final class GroupCoordinator
   @Override
   public long heapBytes() {
     return groups.heapBytes();
+  }
+
+  @Override
+  public Map<Limit, Double> usedRatios() {
+    return groups.usedRatios(owners.usedRatio());
   }
 
   @Override

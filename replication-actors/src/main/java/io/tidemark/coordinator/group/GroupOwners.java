@@ -76,4 +76,8 @@ final class GroupOwners {
     all.add(new GroupRecord.GroupOwned(epoch, id, principal));
     return all;
   }
+
+  double usedRatio() {
+    return shares.usedRatio(groups.ids().size(), maxGroups);
+  }
 }

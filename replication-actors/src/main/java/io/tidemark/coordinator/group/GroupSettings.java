@@ -23,7 +23,7 @@ public record GroupSettings(
   private static final long SEVEN_DAYS_MS = 7 * 24 * 3_600_000L;
 
   /** Of all subscriptions of a group, because one answer brings them to a classic leader. */
-  private static final int MAX_GROUP_BYTES = 30 << 20;
+  static final int MAX_GROUP_BYTES = 30 << 20;
 
   /** With these limits, a member with 10,000 partitions fits into one batch. */
   public static final GroupSettings DEFAULT =

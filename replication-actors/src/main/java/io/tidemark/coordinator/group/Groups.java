@@ -7,6 +7,7 @@ import io.tidemark.coordinator.group.GroupRecord.GroupChanged;
 import io.tidemark.coordinator.group.GroupRecord.GroupExpired;
 import io.tidemark.coordinator.group.GroupRecord.GroupIdle;
 import io.tidemark.coordinator.group.GroupRecord.OffsetsCommitted;
+import io.tidemark.memory.Limit;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
@@ -29,6 +30,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
 /**
@@ -124,6 +126,25 @@ final class Groups {
                         + it.assignmentBytes()
                         + it.offsetBytesWith(List.of()))
             .sum();
+  }
+
+  Map<Limit, Double> usedRatios(double ofGroups) {
+    return Map.of(
+        Limit.GROUPS,
+        ofGroups,
+        Limit.GROUP_MEMBERS,
+        most(Group::size) / settings.maxMembers(),
+        Limit.GROUP_BYTES,
+        most(it -> Math.max(it.membershipBytes(), it.assignmentBytes()))
+            / GroupSettings.MAX_GROUP_BYTES,
+        Limit.GROUP_PARTITIONS,
+        most(it -> partitionsOf(it.subscribedTopics())) / settings.maxPartitions(),
+        Limit.GROUP_OFFSETS,
+        most(it -> it.offsetBytesWith(List.of())) / settings.maxOffsetBytes());
+  }
+
+  private double most(ToLongFunction<Group> size) {
+    return (double) groups.values().stream().mapToLong(size).max().orElse(0);
   }
 
   private static long emptyBytes(Group group) {
@@ -264,17 +285,20 @@ final class Groups {
     }
     Set<String> all = group.subscribedTopics();
     all.addAll(wanted);
-    int partitions =
-        all.stream()
-            .map(topics::get)
-            .filter(Objects::nonNull)
-            .mapToInt(TopicPartitions::count)
-            .sum();
+    int partitions = partitionsOf(all);
     return partitions <= settings.maxPartitions()
         ? null
         : full(
             "group '%s' would read %d partitions, and its record holds %d with this frame size"
                 .formatted(group.id, partitions, settings.maxPartitions()));
+  }
+
+  private int partitionsOf(Set<String> names) {
+    return names.stream()
+        .map(topics::get)
+        .filter(Objects::nonNull)
+        .mapToInt(TopicPartitions::count)
+        .sum();
   }
 
   private Failed refuseToTake(Group group) {

@@ -6,6 +6,7 @@ import io.tidemark.coordinator.CoordinatorLog;
 import io.tidemark.coordinator.CoordinatorSettings;
 import io.tidemark.coordinator.CoordinatorShard;
 import io.tidemark.coordinator.TopicPartitions;
+import io.tidemark.memory.Limit;
 import io.tidemark.metadata.TopicRestore;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
@@ -225,6 +226,13 @@ public final class TransactionCoordinator
   @Override
   public long heapBytes() {
     return store.heapBytes();
+  }
+
+  @Override
+  public Map<Limit, Double> usedRatios() {
+    return Map.of(
+        Limit.TRANSACTIONAL_IDS,
+        store.shares().usedRatio(store.all().size(), TransactionRules.MAX_IDS));
   }
 
   @Override

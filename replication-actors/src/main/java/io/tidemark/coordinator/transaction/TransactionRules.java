@@ -20,7 +20,7 @@ import java.util.function.LongSupplier;
  */
 final class TransactionRules {
   private static final int MAX_OWNER_LENGTH = 249;
-  private static final int MAX_IDS = 100_000;
+  static final int MAX_IDS = 100_000;
 
   private final int epoch;
   private final TransactionStore store;

@@ -14,6 +14,7 @@ import io.tidemark.coordinator.Coordinator.StoredRecord;
 import io.tidemark.coordinator.CoordinatorSettings;
 import io.tidemark.coordinator.group.GroupRecord.GroupIdle;
 import io.tidemark.coordinator.group.GroupRecord.OffsetsCommitted;
+import io.tidemark.memory.Limit;
 import io.tidemark.memory.MemoryAccount;
 import io.tidemark.memory.MemoryBudget;
 import io.tidemark.memory.MemoryUse;
@@ -27,6 +28,7 @@ import io.tidemark.protocol.GroupRequests;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.GroupResponse.Assigned;
 import io.tidemark.protocol.GroupResponse.OffsetsFetched;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -91,12 +93,28 @@ class GroupCoordinatorTest {
     coordinator.core.countIn(memory.open(MemoryUse.COORDINATORS, "groups"));
     coordinator.join("a");
     coordinator.commit("a", 1, 0, 7);
-    MemoryAccount others = memory.open(MemoryUse.KEYS, "others");
+    MemoryAccount others = memory.open(MemoryUse.COORDINATORS, "others");
     others.set(others.limit());
 
     assertEquals(ErrorCode.NONE, coordinator.commit("a", 1, 0, 8).error());
     assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, coordinator.commit("a", 1, 1, 8).error());
     assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, coordinator.join("b").error());
+  }
+
+  @Test
+  void members_join_although_keys_fill_the_memory_and_their_limits_are_reported() {
+    MemoryBudget memory = new MemoryBudget(1 << 20);
+    coordinator.core.countIn(memory.open(MemoryUse.COORDINATORS, "groups"));
+    memory.open(MemoryUse.KEYS, "others").set(memory.total());
+    assertEquals(ErrorCode.NONE, coordinator.join("a").error());
+    coordinator.commit("a", 1, 0, 7);
+    coordinator.pass(1_000);
+
+    for (Limit limit : EnumSet.range(Limit.GROUPS, Limit.GROUP_OFFSETS)) {
+      assertTrue(memory.usedRatio(limit) > 0, limit.label());
+    }
+    coordinator.core.stop();
+    assertEquals(0, memory.usedRatio(Limit.GROUPS));
   }
 
   @Test

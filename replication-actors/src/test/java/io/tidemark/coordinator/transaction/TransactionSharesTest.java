@@ -21,6 +21,12 @@ class TransactionSharesTest implements CoordinatorLog<TransactionRecord> {
   private final List<TransactionRecord> records = new ArrayList<>();
   private TransactionStore store = new TransactionStore(1, this);
   private long nextId;
+  private String noMemory;
+
+  @Override
+  public String reserve(long heapBytes) {
+    return noMemory;
+  }
 
   @Override
   public void appendAll(Supplier<List<TransactionRecord>> more) {
@@ -54,6 +60,7 @@ class TransactionSharesTest implements CoordinatorLog<TransactionRecord> {
     records.forEach(store::load);
 
     assertEquals(50_000, taken);
+    assertEquals(1, store.shares().usedRatio(taken, TransactionRules.MAX_IDS));
     assertEquals(ErrorCode.INVALID_REQUEST, init(1, "more").error());
     assertEquals(ErrorCode.NONE, init(1, "greedy-0").error());
     assertEquals(ErrorCode.NONE, init(2, "modest").error());
@@ -66,5 +73,17 @@ class TransactionSharesTest implements CoordinatorLog<TransactionRecord> {
 
       assertEquals(principal, ProducerIds.principalOf(given.producerId()));
     }
+  }
+
+  @Test
+  void without_memory_only_known_ids_work() {
+    init(1, "old");
+    noMemory = "full";
+    assertEquals(ErrorCode.INVALID_REQUEST, init(1, "new").error());
+    assertEquals(ErrorCode.NONE, init(1, "old").error());
+    assertEquals(1, store.all().size());
+
+    noMemory = null;
+    assertEquals(ErrorCode.NONE, init(1, "new").error());
   }
 }

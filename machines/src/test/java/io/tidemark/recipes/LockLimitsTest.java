@@ -1,0 +1,85 @@
+package io.tidemark.recipes;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+
+import io.tidemark.machine.core.MachineCall;
+import io.tidemark.machine.core.MachineHost;
+import io.tidemark.machine.internal.MachineTypes;
+import io.tidemark.machine.internal.PayloadCodec;
+import io.tidemark.machine.internal.TypeLogic;
+import io.tidemark.memory.Limit;
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
+import io.tidemark.protocol.Hosting;
+import io.tidemark.standby.StateHost;
+import io.tidemark.standby.StateLog;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class LockLimitsTest {
+  private final MemoryBudget memory = new MemoryBudget(16 << 20);
+  private final TypeLogic<?> logic =
+      MachineTypes.logicOf(LockMachine.TYPE, new PayloadCodec(getClass().getClassLoader()));
+  private final MachineHost<?> leader =
+      new MachineHost<>(logic, runtime(StateHost.class), new UUID(1, 1));
+  private long end;
+
+  LockLimitsTest() {
+    leader.lead(runtime(StateLog.class));
+  }
+
+  private <T> T runtime(Class<T> type) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (proxy, method, args) ->
+                switch (method.getName()) {
+                  case "hosting" -> Hosting.NONE;
+                  case "version" -> 1;
+                  case "peers" -> List.of();
+                  case "memory" -> memory.open((MemoryUse) args[0], "locks");
+                  case "isCaughtUp" -> true;
+                  case "holdsWork", "isBusy" -> false;
+                  case "maxBytes" -> 1 << 20;
+                  case "now", "timestamp", "applied" -> 0L;
+                  case "nextOffset", "nextRevision" -> end + 1;
+                  case "append" -> ++end;
+                  default -> null;
+                }));
+  }
+
+  private void run(String lock, String key, Object command) {
+    leader.command(
+        new MachineCall(MachineCall.Operation.HANDLE, lock, key, logic.encodeCall(command))
+            .encode());
+  }
+
+  @Test
+  void the_leader_reports_the_claims_of_its_fullest_lock() {
+    for (int i = 0; i < 201; i++) {
+      run("busy", "", new LockMachine.Acquire("c" + i, 1_000, true));
+    }
+    run("busy", "", new LockMachine.Release("c0"));
+    run("quiet", "", new LockMachine.Acquire("c", 1_000, true));
+    assertEquals(0.2, memory.usedRatio(Limit.LOCK_CLAIMS));
+
+    leader.stepDown();
+    assertEquals(0, memory.usedRatio(Limit.LOCK_CLAIMS));
+  }
+
+  @Test
+  void without_memory_only_a_deletion_gets_a_new_idempotency_key() {
+    run("a", "", new LockMachine.Acquire("c", 1_000, true));
+    memory.open(MemoryUse.KEYS, "others").set(memory.total());
+    long before = end;
+
+    run("a", "first", new LockMachine.Release("unknown"));
+    assertEquals(before, end);
+    run("a", "second", new LockMachine.Release("c"));
+    assertNotEquals(before, end);
+  }
+}
