@@ -76,7 +76,12 @@ class DispatchTest {
               "ControllerReplicaCore ReplicaEffect",
               "refused: a quorum does not want them",
               "CheckCompaction CheckRetention Clean DiskIsSlow FindAndAnswer Forward"
-                  + " ReadBackup ProposeIsr Verify WalkAndAnswer ReadTrailer UseArchive"),
+                  + " ReadBackup ProposeIsr Verify WalkAndAnswer ReadTrailer UseArchive KeepFetch Push"),
+          new Exemption(
+              "BrokerTicks BrokerInput",
+              "all others are news",
+              "ControllerMoved LeaveRequested LogQuarantined Mended MetadataChanged PeerDied"
+                  + " RangeFetched RangeRequested ReplicaErased Requested TopicRequested"),
           new Exemption("MemberGate Verdict", "it needs nothing", "Drop"),
           new Exemption(
               "DiskWork BrokerEffect",
