@@ -76,7 +76,7 @@ record RestoredCluster(Simulation source, Cut cut, BackupWatch.Moment moment) {
             });
     cut.topics().forEach(it -> sim.clients.restored(it.name(), it.id()));
     sim.faults.created = source.faults.created;
-    sim.machines.keyAges.areShort = source.machines.keyAges.areShort;
+    sim.machines.keyAges.areShort |= source.machines.keyAges.areShort;
     sim.machines.nextName = source.machines.nextName;
     // This cluster's clocks are behind. Revisions bear that only after the first loss of a month.
     sim.machines.revisions.putAll(source.machines.revisions);
