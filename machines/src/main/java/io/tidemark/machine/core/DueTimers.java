@@ -100,6 +100,7 @@ final class DueTimers {
     if (change.timer().command() != null) {
       long offset = log.append(key, change.value(), MachineRecords.ALONE, null);
       uncommitted.put(key, new Change(offset, true));
+      timers.recent.offer(offset, change);
     } else if (exists(key)) {
       cancel(key);
     }
@@ -140,10 +141,11 @@ final class DueTimers {
       return;
     }
     boolean goesOn = !awaitsLoad;
+    readDue();
     while (goesOn && reads.first() != null && pace.allowsMore()) {
       goesOn = attempt(reads.first());
+      readDue();
     }
-    readDue();
   }
 
   /** The kinds take turns, so that a mass of one holds up no other. */
@@ -153,7 +155,12 @@ final class DueTimers {
       nextKind = (nextKind + 1) % KINDS.size();
       idle++;
       if (timers.nextMs(kind) <= nowMs(kind) && (kind != Due.Kind.RETRY || retriesLeft-- > 0)) {
-        reads.start(timers.take(kind));
+        Due due = timers.take(kind);
+        TimerRecord known = timers.recent.remove(due.offset());
+        reads.start(due, known);
+        if (known != null) {
+          runner.prepare(known);
+        }
         idle = 0;
       }
     }

@@ -26,6 +26,8 @@ final class MachineTimers {
   /** A queue holds one timer for this much of the index, so searches cost the same at any size. */
   private static final int SEARCHED_BYTES = 4 << 10;
 
+  final ShortTimers recent;
+
   private final StreamIndex index;
   private final Stopwatch stopwatch;
   private final MemoryAccount memory;
@@ -42,12 +44,14 @@ final class MachineTimers {
     this.index = new StreamIndex(salt);
     this.stopwatch = stopwatch;
     this.memory = memory;
+    this.recent = new ShortTimers(memory);
     reset();
   }
 
   /** Forgets what a leader has taken and parked, so that the next one tries all at once. */
   void reset() {
     taken.clear();
+    recent.clear();
     for (Due.Kind kind : Due.Kind.values()) {
       queues.put(
           kind,
@@ -78,6 +82,7 @@ final class MachineTimers {
     Due old = find(record.key());
     if (old != null) {
       dequeue(old);
+      recent.remove(old.offset());
     }
     if (record.value() == null) {
       index.remove(record.key());
@@ -88,7 +93,7 @@ final class MachineTimers {
       enqueue(due);
       stopwatch.applied(timer.startedMs());
     }
-    memory.set(Math.max(index.bytes(), (long) TIMER_BYTES * size()));
+    memory.set(recent.bytes() + Math.max(index.bytes(), (long) TIMER_BYTES * size()));
     return old;
   }
 

@@ -53,11 +53,20 @@ final class TimerReads {
     return reads.isEmpty();
   }
 
-  void start(Due due) {
+  /**
+   * @param known null if it must be read. Otherwise the read ends at once, without a callback
+   */
+  void start(Due due, TimerRecord known) {
     Read read = new Read(due, host.now() + (due.failures() == 0 ? RETRY_NANOS : 0));
     reads.add(read);
     bytes += due.bytes();
-    ask(read);
+    if (known == null) {
+      ask(read);
+    } else {
+      read.timer = known;
+      read.error = ErrorCode.NONE;
+      read.hasEnded = true;
+    }
   }
 
   private void ask(Read read) {

@@ -63,6 +63,12 @@ public final class HeapSize {
   }
 
   private long contentOf(Object value) {
+    // The most frequent values need no look-up.
+    if (value instanceof String it) {
+      return NODE_BYTES + text(it);
+    } else if (value instanceof Number) {
+      return FIELD_BYTES;
+    }
     Shape shape = Shape.of(value.getClass());
     return switch (shape.kind()) {
       case HIDDEN -> skipped();

@@ -84,6 +84,21 @@ class DueTimersTest {
   }
 
   @Test
+  void short_delays_need_no_read_while_memory_is_plentiful_and_keep_their_order() {
+    IntStream.range(0, 100).forEach(i -> leader.change(timer(i, 5, -1, 0)));
+    leader.change(timer(0, 5, -1, 0).cancellation());
+    leader.commit();
+
+    leader.tick(10);
+    assertEquals("m1", leader.fired.get(0));
+    assertTrue(leader.mailbox.size() > 50);
+
+    leader.pass(0);
+    assertEquals(IntStream.range(1, 100).mapToObj(i -> "m" + i).toList(), leader.fired);
+    assertEquals(0, leader.timers.recent.bytes());
+  }
+
+  @Test
   void full_memory_refuses_only_more_timers() {
     CallFailure refusal = assertThrows(CallFailure.class, () -> start(20_000, 0));
     assertEquals(ErrorCode.MEMORY_FULL, refusal.error);
