@@ -15,7 +15,9 @@ final class ManyCommands implements Work {
   private static final int IN_FLIGHT = 256;
   private static final int COUNTERS = 1_000;
   private static final int WARM_UP_COMMANDS = 70_000;
-  private static final int COMMANDS = 200_000;
+
+  /** They write more than the cleaner rests for. */
+  private static final int COMMANDS = 1_500_000;
 
   private List<MachineRef<Long>> counters;
 
