@@ -165,7 +165,7 @@ public final class Tidemark implements Extension {
    * actor system by itself.
    */
   public CompletionStage<String> refused() {
-    return node.refused();
+    return ApplicationDispatcher.pool(system()).deliver(node.refused());
   }
 
   /**

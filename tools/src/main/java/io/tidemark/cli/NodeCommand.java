@@ -12,6 +12,7 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.cli.local.ProcessCluster;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.Node;
 import io.tidemark.journal.directory.DirectoryIdentity;
 import io.tidemark.management.watch.NodeReporter;
 import java.io.IOException;
@@ -159,7 +160,9 @@ final class NodeCommand implements Callable<Integer> {
             strayed.set(true);
             system.terminate();
           });
-      node.refused()
+      // Not through the pool: the reason must be known before the system has ended.
+      Node.of(system)
+          .refused()
           .thenAccept(
               reason -> {
                 refusal.set(reason);
