@@ -1,6 +1,7 @@
 package io.tidemark.replica;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.ListOffsetsRequest;
 import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
 import io.tidemark.replication.LeaderCore;
@@ -31,7 +32,14 @@ import java.util.function.Consumer;
 final class LeadershipCheck {
   static final int MAX_WAITING = 1_000;
 
-  private record Waiting(ReplicaInput.Asked ask, Consumer<Step> answer) {}
+  private record Waiting(ReplicaInput.Asked ask, Consumer<Step> answer) {
+    /** Only a standby that measures the round trip names its epoch. No caller waits for it. */
+    boolean isProbe() {
+      return ask.internal()
+          && ask.request() instanceof ListOffsetsRequest it
+          && it.leaderEpoch() >= 0;
+    }
+  }
 
   /**
    * @param questions the replicas that have not confirmed, by request ID
@@ -80,8 +88,18 @@ final class LeadershipCheck {
       fail(new Waiting(ask, answer), ErrorCode.REQUEST_TIMED_OUT, step);
       return;
     }
+    if (covered > 0 && hasOnlyProbes()) {
+      // The silence so far has held up nobody.
+      timeOldest(step);
+      expiresAt = step.now() + timeoutNanos();
+    }
     waiting.add(new Waiting(ask, answer));
     next(step);
+  }
+
+  private boolean hasOnlyProbes() {
+    return rounds.stream().allMatch(it -> it.covered().stream().allMatch(Waiting::isProbe))
+        && waiting.stream().allMatch(Waiting::isProbe);
   }
 
   private void next(Step step) {
@@ -185,7 +203,7 @@ final class LeadershipCheck {
   private void checkSilence(Step step) {
     overdue =
         silence.isOver(settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS, step.now());
-    if (overdue) {
+    if (overdue && !hasOnlyProbes()) {
       slow.maybeRemoveSilent(rounds.peek().questions().values(), leader, step);
     }
   }

@@ -221,6 +221,10 @@ final class PartitionLeaderCore implements Role.Active {
    * another request.
    */
   private void listOffsets(ReplicaInput.Asked ask, ListOffsetsRequest request, Step step) {
+    if (!ask.internal()) {
+      // A follower's standby may wait for it. It applies the records during the check.
+      leader.pushHighWatermark(step);
+    }
     if (request.position() == Position.EARLIEST
         || request.position() == Position.EARLIEST_LOCAL
         || !isCurrent(request)
@@ -229,8 +233,6 @@ final class PartitionLeaderCore implements Role.Active {
     } else if (ask.internal()) {
       leadership.confirm(ask, later -> leader.listOffsets(ask.token(), request, later), step);
     } else {
-      // A follower's standby may wait for this offset. It applies the records during the check.
-      leader.pushHighWatermark(step);
       leadership.confirm(
           ask,
           later -> {

@@ -151,7 +151,8 @@ final class StandbyAppends {
 
   /**
    * Slow disks and large batches also make appends long. A leadership check goes the same way
-   * without them, and so shows whether the network is the limit. Call it at each tick.
+   * without them, and so shows whether the network is the limit. It names the epoch, so the replica
+   * removes no follower for it. Call it at each tick.
    */
   void probe() {
     if (hasOverlapped && !isProbing && pacer.isFar()) {

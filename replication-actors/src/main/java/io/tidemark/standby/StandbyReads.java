@@ -3,6 +3,7 @@ package io.tidemark.standby;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.coordinator.CoordinatorCalls;
 import io.tidemark.protocol.ListOffsetsRequest;
+import io.tidemark.protocol.ListOffsetsRequest.Position;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.SessionRequest;
@@ -122,8 +123,10 @@ final class StandbyReads {
       unconfirmed = new ArrayList<>();
       needsHighWatermark = false;
       long startedAt = calls.now;
+      // Both bring the high watermark, but only the latest offset waits for the other followers.
+      Position position = round.isEmpty() ? Position.EARLIEST : Position.LATEST;
       calls.ask(
-          new ListOffsetsRequest(log.partition(), -1, ListOffsetsRequest.Position.LATEST, -1),
+          new ListOffsetsRequest(log.partition(), -1, position, -1),
           response -> confirmed(round, startedAt, response));
     }
     if (hasWork()) {
@@ -153,7 +156,7 @@ final class StandbyReads {
   }
 
   private void confirmed(List<Read> round, long startedAt, ListOffsetsResponse response) {
-    if (response.error() == ErrorCode.NONE) {
+    if (response.error() == ErrorCode.NONE && !round.isEmpty()) {
       pacer.ended(startedAt, 0, 0, calls.now);
     } else {
       pacer.dropped(startedAt);

@@ -560,6 +560,14 @@ public final class ReplicaScenario {
   }
 
   /** {@link #listed} tells the answer. */
+  /** Like a leading standby that measures the round trip. */
+  public long probe(int leader, int epoch) {
+    return ask(
+        leader,
+        new ListOffsetsRequest(PARTITION, epoch, ListOffsetsRequest.Position.LATEST, -1),
+        true);
+  }
+
   public long askOffset(int leader, ListOffsetsRequest.Position position, long timestamp) {
     return ask(leader, new ListOffsetsRequest(PARTITION, -1, position, timestamp), false);
   }

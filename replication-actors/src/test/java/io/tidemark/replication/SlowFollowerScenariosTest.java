@@ -254,6 +254,35 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
+  void a_probe_does_not_shorten_the_time_of_a_busy_follower() {
+    lead(2);
+    allNeed(300);
+    scenario.isolate(C);
+    scenario.probe(A, 1);
+    write();
+
+    pass(2_000);
+    assertEquals(Set.of(A, B, C), isr());
+    pass(400);
+    assertEquals(Set.of(A, B), isr());
+  }
+
+  @Test
+  void a_read_behind_a_probe_waits_800_ms_for_a_silent_follower() {
+    lead(2);
+    scenario.isolate(C);
+    scenario.probe(A, 1);
+    pass(1_600);
+    long token = scenario.askOffset(A, ListOffsetsRequest.Position.LATEST, 0);
+
+    pass(790);
+    assertEquals(Set.of(A, B, C), isr());
+    pass(10);
+
+    assertEquals(ErrorCode.NONE, scenario.listed(token).error());
+  }
+
+  @Test
   void beside_a_busy_majority_a_slow_follower_has_longer_than_a_silent_one() {
     lead(2);
     allNeed(100);

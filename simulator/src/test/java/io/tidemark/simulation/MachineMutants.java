@@ -228,7 +228,8 @@ final class MachineMutants {
 
     @Override
     Response changed(StandbyShell standby, ReplicaRequest<?> request, Response response) {
-      return response instanceof ListOffsetsResponse
+      return request instanceof ListOffsetsRequest it
+              && it.position() == ListOffsetsRequest.Position.LATEST
           ? Objects.requireNonNullElse(rounds.put(standby, response), response)
           : response;
     }

@@ -8,6 +8,7 @@ import io.tidemark.client.core.SessionCall;
 import io.tidemark.client.core.SessionCore;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.machine.core.MachineCall;
+import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.SessionRequest;
@@ -234,6 +235,19 @@ class RoundsTest {
     long onLeader = timeOfPairs(new Caller(leader), kind);
     long onFollower = timeOfPairs(new Caller(leader % 3 + 1), kind);
     assertTrue(onFollower <= 1.5 * onLeader, onFollower + " ns against " + onLeader);
+  }
+
+  /** A check would remove a busy follower, for which these reads do not wait. */
+  @Test
+  void local_reads_cause_no_leadership_check() {
+    start(0);
+    List<Object> sent = new ArrayList<>();
+    sim.network.hold(it -> !sent.add(it));
+
+    timeOfPairs(new Caller(leader % 3 + 1), Kind.READ_LOCAL);
+
+    long questions = sent.stream().filter(OffsetsForLeaderEpochRequest.class::isInstance).count();
+    assertTrue(questions == 0, questions + " questions");
   }
 
   private long timeOfPairs(Caller caller, Kind kind) {
