@@ -139,7 +139,9 @@ public final class LeaderElection {
     ActorRef<Object> child =
         context.spawnAnonymous(
             OnFailure.OWNER_DECIDES.supervise(
-                Behaviors.setup(own -> leader.apply(lock).unsafeCast())));
+                Behaviors.intercept(
+                    ErrorsAsFailures::new,
+                    Behaviors.setup(own -> leader.apply(lock).unsafeCast()))));
     context.watch(child);
     return running(context, lock, child, false);
   }

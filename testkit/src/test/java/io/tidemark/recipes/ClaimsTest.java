@@ -190,7 +190,7 @@ class ClaimsTest {
             DAY,
             lock -> {
               terms.release();
-              throw new IllegalStateException("no database");
+              throw new NoClassDefFoundError("no database");
             });
 
     assertTrue(terms.tryAcquire(2, 90, SECONDS));

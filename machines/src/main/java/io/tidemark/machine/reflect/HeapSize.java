@@ -39,7 +39,7 @@ public final class HeapSize {
     try {
       long seen = size.visit(state);
       return size.hasSkipped ? Math.max(seen, USUAL_RATIO * serializedBytes) : seen;
-    } catch (RuntimeException ofTheApplicationsCollection) {
+    } catch (Throwable ofTheApplicationsCollection) {
       return USUAL_RATIO * serializedBytes;
     }
   }

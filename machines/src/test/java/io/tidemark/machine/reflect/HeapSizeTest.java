@@ -2,6 +2,7 @@ package io.tidemark.machine.reflect;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,5 +27,23 @@ class HeapSizeTest {
 
     assertEquals(400_000, HeapSize.of(cycle, 100_000));
     assertEquals(400_000, HeapSize.of(new java.io.ByteArrayOutputStream(), 100_000));
+  }
+
+  @Test
+  void an_error_of_the_applications_collection_does_not_reach_the_replica() {
+    List<Object> lazy =
+        new AbstractList<>() {
+          @Override
+          public Object get(int index) {
+            throw new NoClassDefFoundError("Element");
+          }
+
+          @Override
+          public int size() {
+            return 5_000;
+          }
+        };
+
+    assertEquals(400, HeapSize.of(lazy, 100));
   }
 }
