@@ -22,8 +22,8 @@ import java.util.concurrent.CompletionStage;
  * A map with a copy on each replica. Each operation is linearizable, except {@link #getLocal}. Each
  * key is a machine, so no operation spans two keys, and the keys cannot be listed. Thread-safe.
  *
- * <p>Stages fail with {@link io.tidemark.machine.MachineException}, and complete on an actor's
- * thread. A value that the serializer or the deserializer rejects causes an {@link
+ * <p>Stages fail with {@link io.tidemark.machine.MachineException}, and complete on the
+ * application's threads. A value that the serializer or the deserializer rejects causes an {@link
  * IllegalArgumentException}.
  *
  * @param <V> type of the values; never null

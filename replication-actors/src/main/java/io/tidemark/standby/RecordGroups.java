@@ -85,6 +85,14 @@ final class RecordGroups implements StateLog {
     return nextOffset++;
   }
 
+  @Override
+  public void replaceAttachment(long offset, Object attachment) {
+    long index = offset - (nextOffset - open.size());
+    if (index >= 0) {
+      open.set((int) index, new Entry(open.get((int) index).record(), attachment));
+    }
+  }
+
   int openBytes() {
     return openBytes;
   }

@@ -30,6 +30,9 @@ public interface StateLog {
    */
   long append(ByteBuffer key, ByteBuffer value, List<Header> headers, Object attachment);
 
+  /** Gives a record of the open group another attachment. Any earlier record keeps its own. */
+  void replaceAttachment(long offset, Object attachment);
+
   /** Ends the group, which may have {@code StateHost.maxBytes}. Never call it within a command. */
   void endGroup();
 

@@ -80,6 +80,9 @@ public final class MachineHost<S> implements ReplicatedState {
   @Override
   @SuppressWarnings("unchecked")
   public void apply(Record record, Object attachment) {
+    if (MachineWriter.SUPERSEDED.equals(attachment)) {
+      return;
+    }
     char kind = MachineRecords.kindOf(record.key());
     if (attachment != null) {
       store.set((MachineState<S>) attachment);

@@ -16,6 +16,12 @@ import java.util.Map;
  * one epoch.
  */
 final class MachineWriter<S> {
+  /**
+   * Attached to a record whose machine has a later one in the same group. Nobody can read the state
+   * between them, and a burst of small commands would otherwise keep a whole state for each.
+   */
+  static final String SUPERSEDED = "superseded";
+
   /** Each holds a whole state's bytes. */
   private static final int MAX_SAVES = 2;
 
@@ -79,7 +85,10 @@ final class MachineWriter<S> {
 
   private MachineState<S> append(MachineState<S> after, ByteBuffer value, List<Header> headers) {
     log.append(MachineRecords.key(after.id()), value, headers, after);
-    ahead.put(after.id(), after);
+    MachineState<S> before = ahead.put(after.id(), after);
+    if (before != null) {
+      log.replaceAttachment(before.offset(), SUPERSEDED);
+    }
     return after;
   }
 

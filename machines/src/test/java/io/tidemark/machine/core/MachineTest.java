@@ -17,6 +17,7 @@ import io.tidemark.protocol.ReadStreamResponse;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.standby.StateHost;
+import io.tidemark.standby.StateLog;
 import io.tidemark.stream.StreamLink;
 import io.tidemark.stream.StreamPage;
 import io.tidemark.stream.StreamWalk;
@@ -229,5 +230,27 @@ class MachineTest {
     assertEquals(
         List.of(15, 8, 6),
         Stream.of("a", "b", "visits").map(it -> MachineCall.partitionOf(it, 16)).toList());
+  }
+
+  @Test
+  void a_leader_gives_up_the_states_between_the_events_of_a_machine() {
+    List<Object> replaced = new ArrayList<>();
+    StateLog log =
+        (StateLog)
+            java.lang.reflect.Proxy.newProxyInstance(
+                StateLog.class.getClassLoader(),
+                new Class<?>[] {StateLog.class},
+                (proxy, method, it) ->
+                    method.getName().equals("replaceAttachment") ? replaced.add(it[0]) : next++);
+    var writer = new MachineWriter<>(new Letters(), host(), log, new MachineProblems(host()));
+
+    for (String id : List.of("a", "b", "a", "a")) {
+      writer.appendEvent(
+          MachineState.of(id, -1, 0, ""),
+          new Payload("", Parts.NONE),
+          MachineState.of(id, next, 1, "x"));
+    }
+
+    assertEquals(List.of(0L, 2L), replaced);
   }
 }
