@@ -30,6 +30,9 @@ public record SessionRequest(
   /** A session ends after this time without a request (M7). */
   public static final long SESSION_TIMEOUT_NANOS = 60_000_000_000L;
 
+  /** An idle session may keep replies of this size. More are worth a request and a record. */
+  public static final int IDLE_REPLY_BYTES = 16 << 10;
+
   /** A watch without a change is answered after this time. */
   public static final long WATCH_NANOS = 3_000_000_000L;
 

@@ -29,6 +29,9 @@ final class SessionCommands {
   /** A session runs no commands while its client has not acknowledged this many bytes. */
   private static final int MAX_KEPT_BYTES = 4 << 20;
 
+  /** Nor this fraction of the resident memory, which new machines and locks need, too. */
+  private static final int KEPT_FRACTION = 256;
+
   /** A client's requests under way, and a repetition of each. */
   private static final int MAX_WAITING_REQUESTS = 2 * Pacing.DEFAULT.maxRounds();
 
@@ -131,11 +134,22 @@ final class SessionCommands {
     heardAt.put(session.id(), applied.now());
     List<ByteBuffer> commands = asked.commands;
     long acknowledged = Math.max(session.acknowledged(), request.position());
+    if (commands.isEmpty()
+        && acknowledged >= session.next()
+        && session.bytesFrom(0) > SessionRequest.IDLE_REPLY_BYTES) {
+      // Otherwise each replica would keep the last replies until the session's next command.
+      write(
+          session,
+          session.id(),
+          Session.Replies.of(
+              log.nextOffset(), session.secret(), acknowledged, acknowledged, List.of()));
+    }
     if (asked.replies == null) {
       asked.replies = session.replies(request.first(), request.first() + commands.size());
     }
     List<ByteBuffer> replies = asked.replies;
-    while (replies.size() < commands.size() && session.bytesFrom(acknowledged) < MAX_KEPT_BYTES) {
+    long maxKept = maxKeptBytes();
+    while (replies.size() < commands.size() && session.bytesFrom(acknowledged) < maxKept) {
       List<ByteBuffer> fresh = runGroup(asked);
       if (fresh.isEmpty()) {
         pause(asked);
@@ -151,6 +165,12 @@ final class SessionCommands {
     }
     answer(asked);
     return true;
+  }
+
+  private long maxKeptBytes() {
+    long share =
+        applied.sessionMemory.isAboveShare() ? 0 : applied.sessionMemory.limit() / KEPT_FRACTION;
+    return Math.max(SessionRequest.IDLE_REPLY_BYTES, Math.min(share, MAX_KEPT_BYTES));
   }
 
   private void pause(AskedCommands asked) {

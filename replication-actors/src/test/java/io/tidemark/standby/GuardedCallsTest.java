@@ -2,6 +2,7 @@ package io.tidemark.standby;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.clock.AgreedTime;
 import io.tidemark.common.ErrorCode;
@@ -82,6 +83,7 @@ class GuardedCallsTest {
   }
 
   private final List<String> applied = new ArrayList<>();
+  private StateHost host;
   private final MemoryReplica replica = new MemoryReplica();
   private final MemoryBudget memory = new MemoryBudget(100_000);
   private final Standby standby =
@@ -89,7 +91,10 @@ class GuardedCallsTest {
           new Standby.Setup(
               1,
               PARTITION,
-              host -> new Words(),
+              it -> {
+                host = it;
+                return new Words();
+              },
               status -> {},
               SessionRequest.SESSION_TIMEOUT_NANOS,
               () -> null,
@@ -97,6 +102,7 @@ class GuardedCallsTest {
           0);
   private final List<CoordinatorRuntimeEffect> effects = new ArrayList<>();
   private final long session;
+  private long acknowledged;
   private long now;
   private int faults;
 
@@ -134,7 +140,8 @@ class GuardedCallsTest {
       ByteBuffer calls = Parts.join(Stream.of(words).map(UTF_8::encode).toList());
       effects.addAll(
           standby.asked(
-              new SessionRequest(PARTITION, kind, session, 0, 0, 0, calls), answers::add));
+              new SessionRequest(PARTITION, kind, session, 0, acknowledged, acknowledged, calls),
+              answers::add));
       step();
       if (i < 99) {
         answers.removeIf(it -> it.error().isRetriable());
@@ -185,5 +192,18 @@ class GuardedCallsTest {
 
     passSeconds(80);
     assertEquals(ErrorCode.NONE, call(Kind.OPEN).error());
+  }
+
+  @Test
+  void an_idle_session_keeps_a_large_reply_only_until_it_is_acknowledged() {
+    call(Kind.COMMANDS, "x".repeat(20_000));
+    call(Kind.COMMANDS);
+    assertTrue(host.checkpoint().remaining() > 20_000);
+
+    acknowledged = 1;
+    call(Kind.COMMANDS);
+
+    assertTrue(host.checkpoint().remaining() < 1_000);
+    assertEquals(List.of("a"), replies(Kind.COMMANDS, "a"));
   }
 }

@@ -25,6 +25,7 @@ final class CommandQueue {
 
   private static final int MAX_REQUEST_BYTES = 128 << 10;
   private static final long NO_SESSION = -1;
+  private static final long ACKNOWLEDGE_NANOS = 500_000_000;
 
   private static final class Sent {
     private Flight flight;
@@ -61,6 +62,9 @@ final class CommandQueue {
   private long sendAt;
   private long added;
 
+  /** Of the replies since the last request without commands. The replicas may still keep them. */
+  private long replyBytes;
+
   /**
    * To skip timed-out commands, the queue gives up its requests in flight. Without pauses, a stream
    * of time-outs would let no answer arrive, and so never end.
@@ -86,6 +90,10 @@ final class CommandQueue {
     calls.add(call);
   }
 
+  boolean isEmpty() {
+    return calls.isEmpty();
+  }
+
   /** How many commands were ever added. */
   long added() {
     return added;
@@ -97,7 +105,10 @@ final class CommandQueue {
   }
 
   void send(long now) {
-    boolean isQuiet = session != NO_SESSION && now - heardAt >= sessionTimeoutNanos / 4;
+    boolean acknowledges =
+        replyBytes > SessionRequest.IDLE_REPLY_BYTES && now - heardAt >= ACKNOWLEDGE_NANOS;
+    boolean isQuiet =
+        session != NO_SESSION && (acknowledges || now - heardAt >= sessionTimeoutNanos / 4);
     if (calls.size() == inFlight && !isQuiet || now < sendAt || !link.hasLeader()) {
       return;
     }
@@ -105,6 +116,7 @@ final class CommandQueue {
     boolean isDoubtful = numbered == 0 && now - heardAt >= sessionTimeoutNanos / 2;
     if (session == NO_SESSION || isDoubtful || calls.isEmpty()) {
       if (sent.isEmpty()) {
+        replyBytes = 0;
         send(session == NO_SESSION ? Kind.OPEN : Kind.COMMANDS, List.of());
       }
       return;
@@ -173,6 +185,7 @@ final class CommandQueue {
       skipAt = Long.MIN_VALUE;
       heardAt = Math.max(heardAt, one.flight.firstSentAt);
       session = one.flight.request.kind() == Kind.OPEN ? response.position() : session;
+      replyBytes += response.replies().remaining();
       List<ByteBuffer> replies = Parts.split(response.replies());
       for (int i = 0; i < replies.size(); i++) {
         end(calls.get(i), replies.get(i), one);

@@ -71,6 +71,7 @@ public final class SessionCore {
   private long unroutedSince;
   private long expireAt;
   private long now;
+  private boolean isPaused;
 
   public SessionCore(Setup setup, Port port) {
     this.setup = setup;
@@ -122,15 +123,24 @@ public final class SessionCore {
     }
   }
 
+  /** While it is paused, it starts no request with calls. Their time runs on. */
+  public void setPaused(boolean pauses) {
+    isPaused = pauses;
+  }
+
   /** Sends what can be sent now. */
   public void flush(long at) {
     now = at;
     boolean suspects = !unrouted.isEmpty();
     boolean waits = false;
     for (Partition partition : partitions) {
-      partition.commands().send(now);
+      if (!isPaused || partition.commands().isEmpty()) {
+        partition.commands().send(now);
+      }
       for (ReadQueue reads : partition.reads()) {
-        reads.send(partition.commands().ended(), now);
+        if (!isPaused) {
+          reads.send(partition.commands().ended(), now);
+        }
         waits |= !reads.isEmpty();
       }
       suspects |= partition.link().suspectsLeader();
@@ -153,7 +163,7 @@ public final class SessionCore {
         next = Math.min(next, reads.nextDeadline());
       }
     }
-    return next;
+    return isPaused ? Long.MAX_VALUE : next;
   }
 
   public void described(Described topic, long at) {

@@ -27,14 +27,17 @@ final class CallResults {
     return pool.currentTask();
   }
 
+  boolean isAwaited(long caller) {
+    return pool.isRunning(caller);
+  }
+
   void add(Runnable result, Delivery delivery, long caller) {
     if (delivery == Delivery.DIRECT) {
       result.run();
       return;
     }
     synchronized (this) {
-      (delivery == Delivery.ORDERED ? ordered : pool.isRunning(caller) ? urgent : pooled)
-          .add(result);
+      (delivery == Delivery.ORDERED ? ordered : isAwaited(caller) ? urgent : pooled).add(result);
     }
   }
 

@@ -17,9 +17,10 @@ import io.tidemark.client.core.SessionCore;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.dispatch.ApplicationDispatcher;
 import io.tidemark.dispatch.PreciseTimer;
-import io.tidemark.memory.MemoryAccount;
+import io.tidemark.memory.MemoryBudget;
 import io.tidemark.memory.MemoryUse;
 import io.tidemark.memory.NodeMemory;
+import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionResponse;
 import io.tidemark.protocol.TopicName;
@@ -33,23 +34,14 @@ import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.IntUnaryOperator;
 
 /** Calls the replicated state of one topic: the actor around {@link SessionCore}. Thread-safe. */
 public final class SessionClient {
-  /** The limit for all calls without a result. */
-  private static final long MAX_BYTES = 128 << 20;
-
-  /** It takes this much in any case, so that one type cannot stop the calls of the others. */
-  private static final long MIN_BYTES = 1 << 20;
-
   /** A flood of calls must not keep the actor from its replies. */
   private static final int MAX_SUBMITTED = 4_096;
-
-  /** What a call counts besides its body. */
-  private static final int CALL_BYTES = 256;
 
   private static final Duration TICK = Duration.ofMillis(20);
   private static final Duration IDLE_TICK = Duration.ofSeconds(1);
@@ -62,9 +54,12 @@ public final class SessionClient {
 
   private final Queue<SessionCall> queue = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean woken = new AtomicBoolean();
-  private final AtomicLong bytes = new AtomicLong();
-  private final MemoryAccount memory;
-  private final boolean isJournal;
+  private final WaitingCalls waiting;
+  private final WaitingReplies replies;
+
+  /** Unanswered calls from the application's pool. A blocked callback may wait for one of them. */
+  private final AtomicInteger nested = new AtomicInteger();
+
   private final CallResults results;
   private final ActorRef<Object> actor;
   private volatile AtomicLongArray positions = new AtomicLongArray(0);
@@ -80,8 +75,10 @@ public final class SessionClient {
             localBroker,
             UUID.randomUUID().getLeastSignificantBits(),
             SessionRequest.SESSION_TIMEOUT_NANOS);
-    this.memory = NodeMemory.of(system).open(MemoryUse.WRITES, topic);
-    this.isJournal = TopicName.isOfJournal(topic);
+    MemoryBudget memory = NodeMemory.of(system);
+    boolean isJournal = TopicName.isOfJournal(topic);
+    this.waiting = new WaitingCalls(memory.open(MemoryUse.WRITES, topic), isJournal);
+    this.replies = new WaitingReplies(memory.open(MemoryUse.READS, topic));
     this.results = new CallResults(ApplicationDispatcher.pool(system));
     this.actor =
         system.systemActorOf(
@@ -96,31 +93,19 @@ public final class SessionClient {
 
   /** Starts a call. The commands of one thread to one partition run in the order of these calls. */
   public void call(SessionCall call) {
-    int size = CALL_BYTES + call.body().remaining();
-    if (bytes.get() >= MAX_BYTES) {
-      String reason = "calls with %d MiB already wait for replies; make fewer at a time";
-      call.callback().failed(ErrorCode.REQUEST_TIMED_OUT, false, reason.formatted(MAX_BYTES >> 20));
+    int waitsIn = waiting.queueOf(call, positions.length());
+    String refusal = waiting.refusal(call, waitsIn);
+    if (refusal != null) {
+      call.callback().failed(ErrorCode.OVERLOADED, false, refusal);
       return;
     }
-    if (lacksMemory(call, size)) {
-      call.callback().failed(ErrorCode.MEMORY_FULL, false, memory.refusal());
-      return;
-    }
-    bytes.addAndGet(size);
-    queue.add(call.with(new Counted(call.callback(), size)));
+    waiting.add(waitsIn, WaitingCalls.sizeOf(call));
+    queue.add(call.with(new Counted(call, waitsIn)));
     if (hasEnded) {
       failQueued();
     } else if (!woken.get() && woken.compareAndSet(false, true)) {
       actor.tell(new Wake());
     }
-  }
-
-  /** A refusal would end an entity or a running watch. Each of them has only one call. */
-  private boolean lacksMemory(SessionCall call, int size) {
-    boolean continues =
-        isJournal || call.kind() == SessionRequest.Kind.WATCH && call.position() > 0;
-    long held = bytes.get();
-    return held >= MIN_BYTES && !continues && !memory.hasRoom(held + size - memory.bytes());
   }
 
   /** This client has seen all records of the partition below this offset. */
@@ -140,33 +125,54 @@ public final class SessionClient {
   private final class Counted implements SessionCall.Callback, Runnable {
     private final SessionCall.Callback callback;
     private final int size;
+    private final int waitsIn;
+    private final boolean isCommand;
     private final long caller = results.caller();
     private ByteBuffer reply;
     private long position;
 
-    Counted(SessionCall.Callback callback, int size) {
-      this.callback = callback;
-      this.size = size;
+    Counted(SessionCall call, int waitsIn) {
+      this.callback = call.callback();
+      this.size = WaitingCalls.sizeOf(call);
+      this.waitsIn = waitsIn;
+      this.isCommand = call.kind() == SessionRequest.Kind.COMMANDS;
+      countNested(1);
+    }
+
+    private void countNested(int change) {
+      if (caller != 0) {
+        nested.addAndGet(change);
+      }
     }
 
     @Override
     public void replied(ByteBuffer reply, long position) {
-      this.reply = reply;
+      boolean isDropping = replies.isDropping() && !results.isAwaited(caller);
+      if (isDropping && WaitingReplies.isLarge(reply.remaining())) {
+        failed(ErrorCode.REQUEST_TIMED_OUT, isCommand, WaitingReplies.REASON);
+        return;
+      }
+      countNested(-1);
+      replies.add(reply.remaining());
+      // A view would keep the dropped replies of its response.
+      this.reply = isDropping ? Parts.copyOf(reply) : reply;
       this.position = position;
       results.add(this, callback.delivery(), caller);
     }
 
     @Override
     public void run() {
-      bytes.addAndGet(-size);
+      waiting.add(waitsIn, -size);
+      replies.remove(reply.remaining());
       callback.replied(reply, position);
     }
 
     @Override
     public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+      countNested(-1);
       Runnable fail =
           () -> {
-            bytes.addAndGet(-size);
+            waiting.add(waitsIn, -size);
             callback.failed(error, outcomeUnknown, reason);
           };
       results.add(fail, callback.delivery(), caller);
@@ -217,6 +223,9 @@ public final class SessionClient {
 
     private Behavior<Object> onTick(Tick due) {
       tick = null;
+      if (nested.get() > 0) {
+        replies.tick();
+      }
 
       if (nodes.isRestoring()) {
         core.restoring(now());
@@ -241,7 +250,8 @@ public final class SessionClient {
 
     private Behavior<Object> onPostStop(PostStop signal) {
       hasEnded = true;
-      memory.close();
+      waiting.close();
+      replies.close();
       core.failAll(ErrorCode.PRODUCER_CLOSED, ENDED);
       failQueued();
       return this;
@@ -256,11 +266,12 @@ public final class SessionClient {
       if (!queue.isEmpty() && woken.compareAndSet(false, true)) {
         getContext().getSelf().tell(new Wake());
       }
-      memory.set(bytes.get());
+      waiting.updateAccount();
+      core.setPaused(replies.pausesCalls());
       core.flush(now);
       results.deliver();
       deadline.scheduleBy(core.nextDeadline(), now);
-      Duration wanted = bytes.get() > 0 ? TICK : IDLE_TICK;
+      Duration wanted = waiting.isEmpty() ? IDLE_TICK : TICK;
       if (tick == null || wanted.compareTo(tick) < 0) {
         tick = wanted;
         timers.startSingleTimer(new Tick(), wanted);

@@ -94,6 +94,36 @@ class SessionCoreTest implements SessionCore.Port, SessionCall.Callback {
   }
 
   @Test
+  void a_paused_client_sends_its_calls_later() {
+    described(new UUID(1, 1));
+    core.setPaused(true);
+    read(0);
+    assertEquals(0, requests.size());
+
+    core.setPaused(false);
+    core.flush(0);
+    assertEquals(1, requests.size());
+  }
+
+  @Test
+  void an_idle_client_acknowledges_large_replies_soon_and_once() {
+    described(new UUID(1, 1));
+    core.submit(new SessionCall(Kind.COMMANDS, count -> 0, Parts.NONE, 0, SECOND, this), 0);
+    core.flush(0);
+    core.answered(requests.remove().id(), SessionResponse.of(1, List.of()), 0);
+    core.flush(0);
+    core.answered(
+        requests.remove().id(), SessionResponse.of(2, List.of(ByteBuffer.allocate(50_000))), 0);
+
+    core.timePassed(SECOND);
+    assertEquals(1, requests.element().request().position());
+
+    core.answered(requests.remove().id(), SessionResponse.of(3, List.of()), SECOND);
+    core.timePassed(3 * SECOND);
+    assertEquals(0, requests.size());
+  }
+
+  @Test
   void a_time_out_says_that_the_topic_was_deleted() {
     described(new UUID(1, 1));
     read(0);
