@@ -62,6 +62,17 @@ final class MachineCalls {
   }
 
   <R> void start(Call call, SessionCall.Delivery delivery, CompletableFuture<Reply<R>> result) {
+    start(call, delivery, result, result);
+  }
+
+  /**
+   * @param awaited the caller gives up by completing it
+   */
+  <R> void start(
+      Call call,
+      SessionCall.Delivery delivery,
+      CompletableFuture<Reply<R>> result,
+      CompletableFuture<?> awaited) {
     Objects.requireNonNull(call.message(), "message");
     ByteBuffer body;
     try {
@@ -82,6 +93,11 @@ final class MachineCalls {
               @Override
               public SessionCall.Delivery delivery() {
                 return delivery;
+              }
+
+              @Override
+              public boolean isAbandoned() {
+                return awaited.isDone();
               }
 
               @Override

@@ -25,6 +25,9 @@ import java.util.concurrent.atomic.AtomicReference;
  * to one machine run in the order of the calls. Calls fail with {@link MachineException}. A
  * callback of a stage may block: the other results then pass it.
  *
+ * <p>Under overload, the excess fails with {@code OVERLOADED}, and has not run. A waiting command
+ * is not started near the end of its time, or after its future was cancelled.
+ *
  * @param <S> type of the state
  */
 public final class MachineRef<S> {
@@ -144,7 +147,8 @@ public final class MachineRef<S> {
 
   /**
    * Emits the current answer to a query, and then each different one. It may skip states, never
-   * goes back, and reaches the newest one. It outlasts outages, and fails if the query does.
+   * goes back, and reaches the newest one. It outlasts outages, and fails if the query does. It
+   * fails at its start with {@code OVERLOADED} if the partition has 20,000 watches on one node.
    *
    * @param <R> type of the answer, which must not be null
    */
@@ -172,9 +176,12 @@ public final class MachineRef<S> {
 
   private <R> CompletionStage<R> call(Kind kind, String key, Object message, long position) {
     CompletableFuture<MachineCalls.Reply<R>> result = new CompletableFuture<>();
-    CompletionStage<R> value = result.thenApply(MachineCalls.Reply::value);
+    CompletableFuture<R> value = result.thenApply(MachineCalls.Reply::value);
     calls.start(
-        new MachineCalls.Call(kind, id, key, message, position, timeout), Delivery.POOLED, result);
+        new MachineCalls.Call(kind, id, key, message, position, timeout),
+        Delivery.POOLED,
+        result,
+        value);
     return value;
   }
 

@@ -184,6 +184,22 @@ class StandbyTest {
     assertEquals(List.of(ErrorCode.NONE, ErrorCode.REQUEST_TIMED_OUT), results);
   }
 
+  @Test
+  void watches_leave_room_for_reads() {
+    List<ErrorCode> results = new ArrayList<>();
+    for (int i = 0; i <= SessionRequest.MAX_WATCHES + 1; i++) {
+      var kind =
+          i <= SessionRequest.MAX_WATCHES
+              ? SessionRequest.Kind.WATCH
+              : SessionRequest.Kind.READ_LOCAL;
+      standby.asked(
+          new SessionRequest(PARTITION, kind, 0, 0, 0, 0, Parts.NONE),
+          it -> results.add(it.error()));
+    }
+
+    assertEquals(List.of(ErrorCode.OVERLOADED, ErrorCode.NONE), results);
+  }
+
   private void restartFromCheckpoint() {
     checkpoint = host().checkpoint();
     start();

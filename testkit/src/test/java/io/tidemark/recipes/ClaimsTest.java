@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.coordination.lease.javadsl.LeaseProvider;
+import io.tidemark.cluster.internal.Node;
 import io.tidemark.machine.Machines;
 import io.tidemark.supervision.BackgroundFailures;
 import io.tidemark.testkit.TidemarkTestKit;
@@ -19,6 +20,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -66,6 +68,34 @@ class ClaimsTest {
     }
     entered.acquireUninterruptibly(threads);
     return () -> gate.release(200);
+  }
+
+  private static long sessionRequests() {
+    return Stream.of(1, 2, 3)
+        .flatMap(id -> Node.of(NODES.node(id)).requests().stream())
+        .filter(it -> it.request().startsWith("Session"))
+        .mapToLong(it -> it.answered())
+        .sum();
+  }
+
+  @Test
+  void a_hand_over_wakes_only_the_next_waiter() throws Exception {
+    int waiters = 100;
+    FencedLock holder = hold("herd");
+    long before = sessionRequests();
+    var released =
+        Stream.generate(() -> locks.acquire("herd", DAY))
+            .limit(waiters)
+            .map(lock -> lock.granted().thenCompose(token -> lock.release()))
+            .toList();
+
+    await(holder.release());
+    for (var each : released) {
+      await(each);
+    }
+
+    long requests = sessionRequests() - before;
+    assertTrue(requests > waiters && requests < 10 * waiters, requests + " requests");
   }
 
   @Test

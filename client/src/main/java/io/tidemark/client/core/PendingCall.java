@@ -53,7 +53,9 @@ final class PendingCall {
 
   /** How long the leader may still start it. */
   long timeLeft(Admission admission, long now) {
-    return ended ? 0 : admission.startBy(deadline, call.timeoutNanos(), now) - now;
+    return ended || call.callback().isAbandoned()
+        ? 0
+        : admission.startBy(deadline, call.timeoutNanos(), now) - now;
   }
 
   /** The leader has committed that this command never runs. */

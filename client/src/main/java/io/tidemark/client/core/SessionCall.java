@@ -44,6 +44,11 @@ public record SessionCall(
       return Delivery.DIRECT;
     }
 
+    /** Returns whether the caller has stopped waiting. The client's thread asks. */
+    default boolean isAbandoned() {
+      return false;
+    }
+
     /**
      * @param position the reply reflects all records below this offset
      */

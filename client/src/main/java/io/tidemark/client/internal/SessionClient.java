@@ -161,6 +161,11 @@ public final class SessionClient {
     }
 
     @Override
+    public boolean isAbandoned() {
+      return callback.isAbandoned();
+    }
+
+    @Override
     public void run() {
       waiting.add(waitsIn, -size);
       replies.remove(reply.remaining());

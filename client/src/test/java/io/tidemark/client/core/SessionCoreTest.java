@@ -29,6 +29,7 @@ class SessionCoreTest implements SessionCore.Port, SessionCall.Callback {
   private long now;
   private int replies;
   private int lookUps;
+  private boolean isAbandoned;
 
   private record Request(long id, SessionRequest request, long at) {}
 
@@ -154,6 +155,40 @@ class SessionCoreTest implements SessionCore.Port, SessionCall.Callback {
     }
 
     assertTrue(replies > 140, replies + " of 200 commands have succeeded");
+  }
+
+  @Test
+  void watches_are_limited_and_a_read_passes_them() {
+    described(new UUID(1, 1));
+    for (int i = 0; i <= SessionRequest.MAX_WATCHES; i++) {
+      core.submit(new SessionCall(Kind.WATCH, count -> 0, Parts.NONE, 0, SECOND, this), 0);
+    }
+    core.submit(new SessionCall(Kind.WATCH, count -> 0, Parts.NONE, 7, SECOND, this), 0);
+    core.flush(0);
+
+    read(0);
+
+    assertEquals(List.of(SessionRequest.TOO_MANY_WATCHES), failures);
+    assertEquals(Kind.READ, requests.getLast().request().kind());
+    assertTrue(requests.size() < 1_000, requests.size() + " requests");
+  }
+
+  @Test
+  void the_leader_gets_no_time_for_a_command_whose_caller_has_given_up() {
+    described(new UUID(1, 1));
+    core.submit(new SessionCall(Kind.COMMANDS, count -> 0, Parts.NONE, 0, SECOND, this), 0);
+    core.flush(0);
+
+    isAbandoned = true;
+    core.answered(requests.remove().id(), SessionResponse.of(1, List.of()), 0);
+    core.flush(0);
+
+    assertTrue(requests.remove().request().timesLeft().isOver(0, 0));
+  }
+
+  @Override
+  public boolean isAbandoned() {
+    return isAbandoned;
   }
 
   @Override

@@ -1,0 +1,2 @@
+/** The application of {@code bench overload}. */
+package io.tidemark.bench.overload;

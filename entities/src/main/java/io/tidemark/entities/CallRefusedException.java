@@ -1,0 +1,17 @@
+package io.tidemark.entities;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.TidemarkException;
+
+/** {@code EntityCalls} has not sent a call, and never will. It is safe to repeat the call. */
+public final class CallRefusedException extends TidemarkException {
+  CallRefusedException(ErrorCode error, String entityId, String reason) {
+    super(error, "A call to entity '" + entityId + "' was not sent: " + reason);
+  }
+
+  /** Has no stack trace, because a refusal must cost much less than a call. */
+  @Override
+  public synchronized Throwable fillInStackTrace() {
+    return this;
+  }
+}

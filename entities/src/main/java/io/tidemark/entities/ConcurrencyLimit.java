@@ -1,0 +1,55 @@
+package io.tidemark.entities;
+
+/**
+ * How many calls may be sent at a time: enough to keep the entities busy, and so few that they wait
+ * only briefly in mailboxes. Like TCP Vegas, it compares the latency with the lowest one seen. All
+ * times are monotonic, in nanoseconds.
+ */
+final class ConcurrencyLimit {
+  private static final int MIN = 16;
+  private static final int FIRST = 64;
+  private static final int MAX = 8_192;
+  private static final long INTERVAL = 100_000_000;
+  private static final long ALLOWED_WAIT = 150_000_000;
+
+  private int limit = FIRST;
+
+  /** The mean latency without a queue; 0 until it is known. */
+  private long base;
+
+  private long beganAt;
+  private long answers;
+  private long latencies;
+  private int mostInFlight;
+
+  int get() {
+    return limit;
+  }
+
+  long targetLatency() {
+    return base + base / 2 + ALLOWED_WAIT;
+  }
+
+  /** No answer comes in time, so the mailboxes must drain. */
+  void timedOut() {
+    limit = MIN;
+  }
+
+  void answered(long latency, int inFlight, long now) {
+    beganAt = answers++ == 0 ? now : beganAt;
+    latencies += latency;
+    mostInFlight = Math.max(mostInFlight, inFlight);
+    long mean = Math.max(1, latencies / answers);
+    // A change shows only in the calls that are sent after it.
+    if (now - beganAt < Math.max(INTERVAL, mean)) {
+      return;
+    }
+    // With so few calls, a higher latency is no queue: the entities or their disks are slower.
+    base = base == 0 || mostInFlight <= MIN ? mean : Math.min(base, mean);
+    double factor = Math.max(0.5, Math.min(2, (double) targetLatency() / mean));
+    limit = Math.max(factor < 1 ? MIN : limit, Math.min(MAX, (int) (mostInFlight * factor)));
+    answers = 0;
+    latencies = 0;
+    mostInFlight = 0;
+  }
+}

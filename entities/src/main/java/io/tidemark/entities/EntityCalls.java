@@ -1,0 +1,158 @@
+package io.tidemark.entities;
+
+import akka.actor.ActorSystem;
+import akka.actor.ClassicActorSystemProvider;
+import io.tidemark.client.internal.Failures;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.dispatch.ApplicationDispatcher;
+import io.tidemark.dispatch.ElasticPool;
+import io.tidemark.dispatch.InOrder;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+
+/**
+ * Protects entities from overload. Akka's mailboxes and stashes know no time-outs, so a command in
+ * them runs even if its caller has given up. This class keeps the excess with the caller, where it
+ * can be refused. Create one for each type of entity, and share it. Thread-safe.
+ */
+public final class EntityCalls {
+  private static final Duration TICK = Duration.ofMillis(50);
+  private static final long MIN_NANOS = 1_000_000;
+  private static final String ENDED = "its actor system is terminated";
+
+  private final ActorSystem system;
+  private final ElasticPool pool;
+  private final Executor sends;
+  private final Executor callbacks;
+  private final EntityQueue queue = new EntityQueue();
+  private final InOrder order = new InOrder();
+  private final long origin = System.nanoTime();
+  private boolean isTicking;
+  private boolean hasEnded;
+
+  private EntityCalls(ActorSystem system) {
+    this.system = system;
+    this.pool = ApplicationDispatcher.pool(system);
+    this.sends = pool.newLane();
+    this.callbacks = pool.newLane();
+  }
+
+  /**
+   * It lives as long as the actor system, and finds out itself how many calls to send at a time.
+   */
+  public static EntityCalls create(ClassicActorSystemProvider system) {
+    EntityCalls calls = new EntityCalls(system.classicSystem());
+    system.classicSystem().registerOnTermination(calls::end);
+    return calls;
+  }
+
+  /**
+   * Makes a call when it is its turn, or fails with {@link CallRefusedException}. The calls to one
+   * entity keep their order. A call is not sent once you have cancelled or completed its future.
+   *
+   * @param timeout for the wait and the reply together, from 1 ms to a day
+   * @param ask sends the command, as in {@code left -> ref.ask(Deposit::new, left)}. It gets the
+   *     remaining time, and its stage must complete within that. It runs on another thread
+   * @param <R> type of the reply
+   */
+  public <R> CompletionStage<R> ask(
+      String entityId, Duration timeout, Function<Duration, CompletionStage<R>> ask) {
+    if (timeout.toMillis() < 1 || timeout.compareTo(Duration.ofDays(1)) > 0) {
+      throw new IllegalArgumentException("time-out " + timeout + "; allowed: 1 ms to a day");
+    }
+    Call<R> call = new Call<>(Objects.requireNonNull(entityId), timeout, ask);
+    add(call);
+    return call.result;
+  }
+
+  private synchronized void add(Call<?> call) {
+    if (hasEnded) {
+      call.refuse(ErrorCode.PRODUCER_CLOSED, ENDED);
+    } else {
+      queue.add(call, now());
+      schedule();
+    }
+    call.isReturned = true;
+  }
+
+  private synchronized void ended(Call<?> call) {
+    queue.ended(call, now());
+  }
+
+  private synchronized void tick() {
+    isTicking = false;
+    queue.timePassed(now());
+    schedule();
+  }
+
+  private void schedule() {
+    if (!isTicking && queue.hasWaitingCalls()) {
+      isTicking = true;
+      try {
+        system.scheduler().scheduleOnce(TICK, this::tick, system.dispatcher());
+      } catch (IllegalStateException terminated) {
+        end();
+      }
+    }
+  }
+
+  private synchronized void end() {
+    hasEnded = true;
+    queue.refuseAll(ErrorCode.PRODUCER_CLOSED, ENDED);
+  }
+
+  private long now() {
+    return System.nanoTime() - origin;
+  }
+
+  private final class Call<R> extends EntityQueue.Call {
+    private final CompletableFuture<R> result = new CompletableFuture<>();
+    private final Function<Duration, CompletionStage<R>> ask;
+    private final long caller = pool.currentTask();
+
+    /** From then on the result may have callbacks, which must not run under the lock. */
+    private boolean isReturned;
+
+    Call(String entityId, Duration timeout, Function<Duration, CompletionStage<R>> ask) {
+      super(entityId, timeout.toNanos(), now());
+      this.ask = ask;
+    }
+
+    @Override
+    void start() {
+      order
+          .run(entityId, () -> CompletableFuture.supplyAsync(this::send, sends))
+          .thenCompose(reply -> reply)
+          .whenCompleteAsync((reply, failure) -> ended(this), sends)
+          .whenCompleteAsync(
+              (reply, failure) -> {
+                if (failure == null) {
+                  result.complete(reply);
+                } else {
+                  result.completeExceptionally(Failures.cause(failure));
+                }
+              },
+              this::deliver);
+    }
+
+    private void deliver(Runnable completion) {
+      (pool.isRunning(caller) ? pool.urgent() : callbacks).execute(completion);
+    }
+
+    private CompletionStage<R> send() {
+      long left = Math.max(MIN_NANOS, deadline - now());
+      return result.isDone() ? result : ask.apply(Duration.ofNanos(left));
+    }
+
+    @Override
+    void refuse(ErrorCode error, String reason) {
+      Executor executor = isReturned ? this::deliver : Runnable::run;
+      executor.execute(
+          () -> result.completeExceptionally(new CallRefusedException(error, entityId, reason)));
+    }
+  }
+}
