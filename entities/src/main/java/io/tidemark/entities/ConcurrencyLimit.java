@@ -20,7 +20,7 @@ final class ConcurrencyLimit {
   private long beganAt;
   private long answers;
   private long latencies;
-  private int mostInFlight;
+  private long inFlights;
 
   int get() {
     return limit;
@@ -33,23 +33,31 @@ final class ConcurrencyLimit {
   /** No answer comes in time, so the mailboxes must drain. */
   void timedOut() {
     limit = MIN;
+    endInterval();
   }
 
+  /**
+   * @param inFlight when the call was sent. With a later count, the limit would oscillate
+   */
   void answered(long latency, int inFlight, long now) {
     beganAt = answers++ == 0 ? now : beganAt;
     latencies += latency;
-    mostInFlight = Math.max(mostInFlight, inFlight);
-    long mean = Math.max(1, latencies / answers);
-    // A change shows only in the calls that are sent after it.
-    if (now - beganAt < Math.max(INTERVAL, mean)) {
+    inFlights += inFlight;
+    if (now - beganAt < INTERVAL) {
       return;
     }
+    long mean = Math.max(1, latencies / answers);
+    double meanInFlight = (double) inFlights / answers;
     // With so few calls, a higher latency is no queue: the entities or their disks are slower.
-    base = base == 0 || mostInFlight <= MIN ? mean : Math.min(base, mean);
-    double factor = Math.max(0.5, Math.min(2, (double) targetLatency() / mean));
-    limit = Math.max(factor < 1 ? MIN : limit, Math.min(MAX, (int) (mostInFlight * factor)));
+    base = base == 0 || meanInFlight <= MIN ? mean : Math.min(base, mean);
+    double factor = Math.min(2, (double) targetLatency() / mean);
+    limit = Math.max(factor < 1 ? MIN : limit, Math.min(MAX, (int) (meanInFlight * factor)));
+    endInterval();
+  }
+
+  private void endInterval() {
     answers = 0;
     latencies = 0;
-    mostInFlight = 0;
+    inFlights = 0;
   }
 }

@@ -28,6 +28,7 @@ final class EntityQueue {
     final long timeout;
     final long deadline;
     private long startedAt;
+    private int inFlight;
 
     Call(String entityId, long timeout, long now) {
       this.entityId = entityId;
@@ -69,6 +70,9 @@ final class EntityQueue {
   void add(Call call, long now) {
     Entity entity = entityOf(call);
     admission.arrived(waiting);
+    if (now >= probeAt) {
+      freePlaces(now);
+    }
     long ahead = Math.min(waiting, (entity.waiting.size() + 1L) * (ready.size() + 1) - 1);
     if (waiting >= MAX_WAITING && ahead > 0) {
       call.refuse(ErrorCode.OVERLOADED, MAX_WAITING + " calls already wait; make fewer at a time");
@@ -82,16 +86,15 @@ final class EntityQueue {
 
   void ended(Call call, long now) {
     if (now < call.deadline) {
-      places.answered(now - call.startedAt, placed.size(), now);
+      places.answered(now - call.startedAt, call.inFlight, now);
       // Only the wait in this queue counts, because some commands are slow by nature.
       admission.answered(call.startedAt - call.deadline + call.timeout, now - call.startedAt, now);
       newestAnswered = Math.max(newestAnswered, call.startedAt);
-    } else if (isLate(call, now) && call.startedAt >= newestAnswered) {
-      places.timedOut();
+      // A call that has timed out keeps its place, because it may still be in a mailbox.
+      placed.remove(call);
     }
     Entity entity = entityOf(call);
     entity.open--;
-    placed.remove(call);
     changed(entity);
     startCalls(now);
   }
@@ -118,10 +121,15 @@ final class EntityQueue {
    */
   private void freePlaces(long now) {
     placed.removeIf(it -> isLate(it, now) && it.startedAt < newestAnswered);
-    if (now >= probeAt && !placed.isEmpty() && isLate(placed.iterator().next(), now)) {
-      placed.remove(placed.iterator().next());
-      probeAt = now + PROBE_NANOS;
+    if (now < probeAt) {
+      return;
     }
+    probeAt = now + PROBE_NANOS;
+    List<Call> late = placed.stream().takeWhile(it -> isLate(it, now)).toList();
+    if (!late.isEmpty() && now >= late.get(0).deadline) {
+      places.timedOut();
+    }
+    late.stream().limit(Math.max(0, placed.size() + 1 - places.get())).forEach(placed::remove);
   }
 
   private boolean isLate(Call call, long now) {
@@ -146,10 +154,16 @@ final class EntityQueue {
       call.refuse(ErrorCode.OVERLOADED, Admission.REASON);
       return true;
     }
-    if (now >= call.deadline) {
-      call.refuse(ErrorCode.REQUEST_TIMED_OUT, "earlier calls got no replies within its time");
+    boolean isTooLate =
+        call.deadline - now < Math.min(call.timeout / 2, 2 * places.targetLatency());
+    if (isTooLate) {
+      call.refuse(
+          admission.hasBacklog(now) && admission.skipped(now)
+              ? ErrorCode.OVERLOADED
+              : ErrorCode.REQUEST_TIMED_OUT,
+          "it has waited so long that no reply could come in time");
     }
-    return now >= call.deadline;
+    return isTooLate;
   }
 
   private void changed(Entity entity) {
@@ -173,6 +187,7 @@ final class EntityQueue {
         entity.open++;
         call.startedAt = now;
         placed.add(call);
+        call.inFlight = placed.size();
         call.start();
       }
       changed(entity);

@@ -94,13 +94,14 @@ public final class Admission {
     return Math.max(3 * round, Math.min(timeout / 4, Math.max(OVERLOAD_WAIT, timeout / 120)));
   }
 
-  /** A call was sent, but not started in time. Returns whether the load is the cause. */
-  boolean skipped(long now) {
+  /** A call was not started in time. Returns whether the load is the cause. */
+  public boolean skipped(long now) {
     current.refusals++;
     return hasBacklog(now);
   }
 
-  private boolean hasBacklog(long now) {
+  /** Returns whether calls wait for others that are being answered. */
+  public boolean hasBacklog(long now) {
     return mayRefuse && backlogged > 1 && !isSilent(now);
   }
 
