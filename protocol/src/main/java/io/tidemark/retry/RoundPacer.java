@@ -7,7 +7,7 @@ import java.util.Deque;
 
 /**
  * Decides when the next round starts: a request, an append or a check that serves all waiting calls
- * (M22). A round costs about the same whatever it carries. So rounds are few and full while
+ * (M25). A round costs about the same whatever it carries. So rounds are few and full while
  * processors are the limit, and overlap while the network is. Times are in nanoseconds.
  *
  * <p>Invariant: it decides only about time. No guarantee depends on it.

@@ -27,7 +27,7 @@ import java.util.function.Consumer;
  * §6.4, with the in-sync replicas instead of the majority).
  *
  * <p>Invariant: a round of questions is valid only for requests that arrived before it began. So it
- * also confirms the rounds before it, which may still be under way (M22).
+ * also confirms the rounds before it, which may still be under way (M25).
  */
 final class LeadershipCheck {
   static final int MAX_WAITING = 1_000;

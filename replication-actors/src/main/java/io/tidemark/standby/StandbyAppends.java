@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * A leading standby's appends: when each starts (M22), and their order (M1).
+ * A leading standby's appends: when each starts (M25), and their order (M1).
  *
  * <p>Invariant: an append behind another one names its offset. So the replica refuses it if it has
  * refused the earlier one, on whose records it depends.

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Counts rounds and round trips in virtual time (M22). A flush takes 0.1 to 1.1 ms. */
+/** Counts rounds and round trips in virtual time (M25). A flush takes 0.1 to 1.1 ms. */
 class RoundsTest {
   private static final int OUTSIDE = 0;
 

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 
 /**
  * The pure core of a client of one topic with replicated state. It has a session for each partition
- * that it sends commands to, gathers calls into requests (M22), and retries them until their time
+ * that it sends commands to, gathers calls into requests (M25), and retries them until their time
  * is up (M5). All times are monotonic, in nanoseconds.
  */
 public final class SessionCore {
