@@ -69,7 +69,7 @@ final class EntityQueue {
 
   void add(Call call, long now) {
     Entity entity = entityOf(call);
-    admission.arrived(waiting);
+    admission.arrived(waiting, waiting);
     if (now >= probeAt) {
       freePlaces(now);
     }

@@ -29,6 +29,7 @@ public final class Admission {
     private long answers;
     private long refusals;
     private int longestQueue;
+    private int mostInAll;
     private long longestWait;
     private long shortestRound = Long.MAX_VALUE;
   }
@@ -46,6 +47,7 @@ public final class Admission {
   private long backlogged;
 
   private int longestQueue;
+  private int lastInAll;
   private int excess;
   private boolean isOverloaded;
 
@@ -56,8 +58,14 @@ public final class Admission {
     this.mayRefuse = mayRefuse;
   }
 
-  /** Call it for each new call, also for one that is then refused. */
-  public void arrived(int queued) {
+  /**
+   * Call it for each new call, also for one that is then refused.
+   *
+   * @param inAllQueues of this caller. One that limits its calls in flight causes no overload,
+   *     though they collect in its slowest queue
+   */
+  public void arrived(int queued, int inAllQueues) {
+    current.mostInAll = Math.max(current.mostInAll, inAllQueues);
     current.arrivals++;
     current.longestQueue = Math.max(current.longestQueue, queued);
   }
@@ -132,6 +140,8 @@ public final class Admission {
     double rate = (double) last.answers / length;
     answersPerNano = Math.max(rate, (rate + 3 * answersPerNano) / 4);
     round = last.shortestRound;
+    int growthOfAll = last.mostInAll - lastInAll;
+    lastInAll = last.mostInAll;
     boolean hasRefused = last.refusals > last.answers / 20;
     if (!hasRefused && last.longestWait < SHORT_WAIT + 2 * round) {
       reset();
@@ -142,7 +152,7 @@ public final class Admission {
       excess += REFUSALS_WEIGH;
       longestQueue = last.longestQueue;
     } else if (last.longestQueue > longestQueue) {
-      excess++;
+      excess += 2L * growthOfAll >= last.longestQueue - longestQueue ? 1 : -1;
       longestQueue = last.longestQueue;
     } else {
       excess--;

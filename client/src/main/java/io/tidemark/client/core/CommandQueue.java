@@ -81,8 +81,12 @@ final class CommandQueue {
     this.sessionTimeoutNanos = sessionTimeoutNanos;
   }
 
-  void add(PendingCall call) {
-    admission.arrived(calls.size());
+  int size() {
+    return calls.size();
+  }
+
+  void add(PendingCall call, int inAllQueues) {
+    admission.arrived(calls.size(), inAllQueues);
     if (call.shed(admission, calls.size(), link.now())) {
       return;
     }

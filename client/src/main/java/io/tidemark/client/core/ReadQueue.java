@@ -58,9 +58,13 @@ final class ReadQueue {
     return unsent.isEmpty() && sent.isEmpty();
   }
 
-  void add(PendingCall call) {
-    int queued = unsent.size() + inFlight;
-    admission.arrived(queued);
+  int size() {
+    return unsent.size() + inFlight;
+  }
+
+  void add(PendingCall call, int inAllQueues) {
+    int queued = size();
+    admission.arrived(queued, inAllQueues);
     if (kind == Kind.WATCH && call.call.position() == 0 && queued >= SessionRequest.MAX_WATCHES) {
       call.fail(ErrorCode.OVERLOADED, SessionRequest.TOO_MANY_WATCHES);
     } else if (!call.shed(admission, queued, link.now())) {

@@ -73,6 +73,9 @@ public final class SessionCore {
   private long now;
   private boolean isPaused;
 
+  /** In all queues; 0 until a call after the last flush needs it. */
+  private int queued;
+
   public SessionCore(Setup setup, Port port) {
     this.setup = setup;
     this.port = port;
@@ -110,17 +113,30 @@ public final class SessionCore {
       String reason = "it has %d bytes; allowed: %d".formatted(call.body().remaining(), maxBytes);
       pending.fail(ErrorCode.MESSAGE_TOO_LARGE, reason);
     } else if (call.kind() == Kind.COMMANDS) {
-      partition.commands().add(pending);
+      partition.commands().add(pending, countQueued());
     } else {
       pending.afterCommands = call.kind() == Kind.READ ? partition.commands().added() : 0;
       for (ReadQueue reads : partition.reads()) {
         if (reads.kind() == call.kind()) {
-          reads.add(pending);
+          reads.add(pending, countQueued());
           return;
         }
       }
       throw new IllegalArgumentException("a call cannot have the kind " + call.kind());
     }
+  }
+
+  /** Counts one more call. */
+  private int countQueued() {
+    if (queued == 0) {
+      for (Partition partition : partitions) {
+        queued += partition.commands().size();
+        for (ReadQueue reads : partition.reads()) {
+          queued += reads.size();
+        }
+      }
+    }
+    return queued++;
   }
 
   /** While it is paused, it starts no request with calls. Their time runs on. */
@@ -131,6 +147,7 @@ public final class SessionCore {
   /** Sends what can be sent now. */
   public void flush(long at) {
     now = at;
+    queued = 0;
     boolean suspects = !unrouted.isEmpty();
     boolean waits = false;
     for (Partition partition : partitions) {
