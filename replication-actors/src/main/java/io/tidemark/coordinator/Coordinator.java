@@ -144,7 +144,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private long deciding = NO_REQUEST;
 
   /** The token of the request behind each record in flight. */
-  private final Map<R, Long> causes = new IdentityHashMap<>();
+  private final IdentityHashMap<R, Long> causes = new IdentityHashMap<>();
 
   /**
    * Total number of records added to {@link #unwritten}, how many of them were written, and how

@@ -36,7 +36,7 @@ record Due(long bits, long offset) implements Comparable<Due> {
   }
 
   private static long bitsOf(long atMs, int bytes) {
-    long size = Integer.SIZE - Integer.numberOfLeadingZeros(bytes - 1);
+    long size = (long) Integer.SIZE - Integer.numberOfLeadingZeros(bytes - 1);
     return (Math.min(atMs, MAX_MS) << TIME_SHIFT) | (size << SIZE_SHIFT);
   }
 

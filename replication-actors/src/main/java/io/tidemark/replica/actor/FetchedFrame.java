@@ -12,6 +12,7 @@ import java.util.function.Consumer;
  * and a follower that takes no pushes writes an answer once. But a leader sends its write in
  * flight, and readers keep parts of the tail cache. So a new view or a reader ends the reuse.
  */
+@SuppressWarnings("ByteBufferBackingArray") // It needs the whole array, and reads nothing.
 final class FetchedFrame {
   private static final long READERS_STAY_NANOS = 5_000_000_000L;
 
