@@ -21,6 +21,7 @@ import io.tidemark.serialization.Serializer;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -98,6 +99,13 @@ class FullDiskClusterTest {
     }
   }
 
+  /** In one step: a growing file could also take the reserves that the nodes release meanwhile. */
+  private boolean shrinkToUsed() throws IOException, InterruptedException {
+    FileStore store = Files.getFileStore(disk);
+    long used = store.getTotalSpace() - store.getUnallocatedSpace();
+    return run("mount", "-o", "remount,size=" + used, disk.toString());
+  }
+
   private void awaitRefusals() {
     cluster.awaitAssert(
         () ->
@@ -168,7 +176,7 @@ class FullDiskClusterTest {
     for (int i = 0; i < 40; i++) {
       await(send());
     }
-    fill();
+    Awaitility.await("the disk is full").until(this::shrinkToUsed);
     awaitRefusals();
     CompletableFuture<RecordMetadata> waiting = send();
     cluster.stop(1);
