@@ -8,4 +8,4 @@ package io.tidemark.machine;
  *     machine does not compile
  * @param <R> type of the reply
  */
-public interface Command<S, R> {}
+public interface Command<S, R> extends Request<R> {}

@@ -1,5 +1,6 @@
 package io.tidemark.machine;
 
+import io.tidemark.machine.core.MachineCall;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -9,7 +10,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a command handler: events, changes of timers, and a reply. They are committed
+ * The result of a command handler: events, timers, messages, calls, and a reply. They are committed
  * together or not at all.
  *
  * @param <E> type of the events
@@ -17,21 +18,34 @@ import org.jspecify.annotations.Nullable;
  * @param <R> type of the reply
  */
 public final class Effect<E, S, R> {
+  /** All that an effect has besides its events and its reply. */
+  sealed interface Action {}
+
+  record Send(MachineType<?, ?> type, String id, Command<?, ?> command) implements Action {}
+
+  /** Without a call, it cancels. */
+  record Outside(String key, @Nullable Call<?> call) implements Action {}
+
   /** A timer to start, or without a command, to cancel. It has a delay or a time. */
-  record Timer(String key, @Nullable Command<?, ?> command, long delayMs, long atMs) {}
+  record Timer(String key, @Nullable Command<?, ?> command, long delayMs, long atMs)
+      implements Action {
+    Timer {
+      Objects.requireNonNull(key, "key");
+    }
+  }
 
   final List<E> events;
-  final List<Timer> timers;
+  final List<Action> actions;
   final Function<S, R> reply;
 
-  private Effect(List<E> events, List<Timer> timers, Function<S, R> reply) {
+  private Effect(List<E> events, List<Action> actions, Function<S, R> reply) {
     this.events = events;
-    this.timers = timers;
+    this.actions = actions;
     this.reply = reply;
   }
 
   /**
-   * An effect that still lacks its reply. Immutable.
+   * An effect without a reply: a result needs none. Immutable.
    *
    * @param <E> type of the events
    * @param <S> type of the state
@@ -39,12 +53,12 @@ public final class Effect<E, S, R> {
   public static final class Builder<E, S> {
     private static final Duration MAX_DELAY = Duration.ofDays(36_500);
 
-    private final List<E> events;
-    private final List<Timer> timers;
+    final List<E> events;
+    final List<Action> actions;
 
-    Builder(List<E> events, List<Timer> timers) {
+    Builder(List<E> events, List<Action> actions) {
       this.events = events;
-      this.timers = timers;
+      this.actions = actions;
     }
 
     /**
@@ -79,10 +93,56 @@ public final class Effect<E, S, R> {
       return with(new Timer(key, null, -1, -1));
     }
 
-    private Builder<E, S> with(Timer timer) {
-      Objects.requireNonNull(timer.key(), "key");
-      List<Timer> more = new ArrayList<>(timers);
-      more.add(timer);
+    /**
+     * Sends a command to a machine, after the commit. It runs exactly once, whichever nodes fail,
+     * and after this machine's earlier messages to that one. It has no time-out: if it fails, it is
+     * parked and retried. Its reply comes back if this type has {@link MachineType#onResult a
+     * handler} for it.
+     *
+     * <p>A message that is too large or cannot be serialized fails this effect, and nothing is
+     * written.
+     *
+     * @param type may be this machine's own. In its own initializer, Java needs a constant's
+     *     qualified name, such as {@code Bank.ACCOUNT}
+     * @param id 1 to 1,000 characters
+     * @param <T> type of the receiver's state
+     */
+    public <T> Builder<E, S> send(
+        MachineType<?, T> type, String id, Command<? super T, ?> command) {
+      Objects.requireNonNull(
+          type,
+          "the receiver's type is null; read its constant in the handler, not before it is set");
+      Objects.requireNonNull(command, "command");
+      return with(new Send(type, MachineCall.checked("machine ID", id), command));
+    }
+
+    /**
+     * Runs the call's {@linkplain Calls function} after the commit, at least once. One result
+     * counts, and goes to {@link MachineType#onResult its handler}, if this type has one. Calls
+     * have no order.
+     *
+     * <p>A call that is too large, cannot be serialized or has no function fails this effect, and
+     * nothing is written.
+     *
+     * @param key 1 to 1,000 characters. It ends this machine's call with the same key, as {@link
+     *     #cancelCall} does. Timers have keys of their own
+     */
+    public Builder<E, S> call(String key, Call<?> call) {
+      Objects.requireNonNull(call, "call");
+      return with(new Outside(MachineCall.checked("key of a call", key), call));
+    }
+
+    /**
+     * Ends this machine's call with the key, if there is one. The machine never gets its result,
+     * not even a parked one. But an attempt may have reached the outside, or may still reach it.
+     */
+    public Builder<E, S> cancelCall(String key) {
+      return with(new Outside(MachineCall.checked("key of a call", key), null));
+    }
+
+    private Builder<E, S> with(Action action) {
+      List<Action> more = new ArrayList<>(actions);
+      more.add(action);
       return new Builder<>(events, more);
     }
 
@@ -91,7 +151,7 @@ public final class Effect<E, S, R> {
      * @param <R> type of the reply
      */
     public <R> Effect<E, S, R> thenReply(Function<S, R> reply) {
-      return new Effect<>(events, timers, reply);
+      return new Effect<>(events, actions, reply);
     }
   }
 }

@@ -27,7 +27,7 @@ public final class Effects<E, S> {
     return new Effect.Builder<>(List.copyOf(events), List.of());
   }
 
-  /** Stores no event. Use it to change only timers. */
+  /** Stores no event. Use it for only timers, messages or calls. */
   public Effect.Builder<E, S> none() {
     return persistAll(List.of());
   }

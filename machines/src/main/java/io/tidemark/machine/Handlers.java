@@ -1,8 +1,10 @@
 package io.tidemark.machine;
 
 import io.tidemark.machine.codec.Changes;
+import io.tidemark.machine.codec.Types;
 import java.lang.reflect.Modifier;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
@@ -12,33 +14,57 @@ record Handlers<E, S>(
     Map<Class<?>, CommandHandler<E, S, Object, ?>> commands,
     Map<Class<?>, BiFunction<S, Object, ?>> queries,
     Map<Class<?>, BiFunction<S, Object, S>> events,
+    Map<Class<?>, ResultHandler<E, S, Object, Object>> results,
     Changes changes) {
 
   static <E, S> Handlers<E, S> none() {
-    return new Handlers<>(Map.of(), Map.of(), Map.of(), Changes.NONE);
+    return new Handlers<>(Map.of(), Map.of(), Map.of(), Map.of(), Changes.NONE);
   }
 
   <R, C> Handlers<E, S> onCommand(Class<C> type, CommandHandler<E, S, C, R> handler) {
     CommandHandler<E, S, Object, R> any =
         (state, it, to) -> handler.apply(state, type.cast(it), to);
-    return new Handlers<>(plus(commands, type, any), queries, events, changes);
+    return new Handlers<>(plus(commands, type, any), queries, events, results, changes);
   }
 
   <Q> Handlers<E, S> onQuery(Class<Q> type, BiFunction<S, Q, ?> handler) {
     BiFunction<S, Object, ?> any = (state, it) -> handler.apply(state, type.cast(it));
-    return new Handlers<>(commands, plus(queries, type, any), events, changes);
+    return new Handlers<>(commands, plus(queries, type, any), events, results, changes);
   }
 
   <T> Handlers<E, S> onEvent(Class<T> type, BiFunction<S, T, S> handler) {
     BiFunction<S, Object, S> any = (state, it) -> handler.apply(state, type.cast(it));
-    return new Handlers<>(commands, queries, plus(events, type, any), changes);
+    return new Handlers<>(commands, queries, plus(events, type, any), results, changes);
+  }
+
+  @SuppressWarnings("unchecked") // It gets only this class, and the result that the class declares.
+  Handlers<E, S> onResult(Class<?> type, ResultHandler<E, S, ?, ?> handler) {
+    var any = (ResultHandler<E, S, Object, Object>) handler;
+    return new Handlers<>(commands, queries, events, plus(results, type, any), changes);
   }
 
   Handlers<E, S> with(Migration migration) {
-    return new Handlers<>(commands, queries, events, changes.plus(migration.steps));
+    return new Handlers<>(commands, queries, events, results, changes.plus(migration.steps));
   }
 
-  private static <H> Map<Class<?>, H> plus(Map<Class<?>, H> known, Class<?> type, H handler) {
+  /**
+   * @param what the end of the name of the method that adds such a handler
+   */
+  static <H> H find(String type, Map<Class<?>, H> all, String what, Object message) {
+    H found = all.get(Types.classOf(message));
+    if (found == null) {
+      throw new IllegalArgumentException(
+          "type '%s' has no handler for the %s %s; add it with on%s"
+              .formatted(
+                  type,
+                  what.toLowerCase(Locale.ROOT),
+                  Types.classOf(message).getSimpleName(),
+                  what));
+    }
+    return found;
+  }
+
+  static <H> Map<Class<?>, H> plus(Map<Class<?>, H> known, Class<?> type, H handler) {
     Map<Class<?>, H> all = new HashMap<>(known);
     for (Class<?> each : classesOf(type).toList()) {
       if (all.put(each, handler) != null) {

@@ -8,6 +8,7 @@ import io.tidemark.protocol.TopicName;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A type of replicated state machine: an empty state, and handlers for commands, queries and
@@ -36,7 +37,8 @@ public final class MachineType<E, S> {
   private static final int MAX_NAME_LENGTH = 200;
 
   static {
-    MachineTypes.setReader((type, codec) -> ((MachineType<?, ?>) type).logic(codec));
+    MachineTypes.setReader(
+        (type, calls, codec) -> ((MachineType<?, ?>) type).start((Calls) calls, codec));
   }
 
   /** The settings of the type's topic. */
@@ -88,6 +90,19 @@ public final class MachineType<E, S> {
   public <R, C extends Command<? super S, R>> MachineType<E, S> onCommand(
       Class<C> type, CommandHandler<E, S, C, R> handler) {
     return with(handlers.onCommand(type, handler));
+  }
+
+  /**
+   * Adds the handler for the results of a class of {@linkplain Effect.Builder#send messages} or
+   * {@linkplain Effect.Builder#call calls}. A request that was sent without such a handler has no
+   * result. Keep the handler while requests are pending; otherwise they are parked.
+   *
+   * @param <R> type of the result
+   * @param <C> type of the command or the call
+   */
+  public <R, C extends Request<R>> MachineType<E, S> onResult(
+      Class<C> type, ResultHandler<E, S, C, R> handler) {
+    return with(handlers.onResult(type, handler));
   }
 
   /**
@@ -196,7 +211,17 @@ public final class MachineType<E, S> {
   }
 
   TypedLogic<E, S> logic(PayloadCodec codec) {
-    return new TypedLogic<>(name, empty, handlers, settings, codec);
+    return logic(null, codec);
+  }
+
+  TypedLogic<E, S> logic(@Nullable Calls calls, PayloadCodec codec) {
+    return new TypedLogic<>(name, empty, handlers, settings, calls, codec);
+  }
+
+  private TypedLogic<E, S> start(@Nullable Calls calls, PayloadCodec codec) {
+    TypedLogic<E, S> logic = logic(calls, codec);
+    codec.started().put(name, logic);
+    return logic;
   }
 
   private MachineType<E, S> with(Handlers<E, S> others) {

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
@@ -57,7 +58,7 @@ public final class Machines implements Extension {
     }
   }
 
-  private record Started(MachineType<?, ?> type, MachineSet<?> set) {}
+  private record Started(MachineType<?, ?> type, Calls calls, MachineSet<?> set) {}
 
   private final @Nullable Standbys standbys;
   private final Function<String, SessionClient> clients;
@@ -117,12 +118,29 @@ public final class Machines implements Extension {
    *     declared class or the empty state cannot be stored, or a migration does not fit its class;
    *     also for {@link MachineType#withPartitions changed partitions}
    */
+  public <S> MachineSet<S> init(MachineType<?, S> type) {
+    return init(type, Calls.none());
+  }
+
+  /**
+   * Like {@link #init(MachineType)}, for a type that makes calls to the outside. Afterwards, that
+   * method returns the same set.
+   *
+   * @throws IllegalArgumentException also when the type was started here with other functions
+   */
   @SuppressWarnings("unchecked") // The set is that of this very type.
-  public synchronized <S> MachineSet<S> init(MachineType<?, S> type) {
-    Started known = started.computeIfAbsent(type.name(), name -> new Started(type, start(type)));
+  public synchronized <S> MachineSet<S> init(MachineType<?, S> type, Calls calls) {
+    Objects.requireNonNull(calls, "calls");
+    Started known =
+        started.computeIfAbsent(type.name(), name -> new Started(type, calls, start(type, calls)));
     if (!known.type().equals(type)) {
       throw new IllegalArgumentException(
           "another machine type with the name '%s' was started here; keep the type in a constant"
+              .formatted(type.name()));
+    }
+    if (!calls.equals(Calls.none()) && !calls.equals(known.calls())) {
+      throw new IllegalArgumentException(
+          "machine type '%s' was started here without these Calls; pass them only to the first init"
               .formatted(type.name()));
     }
     return (MachineSet<S>) known.set();
@@ -137,8 +155,8 @@ public final class Machines implements Extension {
     return new ParkedTimers(type, clients.apply(TopicName.MACHINES + type)::call, timeout);
   }
 
-  private <S> MachineSet<S> start(MachineType<?, S> type) {
-    TypeLogic<S> logic = type.logic(codec);
+  private <S> MachineSet<S> start(MachineType<?, S> type, Calls calls) {
+    TypeLogic<S> logic = type.logic(calls, codec);
     if (standbys == null) {
       return new MachineSet<>(logic, clients.apply(type.topic()), null, timeout);
     }
@@ -159,6 +177,7 @@ public final class Machines implements Extension {
         declared,
         ApplicationDispatcher.ID,
         host -> new MachineHost<>(logic, host, UUID.randomUUID(), guard));
+    codec.started().put(type.name(), logic);
     return new MachineSet<>(logic, clients.apply(type.topic()), declared, timeout);
   }
 }

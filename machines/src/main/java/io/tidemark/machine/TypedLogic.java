@@ -7,16 +7,19 @@ import io.tidemark.machine.codec.ValueCodec;
 import io.tidemark.machine.codec.Values;
 import io.tidemark.machine.core.MachineSettings;
 import io.tidemark.machine.core.Payload;
+import io.tidemark.machine.core.Result;
 import io.tidemark.machine.internal.PayloadCodec;
 import io.tidemark.machine.internal.TypeLogic;
 import io.tidemark.machine.reflect.Fingerprint;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Runs the handlers of a type on serialized messages. */
 final class TypedLogic<E, S> implements TypeLogic<S> {
@@ -28,13 +31,20 @@ final class TypedLogic<E, S> implements TypeLogic<S> {
   private final ValueCodec calls;
   private final ValueCodec events;
   private final StateCodec states;
+  private final TypedMessages messages;
+  private final TypedCalls outside;
 
   /** By the class of the command or the query. */
   private final Map<Class<?>, ValueCodec> replies = new HashMap<>();
 
   /** Refuses a type whose declared classes or empty state cannot be stored. */
   TypedLogic(
-      String name, S empty, Handlers<E, S> handlers, MachineSettings settings, PayloadCodec codec) {
+      String name,
+      S empty,
+      Handlers<E, S> handlers,
+      MachineSettings settings,
+      @Nullable Calls functions,
+      PayloadCodec codec) {
     this.name = name;
     this.empty = empty;
     this.handlers = handlers;
@@ -51,6 +61,8 @@ final class TypedLogic<E, S> implements TypeLogic<S> {
     this.calls = codecs.calls(replies.keySet());
     this.events = codecs.events(handlers.events().keySet());
     this.states = new StateCodec(codecs, empty);
+    this.messages = new TypedMessages(codec);
+    this.outside = new TypedCalls(name, codecs, functions, handlers.results().keySet());
     this.formerEmpty = handlers.changes().ofKind(Change.EmptyState.class);
     snapshot(empty);
   }
@@ -83,17 +95,7 @@ final class TypedLogic<E, S> implements TypeLogic<S> {
   }
 
   private <H> H find(Map<Class<?>, H> all, String what, Object message) {
-    H found = all.get(Types.classOf(message));
-    if (found == null) {
-      throw new IllegalArgumentException(
-          "type '%s' has no handler for the %s %s; add it with on%s"
-              .formatted(
-                  name,
-                  what.toLowerCase(Locale.ROOT),
-                  Types.classOf(message).getSimpleName(),
-                  what));
-    }
-    return found;
+    return Handlers.find(name, all, what, message);
   }
 
   private ValueCodec repliesTo(Object call) {
@@ -108,7 +110,30 @@ final class TypedLogic<E, S> implements TypeLogic<S> {
 
   @Override
   public Object decodeCall(Payload call) {
-    return calls.decode(call);
+    return Result.isOne(call) ? decode(Result.of(call)) : calls.decode(call);
+  }
+
+  /** Code without the handler cannot read the result, so a replica that has it may lead (M15). */
+  private Answered decode(Result result) {
+    Answered it =
+        result.source().equals(Result.OUTSIDE) ? outside.decode(result) : messages.decode(result);
+    find(handlers.results(), "Result", it.request());
+    return it;
+  }
+
+  @Override
+  public Object decodeRequest(Payload request) {
+    return outside.decode(request);
+  }
+
+  @Override
+  public CallLimit limitOf(Payload request) {
+    return outside.limitOf(request);
+  }
+
+  @Override
+  public CompletionStage<Payload> attempt(OutsideCall call) {
+    return outside.attempt(call);
   }
 
   @Override
@@ -128,22 +153,48 @@ final class TypedLogic<E, S> implements TypeLogic<S> {
 
   @Override
   public Decision<S> decide(S state, Payload command, Context context) {
-    Object message = calls.decode(command);
+    Object message = decodeCall(command);
+    if (message instanceof Answered it) {
+      Effect.Builder<E, S> effect =
+          find(handlers.results(), "Result", it.request())
+              .apply(state, it.request(), it.reply(), new Effects<>(context));
+      return encode(effect.events, effect.actions, after -> Payload.NONE);
+    }
     Effect<E, S, ?> effect =
         find(handlers.commands(), "Command", message).apply(state, message, new Effects<>(context));
-    List<Payload> written = new ArrayList<>(effect.events.size());
-    for (E event : effect.events) {
+    return encode(
+        effect.events,
+        effect.actions,
+        after -> repliesTo(message).encode(effect.reply.apply(after)));
+  }
+
+  private Decision<S> encode(
+      List<E> persisted, List<Effect.Action> actions, Function<S, Payload> reply) {
+    List<Payload> written = new ArrayList<>(persisted.size());
+    for (E event : persisted) {
       find(handlers.events(), "Event", event);
       written.add(events.encode(event));
     }
-    List<Timer> timers = new ArrayList<>(effect.timers.size());
-    for (Effect.Timer it : effect.timers) {
-      Command<?, ?> later = it.command();
-      timers.add(
-          new Timer(it.key(), later == null ? null : encodeCall(later), it.delayMs(), it.atMs()));
+    if (actions.isEmpty()) {
+      return new Decision<>(written, List.of(), reply);
     }
-    return new Decision<>(
-        written, timers, after -> repliesTo(message).encode(effect.reply.apply(after)));
+    Decision<S> all =
+        new Decision<>(written, new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), reply);
+    for (Effect.Action action : actions) {
+      if (action instanceof Effect.Timer it) {
+        Command<?, ?> later = it.command();
+        Payload command = later == null ? null : encodeCall(later);
+        all.timers().add(new Timer(it.key(), command, it.delayMs(), it.atMs()));
+      } else if (action instanceof Effect.Send it) {
+        boolean wantsResult = handlers.results().containsKey(Types.classOf(it.command()));
+        all.messages().add(messages.encode(it, wantsResult));
+      } else if (action instanceof Effect.Outside it) {
+        all.calls().add(outside.encode(it.key(), it.call()));
+      } else {
+        throw new IllegalArgumentException("unexpected " + action);
+      }
+    }
+    return all;
   }
 
   @Override

@@ -65,9 +65,12 @@ public final class Types {
     return FACTORY.constructType(type);
   }
 
-  /** The type of the reply of a command or a query: its second type argument. */
+  /** The type of the reply of a command, a query or a call: its last type argument. */
   public static JavaType replyOf(Class<?> type, Class<?> generic) {
-    JavaType erased = of(type).findSuperType(generic).containedTypeOrUnknown(1);
+    JavaType erased =
+        of(type)
+            .findSuperType(generic)
+            .containedTypeOrUnknown(generic.getTypeParameters().length - 1);
     return ScalaSupport.FOUND
         .map(it -> it.argumentOf(type, generic, erased, FACTORY))
         .orElse(erased);

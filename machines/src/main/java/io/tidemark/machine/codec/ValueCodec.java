@@ -96,6 +96,10 @@ public final class ValueCodec {
       return create("an event", false, Types.of(Object.class), classes, Cases.Others.NONE);
     }
 
+    public ValueCodec outsideCalls(Collection<Class<?>> classes) {
+      return create("a call", false, Types.of(Object.class), classes, Cases.Others.NONE);
+    }
+
     ValueCodec states(Object empty) {
       return create(
           "a state",

@@ -78,10 +78,14 @@ public record MachineCall(Operation operation, String id, String key, Payload me
     }
     String id = checked("machine ID", in.text());
     String key = in.text();
+    Payload message = Payload.read(in);
+    if (Result.isOne(message)) {
+      throw new IllegalArgumentException("a client cannot send the result of a message or a call");
+    }
     return new MachineCall(
         OPERATIONS.get((int) operation),
         id,
         key.isEmpty() ? key : checked("idempotency key", key),
-        Payload.read(in));
+        message);
   }
 }

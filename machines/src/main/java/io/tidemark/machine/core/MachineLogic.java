@@ -1,6 +1,7 @@
 package io.tidemark.machine.core;
 
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
@@ -27,8 +28,34 @@ public interface MachineLogic<S> {
    */
   record Timer(String key, Payload command, long delayMs, long atMs) {}
 
+  /**
+   * A command for another machine.
+   *
+   * @param command as the receiver's type serializes it
+   */
+  record Message(String type, String id, Payload command, boolean wantsResult) {}
+
+  /**
+   * A change of a call to the outside.
+   *
+   * @param request null cancels the call
+   */
+  record OutsideCall(String key, Payload request, boolean wantsResult) {}
+
+  /** How many attempts of the class with this name may run on a node (E11). */
+  record CallLimit(String name, int attempts) {}
+
   /** What a command does. The runtime applies the events, and then asks for the reply. */
-  record Decision<S>(List<Payload> events, List<Timer> timers, Function<S, Payload> reply) {}
+  record Decision<S>(
+      List<Payload> events,
+      List<Timer> timers,
+      List<Message> messages,
+      List<OutsideCall> calls,
+      Function<S, Payload> reply) {
+    public Decision(List<Payload> events, List<Timer> timers, Function<S, Payload> reply) {
+      this(events, timers, List.of(), List.of(), reply);
+    }
+  }
 
   String name();
 
@@ -50,10 +77,23 @@ public interface MachineLogic<S> {
     return true;
   }
 
-  /** Reads a command or a query, and runs no handler. */
+  /** Reads a command, a query or a {@link Result}, and runs no handler. */
   Object decodeCall(Payload call);
 
+  /**
+   * @param command may be a {@link Result}, whose reply is empty
+   */
   Decision<S> decide(S state, Payload command, Context context);
+
+  /** Throws if this code cannot run the call. */
+  default CallLimit limitOf(Payload request) {
+    throw new UnreadableException("type '%s' makes no calls".formatted(name()));
+  }
+
+  /** Runs the function of a call once. It may block, and the stage may never complete. */
+  default CompletionStage<Payload> attempt(OutsideCall call) {
+    throw new UnreadableException("type '%s' makes no calls".formatted(name()));
+  }
 
   /** Returns whether two commands with different bytes have the same class and content. */
   default boolean isSameCommand(Payload first, Payload second) {

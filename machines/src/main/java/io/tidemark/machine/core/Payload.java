@@ -12,6 +12,8 @@ import java.nio.ByteBuffer;
  * @param bytes must never be changed or consumed
  */
 public record Payload(String type, ByteBuffer bytes) {
+  public static final Payload NONE = new Payload("", Parts.NONE);
+
   /** Writes the payload as the last field. */
   ByteBuffer end(FieldWriter out) {
     return out.text(type).rest(bytes).toBuffer();

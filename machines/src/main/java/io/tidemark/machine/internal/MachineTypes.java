@@ -1,24 +1,35 @@
 package io.tidemark.machine.internal;
 
-import java.util.function.BiFunction;
-
 /** Gives Tidemark's own modules the handlers of a {@code MachineType}, which its API hides. */
 public final class MachineTypes {
-  private static volatile BiFunction<Object, PayloadCodec, TypeLogic<?>> reader;
+  /** As {@link #logicOf(Object, Object, PayloadCodec)}. */
+  public interface Reader {
+    TypeLogic<?> apply(Object type, Object calls, PayloadCodec codec);
+  }
+
+  private static volatile Reader reader;
 
   private MachineTypes() {}
 
   /** {@code MachineType} calls it when its class is loaded. */
-  public static void setReader(BiFunction<Object, PayloadCodec, TypeLogic<?>> ofTypes) {
+  public static void setReader(Reader ofTypes) {
     reader = ofTypes;
   }
 
+  /** For a type whose calls never run. */
+  public static <S> TypeLogic<S> logicOf(Object type, PayloadCodec codec) {
+    return logicOf(type, null, codec);
+  }
+
   /**
+   * Also adds the type to the codec's started ones.
+   *
    * @param type a {@code MachineType} with states of type S
+   * @param calls its {@code Calls}
    * @param <S> type of the state
    */
   @SuppressWarnings("unchecked")
-  public static <S> TypeLogic<S> logicOf(Object type, PayloadCodec codec) {
-    return (TypeLogic<S>) reader.apply(type, codec);
+  public static <S> TypeLogic<S> logicOf(Object type, Object calls, PayloadCodec codec) {
+    return (TypeLogic<S>) reader.apply(type, calls, codec);
   }
 }

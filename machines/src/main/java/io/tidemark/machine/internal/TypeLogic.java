@@ -10,6 +10,12 @@ import java.util.Set;
  * @param <S> type of the state
  */
 public interface TypeLogic<S> extends MachineLogic<S> {
+  /** A result, as {@link #decodeCall} returns it. */
+  record Answered(Object request, Object reply) {}
+
+  /** Reads a call to the outside. */
+  Object decodeRequest(Payload request);
+
   /** Serializes a command or a query. */
   Payload encodeCall(Object message);
 

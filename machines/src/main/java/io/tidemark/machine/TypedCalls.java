@@ -1,0 +1,92 @@
+package io.tidemark.machine;
+
+import io.tidemark.machine.codec.Types;
+import io.tidemark.machine.codec.ValueCodec;
+import io.tidemark.machine.core.MachineLogic.CallLimit;
+import io.tidemark.machine.core.MachineLogic.OutsideCall;
+import io.tidemark.machine.core.Payload;
+import io.tidemark.machine.core.Result;
+import io.tidemark.machine.internal.TypeLogic.Answered;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Serializes a type's calls to the outside and their results, and runs their functions. */
+final class TypedCalls {
+  private final String name;
+  private final ValueCodec.Factory codecs;
+  private final boolean needsFunctions;
+  private final Map<Class<?>, Calls.Chain.Entry> functions;
+  private final ValueCodec requests;
+  private final Map<Class<?>, ValueCodec> replies = new HashMap<>();
+
+  /**
+   * @param calls null where only handlers run. They may then make any call
+   * @param answered the classes that have a result handler
+   */
+  TypedCalls(
+      String name, ValueCodec.Factory codecs, @Nullable Calls calls, Set<Class<?>> answered) {
+    this.name = name;
+    this.codecs = codecs;
+    this.needsFunctions = calls != null;
+    this.functions = calls instanceof Calls.Chain it ? it.entries : Map.of();
+    List<Class<?>> withResults = answered.stream().filter(Call.class::isAssignableFrom).toList();
+    withResults.forEach(it -> replies.put(it, codecs.replies(it, Types.replyOf(it, Call.class))));
+    this.requests =
+        codecs.outsideCalls(
+            Stream.concat(functions.keySet().stream(), withResults.stream()).distinct().toList());
+  }
+
+  OutsideCall encode(String key, @Nullable Call<?> call) {
+    if (call == null) {
+      return new OutsideCall(key, null, false);
+    }
+    Class<?> type = Types.classOf(call);
+    if (needsFunctions) {
+      entryOf(call);
+    }
+    ValueCodec codec = needsFunctions ? requests : codecs.outsideCalls(List.of(type));
+    return new OutsideCall(key, codec.encode(call), replies.containsKey(type));
+  }
+
+  Object decode(Payload request) {
+    return requests.decode(request);
+  }
+
+  Answered decode(Result result) {
+    Object call = decode(result.request());
+    return new Answered(call, repliesTo(call).decode(result.reply()));
+  }
+
+  CallLimit limitOf(Payload request) {
+    Object call = decode(request);
+    return new CallLimit(Types.classOf(call).getName(), entryOf(call).maxRunning());
+  }
+
+  CompletionStage<Payload> attempt(OutsideCall stored) {
+    Object call = decode(stored.request());
+    ValueCodec codec = stored.wantsResult() ? repliesTo(call) : null;
+    return Objects.requireNonNull(
+            entryOf(call).function().apply(call), "the function of a call returned no stage")
+        .thenApply(reply -> codec == null ? Payload.NONE : codec.encode(reply));
+  }
+
+  private ValueCodec repliesTo(Object call) {
+    return Handlers.find(name, replies, "Result", call);
+  }
+
+  private Calls.Chain.Entry entryOf(Object call) {
+    Calls.Chain.Entry found = functions.get(Types.classOf(call));
+    if (found == null) {
+      throw new IllegalArgumentException(
+          "type '%s' has no function for the call %2$s; start it with Calls.on(%2$s.class, ...)"
+              .formatted(name, Types.classOf(call).getSimpleName()));
+    }
+    return found;
+  }
+}

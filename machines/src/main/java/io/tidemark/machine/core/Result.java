@@ -1,0 +1,35 @@
+package io.tidemark.machine.core;
+
+import io.tidemark.stream.FieldReader;
+import io.tidemark.stream.FieldWriter;
+
+/**
+ * The reply to a message or a call, with its request. It runs as a command, so the rules for
+ * versions and failures of commands hold for it. No client can send one.
+ *
+ * @param source the type of the machine that has replied; {@link #OUTSIDE} for a call
+ */
+public record Result(String source, Payload request, Payload reply) {
+  public static final String OUTSIDE = "";
+
+  /** The name of a class has no space. */
+  private static final String PREFIX = "result of ";
+
+  public static boolean isOne(Payload command) {
+    return command.type().startsWith(PREFIX);
+  }
+
+  public Payload toCommand() {
+    return new Payload(
+        PREFIX + request.type(), reply.end(new FieldWriter().text(source).bytes(request.bytes())));
+  }
+
+  /** The parts are views of the command. */
+  public static Result of(Payload command) {
+    FieldReader in = new FieldReader(command.bytes());
+    return new Result(
+        in.text(),
+        new Payload(command.type().substring(PREFIX.length()), in.bytes()),
+        Payload.read(in));
+  }
+}
