@@ -47,7 +47,7 @@ final class MachineCalls {
   }
 
   String nameOf(String id) {
-    return "machine '%s' of type '%s'".formatted(id, logic.name());
+    return "machine '" + id + "' of type '" + logic.name() + "'";
   }
 
   long position(String id) {
@@ -144,15 +144,9 @@ final class MachineCalls {
   }
 
   private MachineException failure(Call call, ErrorCode error, boolean isUnknown, String reason) {
-    return new MachineException(
-        error,
-        isUnknown,
-        "%s to %s failed, and %s: %s"
-            .formatted(
-                call.message().getClass().getSimpleName(),
-                nameOf(call.id()),
-                isUnknown ? "its outcome is unknown" : "has changed nothing",
-                reason));
+    String what = call.message().getClass().getSimpleName() + " to " + nameOf(call.id());
+    String outcome = isUnknown ? "its outcome is unknown" : "has changed nothing";
+    return new MachineException(error, isUnknown, what + " failed, and " + outcome + ": " + reason);
   }
 
   /**

@@ -19,4 +19,10 @@ public final class MachineException extends TidemarkException {
   public boolean isOutcomeUnknown() {
     return outcomeUnknown;
   }
+
+  /** Only its cause has a stack trace, because a refusal must cost much less than a call. */
+  @Override
+  public synchronized Throwable fillInStackTrace() {
+    return this;
+  }
 }
