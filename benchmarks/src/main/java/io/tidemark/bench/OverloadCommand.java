@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
 final class OverloadCommand implements Callable<Integer> {
   private static final List<Integer> FACTORS = List.of(2, 10);
   private static final int LEAST_PERCENT = 80;
-  private static final int MAX_TRIALS = 5;
+  private static final int MAX_TRIALS = 8;
   private static final int TRIAL_SECONDS = 3;
   private static final int RECOVERY_SECONDS = 2;
 
@@ -84,7 +84,10 @@ final class OverloadCommand implements Callable<Integer> {
                   : SlowCounters.entities(bench.processes()),
               Duration.ofSeconds(timeout));
       figures.faultIf(!load.sumsAreRight(), name + ": the counters do not begin at 0");
+      ResourceUsage before = ResourceUsage.of(bench);
       measure(name, load, figures);
+      double others = ResourceUsageDelta.between(before, ResourceUsage.of(bench)).othersPercent();
+      figures.add(name + "OthersCpuPercent", "  CPU share of other processes, %", others, 1);
       figures.faultIf(!load.sumsAreRight(), name + ": the sums contradict the calls' results");
     }
     return figures;
@@ -94,7 +97,7 @@ final class OverloadCommand implements Callable<Integer> {
     double capacity = load.capacity(time.warmup());
     // The compilers may need longer, and too low a capacity would be easy to reach.
     double before = -1;
-    for (int i = 0; i < MAX_TRIALS && capacity > 1.1 * before; i++) {
+    for (int i = 0; i < MAX_TRIALS && capacity > 1.05 * before; i++) {
       before = capacity;
       capacity = Math.max(before, load.capacity(TRIAL_SECONDS));
     }

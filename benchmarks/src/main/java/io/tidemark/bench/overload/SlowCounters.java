@@ -21,6 +21,7 @@ import io.tidemark.machine.Machines;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -35,6 +36,12 @@ public final class SlowCounters extends AbstractExtensionId<Extension> {
 
   private static final String NAME = "slow";
   private static final long WORK_NANOS = 1_000L * Integer.getInteger(WORK, 0);
+
+  /**
+   * On busy processors a thread wakes up late. The next handlers make up for that, or the capacity
+   * would depend on what else runs on the machine.
+   */
+  private static final AtomicLong OVERSLEPT = new AtomicLong();
 
   /** Like a partition of machines, the entities of a node do their work one at a time. */
   private static final Object WORKER = new Object();
@@ -80,10 +87,11 @@ public final class SlowCounters extends AbstractExtensionId<Extension> {
   }
 
   private static void work() {
-    long end = System.nanoTime() + WORK_NANOS;
-    for (long left = WORK_NANOS; left > 0; left = end - System.nanoTime()) {
+    long end = System.nanoTime() + WORK_NANOS - OVERSLEPT.getAndSet(0);
+    for (long left = end - System.nanoTime(); left > 0; left = end - System.nanoTime()) {
       LockSupport.parkNanos(left);
     }
+    OVERSLEPT.addAndGet(System.nanoTime() - end);
   }
 
   @Override
