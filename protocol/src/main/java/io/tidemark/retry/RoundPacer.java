@@ -61,7 +61,15 @@ public final class RoundPacer {
     if ((isFull || now < busyUntil) && starts.size() == 1) {
       return now;
     }
-    return isFar() ? starts.peekLast() + gapNanos() : NEVER;
+    return mayOverlap() ? starts.peekLast() + gapNanos() : NEVER;
+  }
+
+  /**
+   * On busy processors even the shortest round trip is long, and more rounds would keep it so. A
+   * network differs in that it explains a good part of the usual time.
+   */
+  private boolean mayOverlap() {
+    return pacing.farNanos() == 0 || (isFar() && 3 * times.least() >= times.usual());
   }
 
   /** Spreads the rounds evenly. Time above the least is spent in queues, which two rounds fill. */

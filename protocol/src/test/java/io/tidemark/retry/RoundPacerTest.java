@@ -64,6 +64,14 @@ class RoundPacerTest {
   }
 
   @Test
+  void busy_processors_are_not_taken_for_a_slow_network() {
+    round(1, 6 * MS);
+    pacer.probed(now - 1_200 * US, now);
+    assertTrue(pacer.tryStart(1, false, now));
+    assertFalse(pacer.tryStart(100, false, now + 5 * MS));
+  }
+
+  @Test
   void on_a_slow_network_rounds_overlap_up_to_the_limit() {
     round(1, 20 * MS);
     int started = 0;

@@ -60,7 +60,10 @@ final class StandbyAppends {
   private int commands;
 
   private int replies;
+
+  /** Whether a request or an append has come during another append, since the last probe. */
   private boolean hasOverlapped;
+
   private boolean isProbing;
 
   /**
@@ -86,6 +89,7 @@ final class StandbyAppends {
 
   void asked(int count) {
     commands += count;
+    hasOverlapped |= !inFlight.isEmpty();
   }
 
   void replied(int count) {
