@@ -46,7 +46,9 @@ final class OverloadCommand implements Callable<Integer> {
   @Option(
       names = "--work",
       paramLabel = "MICROS",
-      description = "How long a handler takes (default: ${DEFAULT-VALUE}).")
+      description =
+          "How long a machine's handler takes; an entity's takes four times as long"
+              + " (default: ${DEFAULT-VALUE}).")
   private int workMicros = 2_000;
 
   @Option(

@@ -37,6 +37,9 @@ public final class SlowCounters extends AbstractExtensionId<Extension> {
   private static final String NAME = "slow";
   private static final long WORK_NANOS = 1_000L * Integer.getInteger(WORK, 0);
 
+  /** A call through sharding takes far more processor time, which must not become the limit. */
+  private static final int ENTITY_FACTOR = 4;
+
   /**
    * On busy processors a thread wakes up late. The next handlers make up for that, or the capacity
    * would depend on what else runs on the machine.
@@ -51,7 +54,7 @@ public final class SlowCounters extends AbstractExtensionId<Extension> {
           .onCommand(
               Add.class,
               (sum, add, effect) -> {
-                work();
+                work(WORK_NANOS);
                 return effect.persist(new Added(add.n())).thenReply(after -> after);
               })
           .onEvent(Added.class, (sum, added) -> sum + added.n())
@@ -80,14 +83,14 @@ public final class SlowCounters extends AbstractExtensionId<Extension> {
 
     private void add(Integer counter) {
       synchronized (WORKER) {
-        work();
+        work(ENTITY_FACTOR * WORK_NANOS);
       }
       persist(counter, stored -> getSender().tell(lastSequenceNr(), getSelf()));
     }
   }
 
-  private static void work() {
-    long end = System.nanoTime() + WORK_NANOS - OVERSLEPT.getAndSet(0);
+  private static void work(long nanos) {
+    long end = System.nanoTime() + nanos - OVERSLEPT.getAndSet(0);
     for (long left = end - System.nanoTime(); left > 0; left = end - System.nanoTime()) {
       LockSupport.parkNanos(left);
     }
