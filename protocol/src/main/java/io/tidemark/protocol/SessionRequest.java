@@ -58,7 +58,9 @@ public record SessionRequest(
     /** A replica reports the version of its code to the leader (M17). */
     VERSION('v'),
     /** One question of another replica's state, which waits for the position (M15). */
-    PEER('p');
+    PEER('p'),
+    /** Messages of another partition's state for the leader, as one call (E2). */
+    DELIVER('d');
 
     private final byte code;
 
@@ -116,7 +118,7 @@ public record SessionRequest(
               ? Access.CLUSTER_ACTION
               : Access.topic(Operation.WRITE, topic);
       case READ, READ_LOCAL, WATCH -> Access.topic(Operation.READ, topic);
-      case VERSION, PEER -> Access.CLUSTER_ACTION;
+      case VERSION, PEER, DELIVER -> Access.CLUSTER_ACTION;
     };
   }
 

@@ -5,7 +5,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * @param position the replies reflect all records below this offset; for OPEN, the session's ID
+ * @param position the replies reflect all records below this offset; for OPEN, the session's ID;
+ *     for DELIVER, how many of the first messages are accepted
  * @param message the reason of an error; otherwise empty
  * @param replies to the first calls of the request, as many as fit; see {@link Parts}. An empty
  *     reply to a command says that its time was over: it has not run, and never will

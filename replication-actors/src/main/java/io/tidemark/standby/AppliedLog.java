@@ -5,6 +5,7 @@ import io.tidemark.coordinator.CoordinatorCalls;
 import io.tidemark.memory.MemoryAccount;
 import io.tidemark.memory.MemoryBudget;
 import io.tidemark.memory.MemoryUse;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.Hosting;
@@ -13,6 +14,7 @@ import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.SessionResponse;
 import io.tidemark.record.CorruptRecordException;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
@@ -299,6 +301,18 @@ final class AppliedLog implements StateHost {
         broker,
         new SessionRequest(partition, SessionRequest.Kind.PEER, 0, 0, 0, applied, one),
         whileInUse(response -> Parts.split(response.replies()).forEach(answer)));
+  }
+
+  @Override
+  public MetadataImage image() {
+    return calls.image;
+  }
+
+  @Override
+  public void deliver(PartitionId to, ByteBuffer delivery, Consumer<SessionResponse> answer) {
+    ByteBuffer one = Parts.join(List.of(delivery));
+    calls.ask(
+        new SessionRequest(to, SessionRequest.Kind.DELIVER, 0, 0, 0, 0, one), whileInUse(answer));
   }
 
   @Override

@@ -93,7 +93,8 @@ final class RecordGroups implements StateLog {
     }
   }
 
-  int openBytes() {
+  @Override
+  public int openBytes() {
     return openBytes;
   }
 

@@ -1,6 +1,7 @@
 package io.tidemark.standby;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.SessionResponse;
 import io.tidemark.record.Record;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
@@ -81,6 +82,16 @@ public interface ReplicatedState {
   /** Answers {@link StateHost#askPeer} of another replica, in the same way as a query. */
   default void askedByPeer(ByteBuffer question, Consumer<ByteBuffer> answer) {
     answer.accept(null);
+  }
+
+  /**
+   * Takes what a state has passed to {@link StateHost#deliver}, on the leader.
+   *
+   * @param answer call it once, now or later, but not after {@link #stepDown}. The runtime sends it
+   *     when all records that were appended before are committed (E4)
+   */
+  default void delivered(ByteBuffer delivery, Consumer<SessionResponse> answer) {
+    answer.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, "it takes no messages"));
   }
 
   /** Called every second, and on a leader every 50 ms while it is in use or {@link #isDueSoon}. */

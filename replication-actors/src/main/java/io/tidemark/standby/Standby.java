@@ -199,7 +199,9 @@ public final class Standby implements CoordinatorCore {
 
   private static String problemOf(SessionRequest request) {
     try {
-      Parts.split(request.calls());
+      if (Parts.split(request.calls()).size() != 1 && request.kind() == Kind.DELIVER) {
+        return "a delivery must have one part";
+      }
       return request.position() < 0 ? "the position is negative" : null;
     } catch (IllegalArgumentException e) {
       return e.getMessage();

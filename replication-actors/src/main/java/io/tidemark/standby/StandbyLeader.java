@@ -239,7 +239,16 @@ final class StandbyLeader {
 
     @Override
     public void on(SessionRequest request, Consumer<SessionResponse> answer, long now) {
-      sessions.on(request, answer);
+      if (request.kind() == SessionRequest.Kind.DELIVER) {
+        applied.state.delivered(
+            Parts.split(request.calls()).get(0),
+            response -> {
+              log.endGroup();
+              answer.accept(response);
+            });
+      } else {
+        sessions.on(request, answer);
+      }
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.tidemark.standby;
 import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -43,17 +44,35 @@ public final class StandbySet {
 
   /** Ignores older metadata. */
   public Changes imageChanged(MetadataImage newer) {
+    MetadataImage before = image;
     image = newer.nextOffset() < image.nextOffset() ? image : newer;
+    boolean hasNewRoutes = !running.isEmpty() && !routesIn(before).equals(routesIn(image));
     List<PartitionId> stopped = running.keySet().stream().filter(it -> !isHere(it)).toList();
     stopped.forEach(running::remove);
     stopped.forEach(loadedUntil::remove);
     List<PartitionId> told =
         topics.stream()
             .flatMap(topic -> image.partitionsOf(topic).stream())
-            .filter(it -> isHere(it) && hasNews(it))
+            .filter(it -> isHere(it) && (hasNews(it) || (hasNewRoutes && sendsMessages(it))))
             .toList();
     told.forEach(it -> running.put(it, image));
     return new Changes(stopped, told);
+  }
+
+  /** The leader epoch of each partition to which machines can send messages. */
+  private static Map<PartitionId, Integer> routesIn(MetadataImage image) {
+    Map<PartitionId, Integer> epochs = new HashMap<>();
+    for (String topic : image.topicsByName().keySet()) {
+      if (TopicName.isOfMachines(topic)) {
+        image.partitionsOf(topic).forEach(it -> epochs.put(it, image.partition(it).leaderEpoch()));
+      }
+    }
+    return epochs;
+  }
+
+  private boolean sendsMessages(PartitionId id) {
+    return image.partition(id).leader() == self
+        && TopicName.isOfMachines(image.topicsById().get(id.topicId()).name());
   }
 
   private boolean isHere(PartitionId partition) {

@@ -2,10 +2,12 @@ package io.tidemark.standby;
 
 import io.tidemark.memory.MemoryAccount;
 import io.tidemark.memory.MemoryUse;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.Hosting;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.SessionResponse;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
@@ -57,6 +59,16 @@ public interface StateHost {
    * @param answer runs on the state's thread, or never: the question is not repeated
    */
   void askPeer(int broker, ByteBuffer question, Consumer<ByteBuffer> answer);
+
+  /** The metadata. It is current for this partition, and on a leader for all topics of machines. */
+  MetadataImage image();
+
+  /**
+   * Passes bytes to {@link ReplicatedState#delivered} on a partition's leader, perhaps repeatedly.
+   *
+   * @param answer gets exactly one answer on the state's thread, unless the state was replaced
+   */
+  void deliver(PartitionId to, ByteBuffer delivery, Consumer<SessionResponse> answer);
 
   /** The highest version that all replicas have had (M17). */
   int version();

@@ -36,6 +36,9 @@ public interface StateLog {
   /** Ends the group, which may have {@code StateHost.maxBytes}. Never call it within a command. */
   void endGroup();
 
+  /** The size of the open group. */
+  int openBytes();
+
   /** Returns whether so much is uncommitted that work in the background should wait. */
   boolean isBusy();
 

@@ -4,9 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.controller.ControllerFixture;
 import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.MetadataRecord;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class StandbySetTest {
@@ -24,6 +27,24 @@ class StandbySetTest {
     assertEquals(List.of(), set.imageChanged(cluster.image).told());
     cluster.start(2);
     assertEquals(List.of(partition), set.imageChanged(cluster.image).told());
+  }
+
+  @Test
+  void a_leader_of_machines_learns_where_the_other_types_are() {
+    set.host(TopicName.MACHINES + "order");
+    MetadataImage withOne = withMachines(cluster.image, "order");
+    List<PartitionId> orders = set.imageChanged(withOne).told();
+
+    assertEquals(1, orders.size());
+    assertEquals(orders, set.imageChanged(withMachines(withOne, "stock")).told());
+  }
+
+  private MetadataImage withMachines(MetadataImage image, String type) {
+    PartitionId id = new PartitionId(UUID.randomUUID(), 0);
+    long next = image.nextOffset();
+    return image
+        .apply(next, new MetadataRecord.TopicCreated(TopicName.MACHINES + type, id.topicId(), Map.of()))
+        .apply(next + 1, new MetadataRecord.PartitionChanged(id, image.partition(partition)));
   }
 
   @Test

@@ -49,6 +49,10 @@ record Due(long bits, long offset) implements Comparable<Due> {
     return bits >> TIME_SHIFT;
   }
 
+  boolean isEndless() {
+    return atMs() == MAX_MS;
+  }
+
   /** Rounded up to a power of two. */
   int bytes() {
     return 1 << ((bits >> SIZE_SHIFT) & 31);

@@ -43,6 +43,14 @@ final class DueTimers {
      * @throws CallFailure when nothing was changed
      */
     void fire(TimerRecord timer);
+
+    /** Returns whether the timer is a message that must wait for an earlier one (E6). */
+    default boolean isBehind(String id, String key) {
+      return false;
+    }
+
+    /** Runs in the group in which the operator discards a timer. */
+    default void discarded(String id, String key) {}
   }
 
   private record Change(long offset, boolean starts) {}
@@ -136,7 +144,7 @@ final class DueTimers {
     return kind == Due.Kind.TIME ? log.timestamp() : stopwatch.read();
   }
 
-  private void fireDue() {
+  void fireDue() {
     if (isClosed || !runner.mayFire()) {
       return;
     }
@@ -203,8 +211,10 @@ final class DueTimers {
       return;
     }
     Due stored = Due.of(read.timer, due.offset(), due.bytes());
-    if (due.failures() == 0 && stored.atMs() > nowMs(stored.kind())) {
-      // Its clock has gone back since it was due.
+    // Its clock may have gone back since it was due.
+    boolean isEarly =
+        due.failures() == 0 && !stored.isEndless() && stored.atMs() > nowMs(stored.kind());
+    if (isEarly || runner.isBehind(read.timer.id(), read.timer.timer().key())) {
       timers.move(read.timer.key(), due, stored);
       return;
     }
@@ -231,8 +241,10 @@ final class DueTimers {
     Due due = uncommitted.containsKey(key) ? null : timers.find(key);
     // An earlier leader may have parked a timer that this one has not tried yet.
     boolean isFound = due != null && (due.failures() > 0 || due.atMs() <= nowMs(due.kind()));
+    isFound = isFound && !runner.isBehind(call.id(), call.key());
     if (isFound && discards) {
       cancel(key);
+      runner.discarded(call.id(), call.key());
       host.warn(
           "discards the parked timer '%s' of machine '%s' on request"
               .formatted(call.key(), call.id()));

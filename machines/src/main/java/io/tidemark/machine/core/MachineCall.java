@@ -52,7 +52,11 @@ public record MachineCall(Operation operation, String id, String key, Payload me
 
   /** The partition of a machine. It is where the state is stored, so this must never change. */
   public static int partitionOf(String id, int partitions) {
-    return Math.floorMod(id.hashCode() * 0x9E3779B9 >>> 8, partitions);
+    return partitionOfHash(id.hashCode(), partitions);
+  }
+
+  static int partitionOfHash(int hash, int partitions) {
+    return Math.floorMod(hash * 0x9E3779B9 >>> 8, partitions);
   }
 
   public ByteBuffer encode() {

@@ -2,15 +2,14 @@ package io.tidemark.machine.core;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.memory.MemoryUse;
-import io.tidemark.protocol.TopicName;
+import io.tidemark.protocol.SessionResponse;
 import io.tidemark.record.NewerVersionException;
 import io.tidemark.record.Record;
 import io.tidemark.standby.ReplicatedState;
 import io.tidemark.standby.StateHost;
 import io.tidemark.standby.StateLog;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -19,41 +18,34 @@ import java.util.function.Consumer;
  * The machines of one type on one replica. It replicates events, not commands: only the leader runs
  * command handlers.
  *
- * <p>Invariant: all of the application's code for a command runs before its first record is
- * appended. So a command that fails has changed nothing (M14).
- *
  * @param <S> type of the state
  */
 public final class MachineHost<S> implements ReplicatedState {
 
-  /** At least what the log adds to an event, besides its key and type. */
-  private static final int RECORD_BYTES = 100;
-
-  /** For a tombstone or the beginning of a snapshot, which follow a command's events. */
-  private static final int RESERVE_BYTES = 4 << 10;
-
   /** The type of scheduled jobs. Their nodes ask it before each run. */
   public static final String JOBS = "tidemark.jobs";
 
-  private final MachineLogic<S> logic;
-  private final StateHost host;
-  private final long firstRevision;
-  private final MachineProblems problems;
-  private final MachineStore<S> store;
-  private final Succession succession;
-  private final Stopwatch stopwatch;
-  private final FullestMachines fullest;
-  private final MachineTimers timers;
-  private final TimerGuard guard;
-  private final IdempotencyKeys keys;
+  // These outlast a leadership. A leader's Steps and WorkRunner use them.
+  final MachineLogic<S> logic;
+  final StateHost host;
+  final MachineProblems problems;
+  final MachineStore<S> store;
+  final Succession succession;
+  final Stopwatch stopwatch;
+  final FullestMachines fullest;
+  final MachineTimers timers;
+  final TimerGuard guard;
+  final IdempotencyKeys keys;
+  final PendingMessages outgoing;
+  final Marks marks = new Marks();
+  final ParkedMessages parkedMessages;
+  final Lane.Sender sender;
 
-  /** Null unless it leads; so are the next two. */
-  private StateLog log;
+  /** Null unless it leads. */
+  private Steps<S> steps;
 
-  private MachineWriter<S> writer;
-  private DueTimers due;
-  private long commands;
-  private long failedCommands;
+  long commands;
+  long failedCommands;
   private long earlierSnapshots;
 
   /**
@@ -67,7 +59,6 @@ public final class MachineHost<S> implements ReplicatedState {
     this.guard = guard;
     this.logic = logic;
     this.host = host;
-    this.firstRevision = host.hosting().firstRevision();
     this.problems = new MachineProblems(host);
     this.store = new MachineStore<>(logic, host, problems, salt);
     this.succession = new Succession(logic, host, store, problems);
@@ -75,6 +66,9 @@ public final class MachineHost<S> implements ReplicatedState {
     this.fullest = new FullestMachines(host.memory(MemoryUse.INDEXES));
     this.timers = new MachineTimers(stopwatch, host.memory(MemoryUse.TIMERS), salt);
     this.keys = new IdempotencyKeys(logic, host, stopwatch, salt);
+    this.outgoing = new PendingMessages(host.memory(MemoryUse.TIMERS));
+    this.parkedMessages = new ParkedMessages(timers, stopwatch, host.memory(MemoryUse.TIMERS), salt);
+    this.sender = new Lane.Sender(logic.name(), host, outgoing, host.memory(MemoryUse.WRITES));
   }
 
   @Override
@@ -86,16 +80,24 @@ public final class MachineHost<S> implements ReplicatedState {
     char kind = MachineRecords.kindOf(record.key());
     if (attachment != null) {
       store.set((MachineState<S>) attachment);
-      writer.committed((MachineState<S>) attachment);
+      steps.writer.committed((MachineState<S>) attachment);
     } else if (kind == EmptyStates.KIND) {
       store.empty.apply(record);
     } else if (kind == 0) {
       store.apply(record);
     } else if (kind == TimerRecord.KIND) {
       Due ended = timers.apply(record);
-      if (due != null) {
-        due.committed(record, ended);
+      if (steps != null) {
+        steps.due.committed(record, ended);
       }
+    } else if (kind == PendingMessages.KIND && steps != null) {
+      steps.sender.committed(record);
+    } else if (kind == PendingMessages.KIND) {
+      outgoing.apply(record);
+    } else if (kind == Marks.KIND) {
+      marks.apply(record);
+    } else if (kind == ParkedMessages.KIND) {
+      parkedMessages.apply(record);
     } else if (kind == KeyRecord.KIND) {
       keys.apply(record);
     } else if (kind == Stopwatch.KIND) {
@@ -108,34 +110,30 @@ public final class MachineHost<S> implements ReplicatedState {
   @Override
   public void afterApply() {
     store.afterApply();
-    if (due != null) {
-      due.afterApply();
+    if (steps != null) {
+      steps.afterApply();
     }
   }
 
   @Override
-  public void lead(StateLog leadersLog) {
-    log = leadersLog;
-    writer = new MachineWriter<>(logic, host, log, problems);
+  public void lead(StateLog log) {
     store.setLeading(true);
-    store.empty.lead(log, host.maxBytes() - RESERVE_BYTES);
-    succession.lead(id -> Optional.ofNullable(newest(id)).ifPresent(writer::repair));
+    store.empty.lead(log, host.maxBytes() - Steps.RESERVE_BYTES);
     stopwatch.setLeading(true);
-    due = new DueTimers(host, log, stopwatch, timers, new TimerRunner());
+    steps = new Steps<>(this, log);
+    succession.lead(id -> Optional.ofNullable(steps.newest(id)).ifPresent(steps.writer::repair));
   }
 
   @Override
   public void stepDown() {
     fullest.stepDown();
-    earlierSnapshots += writer.snapshots();
-    writer.close();
-    writer = null;
-    log = null;
+    earlierSnapshots += steps.writer.snapshots();
+    steps.close();
+    steps = null;
+    parkedMessages.stepDown();
     store.setLeading(false);
     succession.stepDown();
     stopwatch.setLeading(false);
-    due.close();
-    due = null;
     keys.stepDown();
   }
 
@@ -152,7 +150,7 @@ public final class MachineHost<S> implements ReplicatedState {
     try {
       MachineCall call = decode(bytes);
       if (call.operation() != MachineCall.Operation.HANDLE) {
-        return due.change(call);
+        return steps.due.change(call);
       }
       ByteBuffer key = KeyRecord.nameOf(call);
       if (key != null && keys.mayBeUsed(key)) {
@@ -165,8 +163,8 @@ public final class MachineHost<S> implements ReplicatedState {
       if (full != null) {
         throw new CallFailure(ErrorCode.DISK_FULL, full);
       }
-      MachineState<S> tip = succession.holds(call) ? null : newest(call.id());
-      return tip == null ? null : run(tip, call.message(), null, key);
+      MachineState<S> tip = succession.holds(call) ? null : steps.newest(call.id());
+      return tip == null ? null : steps.run(tip, call.message(), null, null, key);
     } catch (CallFailure e) {
       if (succession.seek(e)) {
         return null;
@@ -175,20 +173,6 @@ public final class MachineHost<S> implements ReplicatedState {
       failedCommands++;
       return e.reply();
     }
-  }
-
-  /** Starts to load the machine, and returns null, if it is not in the heap. */
-  private MachineState<S> newest(String id) {
-    MachineState<S> tip = writer.find(id);
-    if (tip != null && store.isSpoiled(tip)) {
-      // It can be loaded when its records are committed.
-      return null;
-    }
-    tip = tip == null ? store.find(id) : tip;
-    if (tip == null) {
-      store.load(id, null);
-    }
-    return tip;
   }
 
   @Override
@@ -202,115 +186,11 @@ public final class MachineHost<S> implements ReplicatedState {
       MachineCall call = decode(command);
       ByteBuffer key = KeyRecord.nameOf(call);
       if (key == null || !keys.mayBeUsed(key)) {
-        newest(call.id());
+        steps.newest(call.id());
       }
     } catch (CallFailure e) {
       // The command fails when it is its turn.
     }
-  }
-
-  /**
-   * @param fired the cancellation of the timer that has sent the command; or null
-   * @param key of the command's idempotency key; or null
-   */
-  private ByteBuffer run(MachineState<S> tip, Payload command, TimerRecord fired, ByteBuffer key) {
-    Outcome<S> outcome = store.handle(tip, command, it -> decide(it, command));
-    List<TimerRecord> changes = outcome.timers();
-    if (fired != null) {
-      changes.add(0, fired);
-    }
-    long bytes = bytesOf(tip.id(), outcome, key);
-    CallFailure.requireFits(bytes, host.maxBytes() - RESERVE_BYTES, "its events, timers and reply");
-    // A timer may always create its machine. Otherwise, timers that fill the memory never leave it.
-    if (fired == null && tip.offset() < 0 && !outcome.events().isEmpty() && !outcome.isEmpty()) {
-      store.requireRoom();
-    }
-    // A deletion frees more than its key takes.
-    if (key != null && !(outcome.isEmpty() && tip.offset() >= 0)) {
-      keys.requireRoom();
-    }
-    if (!changes.isEmpty()) {
-      due.requireRoom(changes);
-    }
-    MachineState<S> after = append(tip, outcome);
-    fullest.ran(tip.id(), after.state());
-    long room = host.maxBytes() - RESERVE_BYTES - bytes;
-    if (key != null) {
-      room = keys.append(key, command, outcome.reply(), room, log);
-    }
-    if (outcome.isEmpty()) {
-      store.empty.noteDeletion(log);
-      writer.appendDeletion(store.empty.of(tip.id()));
-    } else if (!outcome.events().isEmpty()) {
-      writer.snapshotIfDue(after, room);
-    }
-    commands++;
-    return outcome.reply();
-  }
-
-  /**
-   * @param states the state after each event
-   * @param isEmpty whether the last one is the empty state
-   */
-  private record Outcome<S>(
-      List<Payload> events,
-      List<MachineState<S>> states,
-      boolean isEmpty,
-      List<TimerRecord> timers,
-      ByteBuffer reply) {}
-
-  /** The leader applies the serialized events, as its followers will. */
-  private Outcome<S> decide(MachineState<S> tip, Payload command) {
-    MachineLogic.Context context =
-        new MachineLogic.Context(
-            tip.id(),
-            firstRevision + log.nextRevision(),
-            log.timestamp(),
-            Math.min(log.version(), version()));
-    MachineLogic.Decision<S> decision = logic.decide(tip.state(), command, context);
-    List<MachineState<S>> states = new ArrayList<>(decision.events().size());
-    MachineState<S> after = tip;
-    for (Payload event : decision.events()) {
-      after =
-          after.afterEvent(
-              log.nextOffset() + states.size(), event, logic.apply(after.state(), event));
-      states.add(after);
-    }
-    List<TimerRecord> changes = new ArrayList<>();
-    for (MachineLogic.Timer timer : decision.timers()) {
-      MachineCall.checked("key of a timer", timer.key());
-      changes.add(new TimerRecord(tip.id(), timer, stopwatch.read()));
-    }
-    boolean isEmpty = !states.isEmpty() && store.empty.mayDelete(after.state(), context.version());
-    ByteBuffer reply = MachineReply.of(decision.reply().apply(after.state()));
-    if (!states.isEmpty()) {
-      store.requireIntact(after);
-    }
-    return new Outcome<>(decision.events(), states, isEmpty, changes, reply);
-  }
-
-  /** A character takes at most 3 bytes. */
-  private long bytesOf(String id, Outcome<S> outcome, ByteBuffer key) {
-    long perRecord = RECORD_BYTES + 3L * id.length();
-    long bytes = outcome.reply().remaining();
-    bytes += key == null ? 0 : perRecord + key.remaining() + outcome.reply().remaining();
-    for (Payload event : outcome.events()) {
-      bytes += perRecord + 3L * event.type().length() + event.bytes().remaining();
-    }
-    for (TimerRecord timer : outcome.timers()) {
-      ByteBuffer value = timer.value();
-      bytes += RECORD_BYTES + timer.key().remaining() + (value == null ? 0 : value.remaining());
-    }
-    return bytes;
-  }
-
-  private MachineState<S> append(MachineState<S> before, Outcome<S> outcome) {
-    MachineState<S> tip = before;
-    for (int i = 0; i < outcome.events().size(); i++) {
-      tip = writer.appendEvent(tip, outcome.events().get(i), outcome.states().get(i));
-    }
-    outcome.timers().forEach(due::append);
-    return tip;
   }
 
   @Override
@@ -319,7 +199,7 @@ public final class MachineHost<S> implements ReplicatedState {
     try {
       MachineCall call = decode(bytes);
       if (call.operation() != MachineCall.Operation.HANDLE) {
-        answer.accept(due == null ? null : due.list(call));
+        answer.accept(steps == null ? null : steps.due.list(call));
         return;
       }
       MachineState<S> tip = store.find(call.id());
@@ -332,7 +212,7 @@ public final class MachineHost<S> implements ReplicatedState {
       reply = answer(tip, call.message());
     } catch (CallFailure e) {
       // A follower may have older code than the leader, or lack the machine's state.
-      reply = writer == null || succession.seek(e) ? null : e.reply();
+      reply = steps == null || succession.seek(e) ? null : e.reply();
     }
     answer.accept(reply);
   }
@@ -342,6 +222,11 @@ public final class MachineHost<S> implements ReplicatedState {
         MachineReply.of(store.handle(tip, query, it -> logic.query(it.state(), query)));
     CallFailure.requireFits(reply.remaining(), host.maxBytes(), "its answer");
     return reply;
+  }
+
+  @Override
+  public void delivered(ByteBuffer delivery, Consumer<SessionResponse> answer) {
+    steps.receiver.delivered(delivery, answer);
   }
 
   @Override
@@ -364,66 +249,14 @@ public final class MachineHost<S> implements ReplicatedState {
     keys.timePassed();
     problems.timePassed();
     succession.timePassed();
-    if (log == null || log.isBusy()) {
-      return;
-    }
-    keys.removeExpired(log);
-    if (timersRun()) {
-      due.timePassed();
-      stopwatch.checkpointIfDue(Math.min(due.nextDelayEnd(), keys.nextExpiry()), log);
-    }
-  }
-
-  private boolean timersRun() {
-    // The locks of the lost cluster must expire in a rehearsal, too.
-    boolean isHeld = host.holdsWork() && !TopicName.LOCKS.equals(TopicName.MACHINES + logic.name());
-    return host.diskFull() == null && !isHeld && !log.isBusy();
-  }
-
-  private final class TimerRunner implements DueTimers.Runner {
-    @Override
-    public boolean mayFire() {
-      return timersRun();
-    }
-
-    @Override
-    public boolean prepare(TimerRecord timer) {
-      return guard.holds(nameOf(timer)) || newest(timer.id()) != null;
-    }
-
-    @Override
-    public boolean afterLoad(TimerRecord timer, Runnable then) {
-      return store.load(timer.id(), then);
-    }
-
-    /** The timer is removed in the group of the events that it causes, so it fires once. */
-    @Override
-    public void fire(TimerRecord timer) {
-      String name = nameOf(timer);
-      if (guard.holds(name)) {
-        throw new CallFailure(
-            ErrorCode.HANDLER_FAILED, "its leader's setting " + TimerGuard.SETTING + " holds it");
-      }
-      try {
-        guard.run(
-            name,
-            () -> run(newest(timer.id()), timer.timer().command(), timer.cancellation(), null));
-      } catch (CallFailure e) {
-        commands++;
-        failedCommands++;
-        succession.seek(e);
-        throw e;
-      }
-    }
-
-    private String nameOf(TimerRecord timer) {
-      return logic.name() + "/" + timer.id() + "/" + timer.timer().key();
+    if (steps != null) {
+      steps.timePassed();
     }
   }
 
   @Override
   public boolean isDueSoon() {
-    return due != null && due.isDueSoon();
+    return steps != null && (steps.due.isDueSoon() || steps.sender.isDueSoon());
   }
 
   @Override
@@ -442,14 +275,17 @@ public final class MachineHost<S> implements ReplicatedState {
         logic.name(),
         store.size(),
         store.inMemory(),
-        timers.size(),
+        timers.size() - (int) parkedMessages.size(),
         timers.parked(),
-        due == null ? null : due.parked.oldest(),
+        steps == null ? null : steps.due.parked.oldest(),
         commands,
         failedCommands,
-        earlierSnapshots + (writer == null ? 0 : writer.snapshots()),
+        earlierSnapshots + (steps == null ? 0 : steps.writer.snapshots()),
         store.divergences(),
         host.isCaughtUp() ? problems.unavailable() : 0,
-        problems.shown());
+        problems.shown(),
+        steps == null
+            ? new MessagesStatus(outgoing.size(), parkedMessages.size(), 0, Map.of())
+            : steps.sender.status(parkedMessages.size()));
   }
 }

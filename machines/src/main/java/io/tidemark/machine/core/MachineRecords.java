@@ -60,6 +60,12 @@ public final class MachineRecords {
     return key.get(key.position()) == 0 ? (char) key.get(key.position() + 1) : 0;
   }
 
+  /** The name in such a key. */
+  static String nameOf(ByteBuffer key) {
+    String text = text(key);
+    return text.substring(text.indexOf(0, 1) + 1);
+  }
+
   static String text(ByteBuffer bytes) {
     byte[] copy = new byte[bytes.remaining()];
     bytes.get(bytes.position(), copy);

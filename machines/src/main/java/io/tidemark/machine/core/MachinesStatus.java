@@ -25,4 +25,5 @@ public record MachinesStatus(
     long snapshots,
     long divergences,
     int unavailable,
-    Map<String, String> problems) {}
+    Map<String, String> problems,
+    MessagesStatus messages) {}

@@ -11,6 +11,7 @@ import io.tidemark.common.GroupState;
 import io.tidemark.common.PartitionState;
 import io.tidemark.log.Voter;
 import io.tidemark.machine.core.MachinesStatus;
+import io.tidemark.machine.core.MessagesStatus;
 import io.tidemark.machine.core.Parked;
 import io.tidemark.management.status.NodeReport.Disk;
 import io.tidemark.management.status.Peer.Contact;
@@ -287,7 +288,8 @@ class StatusTest {
             0,
             divergences,
             unavailable,
-            Map.of("hamlet", "no handler"));
+            Map.of("hamlet", "no handler"),
+            MessagesStatus.NONE);
     reportsShows(id, List.of(new MachineReplica(SHOWS, leads, unavailable == 0, silentMs, state)));
   }
 

@@ -1,0 +1,187 @@
+package io.tidemark.machine.core;
+
+import io.tidemark.machine.core.PendingMessages.Target;
+import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.record.Record;
+import io.tidemark.standby.StateHost;
+import io.tidemark.standby.StateLog;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * Appends a leader's messages, and passes the committed ones to their lanes (E2). It lives for one
+ * epoch.
+ */
+final class MessageSender {
+  /** The lanes to one topic. */
+  private final class Route {
+    private final Target target;
+
+    /** Null while the type has none. */
+    private final UUID topic;
+
+    private final List<Lane> lanes = new ArrayList<>();
+
+    /** True at first, because this replica may have led before, and lost its last records. */
+    private boolean isAheadOfLog = true;
+
+    Route(Target target) {
+      this.target = target;
+      topic = topicOf(target);
+      target.spreadOver(topic == null ? 1 : host.image().topicsById().get(topic).partitions());
+      for (Queue<PendingMessages.Entry> queue : target.queues) {
+        PartitionId to = topic == null ? null : new PartitionId(topic, lanes.size());
+        lanes.add(new Lane(sender, to, queue, () -> isAheadOfLog = true));
+      }
+    }
+
+    boolean isOutdated() {
+      return !Objects.equals(topic, topicOf(target));
+    }
+
+    boolean isDueSoon() {
+      return isAheadOfLog || isOutdated() || lanes.stream().anyMatch(Lane::isDueSoon);
+    }
+  }
+
+  private final Lane.Sender sender;
+  private final StateHost host;
+  private final PendingMessages pending;
+  private final StateLog log;
+  private final Map<Target, Route> routes = new LinkedHashMap<>();
+  private final Map<String, ByteBuffer> keys = new HashMap<>();
+  private int uncommitted;
+  private boolean hasNews;
+
+  MessageSender(Lane.Sender sender, StateLog log) {
+    this.sender = sender;
+    this.host = sender.host();
+    this.pending = sender.pending();
+    this.log = log;
+    pending.targets().forEach(it -> routes.put(it, new Route(it)));
+    advance();
+  }
+
+  private UUID topicOf(Target target) {
+    Topic topic = host.image().topicsByName().get(TopicName.MACHINES + target.type);
+    return topic == null ? null : topic.id();
+  }
+
+  /**
+   * The most that the records of these messages take.
+   *
+   * @throws CallFailure if a receiver could not park one, or could hardly answer it
+   */
+  long checkedBytesOf(String from, List<MachineLogic.Message> messages) {
+    long bytes = 0;
+    for (int i = 0; i < messages.size(); i++) {
+      MachineLogic.Message it = messages.get(i);
+      Payload command = it.command();
+      long parked = ParkedMessages.bytesOf(from, it.id(), command);
+      // A result contains its request.
+      int most = host.maxBytes() / (it.wantsResult() ? 2 : 1);
+      if (parked > most) {
+        String what = "its message %s to machine '%s' of type '%s'";
+        CallFailure.requireFits(parked, most, what.formatted(command.type(), it.id(), it.type()));
+      }
+      int texts = from.length() + it.id().length() + it.type().length() + command.type().length();
+      bytes += Steps.RECORD_BYTES + 3L * texts + command.bytes().remaining();
+    }
+    return bytes;
+  }
+
+  void append(String from, List<MachineLogic.Message> messages) {
+    for (int i = 0; i < messages.size(); i++) {
+      MachineLogic.Message it = messages.get(i);
+      int epoch = host.image().partition(host.partition()).leaderEpoch();
+      log.append(
+          keys.computeIfAbsent(it.type(), PendingMessages::keyOf),
+          new Envelope(epoch, log.nextOffset(), from, it.id(), roleOf(it), it.command()).value(),
+          PendingMessages.HEADERS,
+          null);
+      uncommitted++;
+    }
+  }
+
+  private static Envelope.Role roleOf(MachineLogic.Message it) {
+    if (it.wantsResult()) {
+      return Envelope.Role.REQUEST;
+    }
+    return Result.isOne(it.command()) ? Envelope.Role.RESULT : Envelope.Role.COMMAND;
+  }
+
+  /** Its own acknowledgements say nothing new. */
+  void committed(Record record) {
+    if (PendingMessages.isMessage(record)) {
+      Target target = pending.targetOf(record.key());
+      Route route = routes.computeIfAbsent(target, Route::new);
+      route.lanes.get(pending.add(target, record)).offer(record);
+      uncommitted--;
+      hasNews = true;
+    }
+  }
+
+  void afterApply() {
+    if (hasNews) {
+      hasNews = false;
+      advance();
+    }
+  }
+
+  private void advance() {
+    routes.values().forEach(it -> it.lanes.forEach(Lane::advance));
+  }
+
+  /** Acknowledgements wait for the tick, because a missing one only causes a duplicate. */
+  void timePassed() {
+    for (Target target : pending.targets()) {
+      Route route = routes.get(target);
+      if (route.isAheadOfLog && !log.isBusy()) {
+        route.isAheadOfLog = false;
+        pending.appendAcknowledgement(target, host.applied(), log);
+      }
+      if (route.isOutdated()) {
+        route.lanes.forEach(Lane::close);
+        routes.put(target, new Route(target));
+      }
+    }
+    advance();
+  }
+
+  boolean isDueSoon() {
+    return !routes.isEmpty() && routes.values().stream().anyMatch(Route::isDueSoon);
+  }
+
+  /** Including the uncommitted ones. */
+  long size() {
+    return pending.size() + uncommitted;
+  }
+
+  void requireRoom(int more) {
+    pending.requireRoom((long) uncommitted + more);
+  }
+
+  MessagesStatus status(long parked) {
+    Map<String, String> waiting = new TreeMap<>();
+    routes.forEach(
+        (target, route) ->
+            route.lanes.forEach(lane -> waiting.computeIfAbsent(target.type, it -> lane.stall())));
+    long ageMs = pending.size() == 0 ? 0 : pending.oldestAgeMs(log.timestamp());
+    return new MessagesStatus(pending.size(), parked, ageMs, Collections.unmodifiableMap(waiting));
+  }
+
+  void close() {
+    routes.values().forEach(it -> it.lanes.forEach(Lane::close));
+  }
+}

@@ -1,0 +1,240 @@
+package io.tidemark.machine.core;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.standby.StateHost;
+import io.tidemark.standby.StateLog;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Runs commands on a leader, and appends all effects of each in one group (E1). It lives for one
+ * epoch.
+ *
+ * <p>Invariant: all of the application's code for a command runs before its first record is
+ * appended. So a command that fails has changed nothing (M14).
+ */
+final class Steps<S> {
+  /** At least what the log adds to an event, besides its key and type. */
+  static final int RECORD_BYTES = 100;
+
+  /** For a tombstone, a mark or the beginning of a snapshot, which follow a command's events. */
+  static final int RESERVE_BYTES = 4 << 10;
+
+  /** With so much pending or parked work, clients cannot add more. */
+  private static final int MAX_PENDING = 100_000;
+
+  /** The keys of the runtime's own timers begin with it. */
+  private static final String RESERVED = "tidemark.";
+
+  final MachineWriter<S> writer;
+  final DueTimers due;
+  final MessageSender sender;
+  final MessageReceiver receiver;
+  private final MachineHost<S> machines;
+  private final MachineLogic<S> logic;
+  private final StateHost host;
+  private final MachineStore<S> store;
+  private final StateLog log;
+  private final WorkRunner<S> runner;
+  private final long firstRevision;
+
+  Steps(MachineHost<S> machines, StateLog log) {
+    this.machines = machines;
+    this.logic = machines.logic;
+    this.host = machines.host;
+    this.store = machines.store;
+    this.log = log;
+    this.firstRevision = host.hosting().firstRevision();
+    this.writer = new MachineWriter<>(logic, host, log, machines.problems);
+    this.runner = new WorkRunner<>(machines, this, log);
+    this.due = new DueTimers(host, log, machines.stopwatch, machines.timers, runner);
+    this.sender = new MessageSender(machines.sender, log);
+    this.receiver = new MessageReceiver(host, log, machines.marks, runner);
+  }
+
+  /** Starts to load the machine, and returns null, if it is not in the heap. */
+  MachineState<S> newest(String id) {
+    MachineState<S> tip = writer.find(id);
+    if (tip != null && store.isSpoiled(tip)) {
+      // It can be loaded when its records are committed.
+      return null;
+    }
+    tip = tip == null ? store.find(id) : tip;
+    if (tip == null) {
+      store.load(id, null);
+    }
+    return tip;
+  }
+
+  /**
+   * @param fired the cancellation of the timer that has sent the command; or null
+   * @param received the message that has the command; or null
+   * @param key of the command's idempotency key; or null
+   */
+  ByteBuffer run(
+      MachineState<S> tip, Payload command, TimerRecord fired, Received received, ByteBuffer key) {
+    Outcome<S> outcome = store.handle(tip, command, it -> decide(it, command));
+    List<TimerRecord> changes = outcome.timers();
+    if (fired != null) {
+      changes.add(0, fired);
+    }
+    List<MachineLogic.Message> messages = messagesOf(outcome, received);
+    long bytes = bytesOf(tip.id(), outcome, key) + sender.checkedBytesOf(tip.id(), messages);
+    CallFailure.requireFits(bytes, host.maxBytes() - RESERVE_BYTES, "its effects and its reply");
+    // Only clients are refused. Otherwise, work that fills the memory would never leave it.
+    boolean isOfClient = fired == null && received == null;
+    if (isOfClient && !messages.isEmpty()) {
+      requireRoom();
+      sender.requireRoom(messages.size());
+    }
+    if (isOfClient && tip.offset() < 0 && !outcome.events().isEmpty() && !outcome.isEmpty()) {
+      store.requireRoom();
+    }
+    // A deletion frees more than its key takes.
+    if (key != null && !(outcome.isEmpty() && tip.offset() >= 0)) {
+      machines.keys.requireRoom();
+    }
+    if (!changes.isEmpty()) {
+      due.requireRoom(changes);
+    }
+    MachineState<S> after = append(tip, outcome);
+    sender.append(tip.id(), messages);
+    machines.fullest.ran(tip.id(), after.state());
+    long room = host.maxBytes() - RESERVE_BYTES - bytes;
+    if (key != null) {
+      room = machines.keys.append(key, command, outcome.reply(), room, log);
+    }
+    if (outcome.isEmpty()) {
+      store.empty.noteDeletion(log);
+      writer.appendDeletion(store.empty.of(tip.id()));
+    } else if (!outcome.events().isEmpty()) {
+      writer.snapshotIfDue(after, room);
+    }
+    machines.commands++;
+    return outcome.reply();
+  }
+
+  /** The result follows the handler's own messages (E5). */
+  private List<MachineLogic.Message> messagesOf(Outcome<S> outcome, Received received) {
+    if (received == null || received.envelope().role() != Envelope.Role.REQUEST) {
+      return outcome.messages();
+    }
+    Envelope request = received.envelope();
+    Payload reply = MachineReply.decode(outcome.reply()).value();
+    Payload result = new Result(logic.name(), request.payload(), reply).toCommand();
+    List<MachineLogic.Message> all = new ArrayList<>(outcome.messages());
+    all.add(new MachineLogic.Message(received.type(), request.from(), result, false));
+    return all;
+  }
+
+  private void requireRoom() {
+    long pending = sender.size() + machines.parkedMessages.size();
+    if (pending >= MAX_PENDING) {
+      throw new CallFailure(
+          ErrorCode.OVERLOADED,
+          "its partition has %d pending or parked messages and calls; allowed: %d. Retry later; 'tidemark status' shows what they wait for"
+              .formatted(pending, MAX_PENDING));
+    }
+  }
+
+  /**
+   * @param states the state after each event
+   * @param isEmpty whether the last one is the empty state
+   */
+  private record Outcome<S>(
+      List<Payload> events,
+      List<MachineState<S>> states,
+      boolean isEmpty,
+      List<TimerRecord> timers,
+      List<MachineLogic.Message> messages,
+      ByteBuffer reply) {}
+
+  /** The leader applies the serialized events, as its followers will. */
+  private Outcome<S> decide(MachineState<S> tip, Payload command) {
+    MachineLogic.Context context =
+        new MachineLogic.Context(
+            tip.id(),
+            firstRevision + log.nextRevision(),
+            log.timestamp(),
+            Math.min(log.version(), machines.version()));
+    MachineLogic.Decision<S> decision = logic.decide(tip.state(), command, context);
+    List<MachineState<S>> states = new ArrayList<>(decision.events().size());
+    MachineState<S> after = tip;
+    for (Payload event : decision.events()) {
+      after =
+          after.afterEvent(
+              log.nextOffset() + states.size(), event, logic.apply(after.state(), event));
+      states.add(after);
+    }
+    List<TimerRecord> changes = new ArrayList<>();
+    for (MachineLogic.Timer timer : decision.timers()) {
+      if (MachineCall.checked("key of a timer", timer.key()).startsWith(RESERVED)) {
+        throw new IllegalArgumentException(
+            "the key '%.50s' of a timer must not begin with '%s'".formatted(timer.key(), RESERVED));
+      }
+      changes.add(new TimerRecord(tip.id(), timer, machines.stopwatch.read()));
+    }
+    boolean isEmpty = !states.isEmpty() && store.empty.mayDelete(after.state(), context.version());
+    ByteBuffer reply = MachineReply.of(decision.reply().apply(after.state()));
+    if (!states.isEmpty()) {
+      store.requireIntact(after);
+    }
+    return new Outcome<>(decision.events(), states, isEmpty, changes, decision.messages(), reply);
+  }
+
+  /** A character takes at most 3 bytes. */
+  private long bytesOf(String id, Outcome<S> outcome, ByteBuffer key) {
+    long perRecord = RECORD_BYTES + 3L * id.length();
+    long bytes = outcome.reply().remaining();
+    bytes += key == null ? 0 : perRecord + key.remaining() + outcome.reply().remaining();
+    for (Payload event : outcome.events()) {
+      bytes += perRecord + 3L * event.type().length() + event.bytes().remaining();
+    }
+    for (TimerRecord timer : outcome.timers()) {
+      ByteBuffer value = timer.value();
+      bytes += RECORD_BYTES + timer.key().remaining() + (value == null ? 0 : value.remaining());
+    }
+    return bytes;
+  }
+
+  private MachineState<S> append(MachineState<S> before, Outcome<S> outcome) {
+    MachineState<S> tip = before;
+    for (int i = 0; i < outcome.events().size(); i++) {
+      tip = writer.appendEvent(tip, outcome.events().get(i), outcome.states().get(i));
+    }
+    outcome.timers().forEach(due::append);
+    return tip;
+  }
+
+  void afterApply() {
+    sender.afterApply();
+    due.afterApply();
+    if (machines.parkedMessages.size() > 0) {
+      // If a queue waited for the tick, a busy sender would never let it end.
+      due.fireDue();
+    }
+    receiver.resume();
+  }
+
+  void timePassed() {
+    sender.timePassed();
+    if (log.isBusy()) {
+      return;
+    }
+    machines.keys.removeExpired(log);
+    receiver.timePassed();
+    if (runner.mayFire()) {
+      due.timePassed();
+      long dueMs = Math.min(due.nextDelayEnd(), machines.keys.nextExpiry());
+      machines.stopwatch.checkpointIfDue(dueMs, log);
+    }
+  }
+
+  void close() {
+    writer.close();
+    due.close();
+    sender.close();
+    receiver.close();
+  }
+}

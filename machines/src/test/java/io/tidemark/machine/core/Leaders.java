@@ -1,0 +1,238 @@
+package io.tidemark.machine.core;
+
+import io.tidemark.clock.AgreedTime;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.coordinator.CoordinatorRuntimeEffect;
+import io.tidemark.log.compaction.KeepFrom;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.internal.MachineTypes;
+import io.tidemark.machine.internal.PayloadCodec;
+import io.tidemark.machine.internal.TypeLogic;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.Parts;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.ReadStreamRequest;
+import io.tidemark.protocol.ReadStreamResponse;
+import io.tidemark.protocol.Response;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.SessionResponse;
+import io.tidemark.record.BatchRewriter;
+import io.tidemark.record.Record;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatches;
+import io.tidemark.standby.Standby;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** The standbys of several partitions, with logs, a network and a clock that the test controls. */
+final class Leaders {
+  final List<SessionRequest> deliveries = new ArrayList<>();
+  private final PayloadCodec codec = new PayloadCodec(getClass().getClassLoader());
+  private final Map<PartitionId, Partition> partitions = new LinkedHashMap<>();
+  private final Queue<Runnable> steps = new ArrayDeque<>();
+  private MetadataImage image = MetadataImage.EMPTY;
+  private long nowMs;
+  boolean isCut;
+
+  /** Returns its first partition. */
+  Partition start(MachineType<?, ?> type, int count) {
+    UUID topic = new UUID(1, image.nextOffset());
+    change(new MetadataRecord.TopicCreated(type.topic(), topic, Map.of()));
+    for (int i = count - 1; i >= 0; i--) {
+      Partition it = new Partition(new PartitionId(topic, i), MachineTypes.logicOf(type, codec));
+      partitions.put(it.id, it);
+      it.restart();
+    }
+    pass(100);
+    return partitions.get(new PartitionId(topic, 0));
+  }
+
+  void remove(Partition any) {
+    partitions.keySet().removeIf(it -> it.topicId().equals(any.id.topicId()));
+    change(new MetadataRecord.TopicDeleted(any.id.topicId()));
+  }
+
+  private void change(MetadataRecord record) {
+    image = image.apply(image.nextOffset(), record);
+    partitions.values().forEach(it -> it.input(core -> core.imageChanged(image)));
+  }
+
+  /** Runs commits, requests and answers, without a tick. Returns whether more wait. */
+  boolean run(int count) {
+    for (int i = 0; i < count && !steps.isEmpty(); i++) {
+      steps.remove().run();
+    }
+    return !steps.isEmpty();
+  }
+
+  void pass(long ms) {
+    run(Integer.MAX_VALUE);
+    for (long end = nowMs + ms; nowMs < end; ) {
+      nowMs += 50;
+      partitions.values().forEach(it -> it.input(Standby::timePassed));
+      run(Integer.MAX_VALUE);
+    }
+  }
+
+  SessionResponse deliver(SessionRequest request) {
+    List<Response> answers = new ArrayList<>();
+    partitions.get(request.partition()).input(it -> it.asked(request, answers::add));
+    pass(100);
+    return (SessionResponse) answers.get(0);
+  }
+
+  final class Partition {
+    final PartitionId id;
+    final List<RecordBatch> log = new ArrayList<>();
+    private final List<Runnable> fetches = new ArrayList<>();
+    private TypeLogic<?> logic;
+    private MachineHost<?> machines;
+    private Standby core;
+    private int epoch;
+
+    Partition(PartitionId id, TypeLogic<?> logic) {
+      this.id = id;
+      this.logic = logic;
+    }
+
+    void update(MachineType<?, ?> type) {
+      logic = MachineTypes.logicOf(type, codec);
+      restart();
+    }
+
+    void restart() {
+      Standby.Setup setup =
+          new Standby.Setup(
+              1,
+              id,
+              host -> machines = new MachineHost<>(logic, host, id.topicId()),
+              status -> {},
+              SessionRequest.SESSION_TIMEOUT_NANOS);
+      core = new Standby(setup, 0);
+      elect();
+    }
+
+    /** Uncommitted records are lost. */
+    void elect() {
+      epoch++;
+      List<Integer> one = List.of(1);
+      change(
+          new MetadataRecord.PartitionChanged(
+              id, new PartitionState(one, one, List.of(), 1, epoch, epoch, false)));
+    }
+
+    MachineReply command(String machine, Object command) {
+      return call(new MachineCall(machine, "", logic.encodeCall(command)));
+    }
+
+    MachineReply call(MachineCall call) {
+      MachineReply reply = MachineReply.decode(machines.command(call.encode()));
+      input(Standby::deadlineReached);
+      return reply;
+    }
+
+    /** Of a machine in any partition of this type. */
+    Object state(String machine) {
+      int count = image.topicsById().get(id.topicId()).partitions();
+      Partition own =
+          partitions.get(new PartitionId(id.topicId(), MachineCall.partitionOf(machine, count)));
+      if (own.machines.store.load(machine, null)) {
+        pass(50);
+      }
+      return own.machines.store.find(machine).state();
+    }
+
+    long keptBytes() {
+      return machines.sender.memory().bytes();
+    }
+
+    MachinesStatus status() {
+      return machines.status();
+    }
+
+    /** Returns the kinds of the records that are left. */
+    List<Character> compact() {
+      Map<ByteBuffer, Long> keepFrom = new HashMap<>();
+      records().forEach(it -> keepFrom.merge(it.key(), KeepFrom.of(it), Math::max));
+      log.replaceAll(
+          batch -> {
+            BatchRewriter rest = new BatchRewriter(batch.baseOffset(), Integer.MAX_VALUE);
+            rest.keepHeader(batch, it -> it.hasValue() && it.offset() >= keepFrom.get(it.key()));
+            return rest.take(Integer.MAX_VALUE).list().get(0);
+          });
+      return records().map(it -> MachineRecords.kindOf(it.key())).toList();
+    }
+
+    private Stream<Record> records() {
+      return log.stream().flatMap(it -> it.records().stream());
+    }
+
+    private long end() {
+      return log.isEmpty() ? 0 : log.get(log.size() - 1).nextOffset();
+    }
+
+    private RecordBatch batchAt(long offset) {
+      return log.stream().filter(it -> it.nextOffset() > offset).findFirst().orElse(null);
+    }
+
+    private void input(Function<Standby, List<CoordinatorRuntimeEffect>> input) {
+      Standby own = core;
+      for (var effect : input.apply(own.at(nowMs * 1_000_000, AgreedTime.exactly(nowMs)))) {
+        if (effect instanceof CoordinatorRuntimeEffect.Send it) {
+          steps.add(() -> serve(it.request(), answerTo(own, it.requestId())));
+        } else if (effect instanceof CoordinatorRuntimeEffect.Fault it) {
+          throw it.cause();
+        }
+      }
+    }
+
+    private Consumer<Response> answerTo(Standby own, long request) {
+      return answer ->
+          steps.add(() -> input(it -> it == own ? it.answered(request, answer) : List.of()));
+    }
+
+    private void serve(Object request, Consumer<Response> answer) {
+      if (request instanceof SessionRequest it) {
+        deliveries.add(it);
+        if (!isCut && partitions.containsKey(it.partition())) {
+          partitions.get(it.partition()).input(other -> other.asked(it, answer));
+        }
+      } else if (request instanceof ProduceRequest it && it.leaderEpoch() == epoch) {
+        answer.accept(
+            new ProduceResponse(ErrorCode.NONE, end(), 0, FetchResponse.CurrentLeader.UNKNOWN, ""));
+        log.add(RecordBatch.at(Parts.copyOf(it.batches()).putLong(0, end()), 0));
+        steps.addAll(fetches);
+        fetches.clear();
+      } else if (request instanceof FetchRequest it && it.fetchOffset() >= end()) {
+        fetches.add(() -> serve(it, answer));
+      } else if (request instanceof FetchRequest it) {
+        ByteBuffer one = RecordBatches.join(List.of(batchAt(it.fetchOffset())));
+        answer.accept(FetchResponse.of(end(), 0, -1, -1).withRecords(one));
+      } else if (request instanceof ReadStreamRequest it) {
+        try {
+          answer.accept(ReadStreamResponse.of(it.walk().read(this::batchAt)));
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
+        }
+      }
+    }
+  }
+}
