@@ -62,7 +62,7 @@ public final class StandbySet {
   /** The leader epoch of each partition to which machines can send messages. */
   private static Map<PartitionId, Integer> routesIn(MetadataImage image) {
     Map<PartitionId, Integer> epochs = new HashMap<>();
-    for (String topic : image.topicsByName().keySet()) {
+    for (String topic : image.hostings().keySet()) {
       if (TopicName.isOfMachines(topic)) {
         image.partitionsOf(topic).forEach(it -> epochs.put(it, image.partition(it).leaderEpoch()));
       }

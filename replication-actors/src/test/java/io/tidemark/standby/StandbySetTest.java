@@ -4,7 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.controller.ControllerFixture;
 import io.tidemark.metadata.MetadataImage;
-import io.tidemark.metadata.MetadataRecord;
+import io.tidemark.protocol.Hosting;
+import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
 import java.util.List;
@@ -43,8 +44,12 @@ class StandbySetTest {
     PartitionId id = new PartitionId(UUID.randomUUID(), 0);
     long next = image.nextOffset();
     return image
-        .apply(next, new MetadataRecord.TopicCreated(TopicName.MACHINES + type, id.topicId(), Map.of()))
-        .apply(next + 1, new MetadataRecord.PartitionChanged(id, image.partition(partition)));
+        .apply(
+            next,
+            new MetadataRecord.TopicCreated(TopicName.MACHINES + type, id.topicId(), Map.of()))
+        .apply(next + 1, new MetadataRecord.PartitionChanged(id, image.partition(partition)))
+        .apply(
+            next + 2, new MetadataRecord.HostingChanged(TopicName.MACHINES + type, Hosting.NONE));
   }
 
   @Test

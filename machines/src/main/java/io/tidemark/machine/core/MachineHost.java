@@ -67,7 +67,8 @@ public final class MachineHost<S> implements ReplicatedState {
     this.timers = new MachineTimers(stopwatch, host.memory(MemoryUse.TIMERS), salt);
     this.keys = new IdempotencyKeys(logic, host, stopwatch, salt);
     this.outgoing = new PendingMessages(host.memory(MemoryUse.TIMERS));
-    this.parkedMessages = new ParkedMessages(timers, stopwatch, host.memory(MemoryUse.TIMERS), salt);
+    this.parkedMessages =
+        new ParkedMessages(timers, stopwatch, host.memory(MemoryUse.TIMERS), salt);
     this.sender = new Lane.Sender(logic.name(), host, outgoing, host.memory(MemoryUse.WRITES));
   }
 

@@ -182,7 +182,8 @@ public final class ParkedMessages {
 
   private void append(Pair pair, Range range, StateLog log) {
     FieldWriter out = new FieldWriter().number(range.first()).number(range.end());
-    ByteBuffer value = range.size() == 0 ? null : out.text(pair.id()).text(pair.prefix()).toBuffer();
+    ByteBuffer value =
+        range.size() == 0 ? null : out.text(pair.id()).text(pair.prefix()).toBuffer();
     uncommitted.put(pair.key(), new Change(log.append(pair.key(), value, List.of(), null), range));
   }
 

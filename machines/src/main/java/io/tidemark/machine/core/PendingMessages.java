@@ -45,7 +45,9 @@ final class PendingMessages {
   static final class Target {
     final String type;
 
-    /** For each receiving partition, the oldest first. Linked, so that a backlog leaves no array. */
+    /**
+     * For each receiving partition, the oldest first. Linked, so that a backlog leaves no array.
+     */
     List<Queue<Entry>> queues = List.of(new LinkedList<>());
 
     private Target(String type) {
@@ -119,7 +121,11 @@ final class PendingMessages {
     memory.add(ENTRY_BYTES);
     return target.add(
         new Entry(
-            message.offset(), it.from().hashCode(), it.to().hashCode(), bytes, message.timestamp()));
+            message.offset(),
+            it.from().hashCode(),
+            it.to().hashCode(),
+            bytes,
+            message.timestamp()));
   }
 
   /** A leader calls it before its log says so: the receiver has committed these messages. */

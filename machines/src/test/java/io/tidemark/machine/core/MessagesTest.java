@@ -49,8 +49,15 @@ class MessagesTest {
   private MachineType<Became, String> older(String name) {
     return MachineType.<Became, String>of(name, "")
         .onCommand(Send.class, (s, it, e) -> send(it, e.none()).thenReply(now -> true))
-        .onCommand(Write.class, (s, it, e) -> it.text().isEmpty() ? e.reply(0) : e.persist(written(s, it)).thenReply(String::length))
-        .onResult(Write.class, (s, sent, length, e) -> length == 0 ? e.none() : e.persist(new Became(s + length)))
+        .onCommand(
+            Write.class,
+            (s, it, e) ->
+                it.text().isEmpty()
+                    ? e.reply(0)
+                    : e.persist(written(s, it)).thenReply(String::length))
+        .onResult(
+            Write.class,
+            (s, sent, length, e) -> length == 0 ? e.none() : e.persist(new Became(s + length)))
         .onCommand(Clear.class, (s, it, e) -> e.persist(new Became("")).thenReply(now -> true))
         .onEvent(Became.class, (s, it) -> it.text());
   }
@@ -58,8 +65,16 @@ class MessagesTest {
   private MachineType<Became, String> newer(String name) {
     return older(name)
         .onCommand(Shout.class, (s, it, e) -> e.persist(new Became(s + "!")).thenReply(now -> true))
-        .onCommand(Announce.class, (s, it, e) -> e.none().send(types.get("b"), it.to(), new Shout()).thenReply(now -> true))
-        .onCommand(ShoutLater.class, (s, it, e) -> e.none().startTimer("shout", new Shout(), Duration.ofSeconds(1)).thenReply(now -> true));
+        .onCommand(
+            Announce.class,
+            (s, it, e) ->
+                e.none().send(types.get("b"), it.to(), new Shout()).thenReply(now -> true))
+        .onCommand(
+            ShoutLater.class,
+            (s, it, e) ->
+                e.none()
+                    .startTimer("shout", new Shout(), Duration.ofSeconds(1))
+                    .thenReply(now -> true));
   }
 
   private Effect.Builder<Became, String> send(Send it, Effect.Builder<Became, String> none) {
@@ -185,8 +200,8 @@ class MessagesTest {
   void an_old_leader_runs_a_new_message_and_a_new_timer_after_its_update() {
     b.command("timed", new ShoutLater());
     leaders.pass(0);
+    assertEquals("", a.command("x", new Announce("y")).reason());
     b.update(older("b"));
-    a.command("x", new Announce("y"));
     a.command("x", new Send("b", "y", "p", 200));
     send("neighbour", "y", "n");
     send("x", "neighbour", "n");
@@ -211,7 +226,8 @@ class MessagesTest {
     send("x", "y", "p", "q");
     leaders.pass(100);
     String key = b.status().oldestParked().key();
-    MachineCall discard = new MachineCall(MachineCall.Operation.DISCARD_TIMER, "y", key, Payload.NONE);
+    MachineCall discard =
+        new MachineCall(MachineCall.Operation.DISCARD_TIMER, "y", key, Payload.NONE);
 
     assertEquals("true", b.call(discard).value().type());
     assertEquals("false", b.call(discard).value().type());
@@ -236,7 +252,8 @@ class MessagesTest {
   @Test
   void messages_wait_for_their_type_and_find_its_partitions() {
     for (int partitions : List.of(3, 2)) {
-      IntStream.range(0, 20).forEach(i -> a.command("x", new Send("c", "y" + i % 10, "" + i / 10, 1)));
+      IntStream.range(0, 20)
+          .forEach(i -> a.command("x", new Send("c", "y" + i % 10, "" + i / 10, 1)));
       leaders.pass(6_000);
       assertTrue(a.status().messages().waiting().get("c").contains("no node has started"));
       assertEquals(6_000, a.status().messages().oldestPendingMs());
@@ -259,7 +276,8 @@ class MessagesTest {
     leaders.pass(100);
 
     assertFalse(b.compact().contains(Marks.KIND));
-    assertEquals(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, leaders.deliver(leaders.deliveries.get(0)).error());
+    assertEquals(
+        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, leaders.deliver(leaders.deliveries.get(0)).error());
   }
 
   @Test
@@ -286,8 +304,10 @@ class MessagesTest {
     Delivery own = Delivery.decode(Parts.split(request.calls()).get(0));
     ByteBuffer foreign = new Delivery(new UUID(7, 7), own.from(), "a", own.messages()).encode();
 
-    for (List<ByteBuffer> parts : List.of(List.of(foreign), List.of(Parts.NONE), List.<ByteBuffer>of())) {
-      assertEquals(ErrorCode.INVALID_REQUEST, leaders.deliver(request.withCalls(Parts.join(parts))).error());
+    for (List<ByteBuffer> parts :
+        List.of(List.of(foreign), List.of(Parts.NONE), List.<ByteBuffer>of())) {
+      assertEquals(
+          ErrorCode.INVALID_REQUEST, leaders.deliver(request.withCalls(Parts.join(parts))).error());
     }
     assertEquals("", b.state("y"));
   }
