@@ -86,9 +86,9 @@ public final class BackupAdmin {
   }
 
   /**
-   * Lets retention, compaction and the expiry of groups run again after a restore, and timers, jobs
-   * and outboxes after a rehearsal. <b>Records that are older than their topic's retention are then
-   * deleted.</b> Fails while a restore runs.
+   * Lets retention, compaction and the expiry of groups run again after a restore, and timers,
+   * calls, jobs and outboxes after a rehearsal. <b>Records that are older than their topic's
+   * retention are then deleted.</b> Fails while a restore runs.
    */
   public CompletionStage<Void> finishRestore() {
     return pool.deliver(require(new ControllerRequest.FinishRestore()).thenApply(done -> null));

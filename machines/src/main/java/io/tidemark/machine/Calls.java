@@ -15,7 +15,8 @@ import java.util.function.Function;
  * <p>A function runs on the machine's leader, after the commit, and not on the machine's thread.
  * After an exception, a failed stage or 30 s without a result, it runs again. The pauses grow from
  * about a second to a minute, and the retries never end. So return a refusal as a value, and use a
- * timer for a deadline.
+ * timer for a deadline. A late result still counts. A function that blocks counts as running until
+ * it returns.
  */
 public sealed interface Calls {
   /** The default limit of running attempts, for each class of call, machine type and node. */

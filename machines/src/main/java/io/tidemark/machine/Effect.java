@@ -1,5 +1,6 @@
 package io.tidemark.machine;
 
+import io.tidemark.machine.core.CallRecords;
 import io.tidemark.machine.core.MachineCall;
 import java.time.Duration;
 import java.time.Instant;
@@ -124,12 +125,12 @@ public final class Effect<E, S, R> {
      * <p>A call that is too large, cannot be serialized or has no function fails this effect, and
      * nothing is written.
      *
-     * @param key 1 to 1,000 characters. It ends this machine's call with the same key, as {@link
+     * @param key 1 to 900 characters. It ends this machine's call with the same key, as {@link
      *     #cancelCall} does. Timers have keys of their own
      */
     public Builder<E, S> call(String key, Call<?> call) {
       Objects.requireNonNull(call, "call");
-      return with(new Outside(MachineCall.checked("key of a call", key), call));
+      return with(new Outside(CallRecords.checked(key), call));
     }
 
     /**
@@ -137,7 +138,7 @@ public final class Effect<E, S, R> {
      * not even a parked one. But an attempt may have reached the outside, or may still reach it.
      */
     public Builder<E, S> cancelCall(String key) {
-      return with(new Outside(MachineCall.checked("key of a call", key), null));
+      return with(new Outside(CallRecords.checked(key), null));
     }
 
     private Builder<E, S> with(Action action) {

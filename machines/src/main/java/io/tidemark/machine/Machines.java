@@ -11,8 +11,11 @@ import io.tidemark.cluster.internal.Declaration;
 import io.tidemark.cluster.internal.Node;
 import io.tidemark.cluster.internal.Standbys;
 import io.tidemark.dispatch.ApplicationDispatcher;
+import io.tidemark.dispatch.ElasticPool;
+import io.tidemark.machine.core.CallAttempts;
 import io.tidemark.machine.core.MachineHost;
 import io.tidemark.machine.core.TimerGuard;
+import io.tidemark.machine.internal.CallThreads;
 import io.tidemark.machine.internal.PayloadCodec;
 import io.tidemark.machine.internal.RunningTimers;
 import io.tidemark.machine.internal.TypeLogic;
@@ -64,6 +67,7 @@ public final class Machines implements Extension {
   private final Function<String, SessionClient> clients;
   private final PayloadCodec codec;
   private final TimerGuard guard;
+  private final ElasticPool pool;
   private final Duration timeout;
   private final Map<String, Started> started = new HashMap<>();
 
@@ -78,6 +82,7 @@ public final class Machines implements Extension {
                 system.settings().config(),
                 Node.of(system).storage().directory().path(),
                 LoggerFactory.getLogger(Machines.class)::warn);
+    this.pool = ApplicationDispatcher.pool(system);
     this.codec = new PayloadCodec(system);
     this.timeout = system.settings().config().getDuration("tidemark.client.api-timeout");
   }
@@ -173,10 +178,11 @@ public final class Machines implements Extension {
                 logic.settings().version(),
                 type.storage().eventRetention().toMillis(),
                 logic.settings().idempotencyMs()));
+    CallAttempts attempts = new CallAttempts(logic, guard, new CallThreads(pool));
     standbys.host(
         declared,
         ApplicationDispatcher.ID,
-        host -> new MachineHost<>(logic, host, UUID.randomUUID(), guard));
+        host -> new MachineHost<>(logic, host, UUID.randomUUID(), attempts));
     codec.started().put(type.name(), logic);
     return new MachineSet<>(logic, clients.apply(type.topic()), declared, timeout);
   }

@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CompletionException;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -68,12 +69,17 @@ final class TypedCalls {
     return new CallLimit(Types.classOf(call).getName(), entryOf(call).maxRunning());
   }
 
-  CompletionStage<Payload> attempt(OutsideCall stored) {
+  void attempt(OutsideCall stored, BiConsumer<Payload, Throwable> outcome) {
     Object call = decode(stored.request());
     ValueCodec codec = stored.wantsResult() ? repliesTo(call) : null;
-    return Objects.requireNonNull(
+    Objects.requireNonNull(
             entryOf(call).function().apply(call), "the function of a call returned no stage")
-        .thenApply(reply -> codec == null ? Payload.NONE : codec.encode(reply));
+        .thenApply(reply -> codec == null ? Payload.NONE : codec.encode(reply))
+        .whenComplete(
+            (reply, e) ->
+                outcome.accept(
+                    reply,
+                    e instanceof CompletionException && e.getCause() != null ? e.getCause() : e));
   }
 
   private ValueCodec repliesTo(Object call) {

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -132,8 +132,8 @@ final class TypedLogic<E, S> implements TypeLogic<S> {
   }
 
   @Override
-  public CompletionStage<Payload> attempt(OutsideCall call) {
-    return outside.attempt(call);
+  public void attempt(OutsideCall call, BiConsumer<Payload, Throwable> outcome) {
+    outside.attempt(call, outcome);
   }
 
   @Override

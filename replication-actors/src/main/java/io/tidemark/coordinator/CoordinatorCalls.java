@@ -41,6 +41,9 @@ public final class CoordinatorCalls {
    */
   private record Question(Request<?> request, Consumer<Response> answer, PartitionState leader) {}
 
+  /** Such work may never answer, so the table of calls has no entry for it. */
+  private static final long LAUNCHED = Long.MIN_VALUE;
+
   public final int self;
   public MetadataImage image = MetadataImage.EMPTY;
   public long now;
@@ -119,6 +122,10 @@ public final class CoordinatorCalls {
   }
 
   public void answered(long requestId, Response response) {
+    if (requestId == LAUNCHED) {
+      ((Runnable) ((Offloaded) response).result()).run();
+      return;
+    }
     Call<Question> call = calls.remove(requestId);
     if (call != null) {
       call.value().answer().accept(response);
@@ -160,6 +167,13 @@ public final class CoordinatorCalls {
     Consumer<Response> answer = done -> then.accept((T) ((Offloaded) done).result());
     long id = calls.add(new Question(null, answer, null), NEVER).id();
     effects.add(new CoordinatorRuntimeEffect.Offload(id, () -> new Offloaded(work.get())));
+  }
+
+  /** Runs work after this input. The tasks that it posts come back like answers. */
+  public void launch(Consumer<Consumer<Runnable>> work) {
+    effects.add(
+        new CoordinatorRuntimeEffect.Launch(
+            LAUNCHED, answer -> work.accept(task -> answer.accept(new Offloaded(task)))));
   }
 
   /** Continues after the inputs that already wait. */

@@ -4,6 +4,7 @@ import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.Response;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** An action that {@code CoordinatorRuntime} requests. */
@@ -20,6 +21,10 @@ public sealed interface CoordinatorRuntimeEffect {
 
   /** Runs work on a thread that may block, and reports its result as the request's answer. */
   record Offload(long requestId, Supplier<Response> work) implements CoordinatorRuntimeEffect {}
+
+  /** Runs work at once. It may report any number of answers, later and from any thread. */
+  record Launch(long requestId, Consumer<Consumer<Response>> work)
+      implements CoordinatorRuntimeEffect {}
 
   /** Reports this answer after the inputs that already wait. */
   record Yield(long requestId, Response answer) implements CoordinatorRuntimeEffect {}

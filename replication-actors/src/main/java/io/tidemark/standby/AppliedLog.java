@@ -325,6 +325,11 @@ final class AppliedLog implements StateHost {
     calls.offload(work, whileInUse(then));
   }
 
+  @Override
+  public void launch(Consumer<Consumer<Runnable>> work) {
+    calls.launch(work);
+  }
+
   private <T> Consumer<T> whileInUse(Consumer<T> then) {
     return result -> {
       if (reloadReason == null) {

@@ -82,6 +82,14 @@ public interface StateHost {
   <T> void offload(Supplier<T> work, Consumer<T> then);
 
   /**
+   * Starts work that ends on another thread, or never.
+   *
+   * @param work runs after this input, and must neither block nor throw. It gets an inbox for any
+   *     thread, whose tasks run on the state's thread. They may still run after a step-down
+   */
+  void launch(Consumer<Consumer<Runnable>> work);
+
+  /**
    * The runtime's own state at {@link #applied}: offset, sessions and version. Store it with a
    * checkpoint, and return it from {@code restored}. Call it only when caught up, and not in {@code
    * apply}.

@@ -98,6 +98,13 @@ final class CoordinatorRuntimeShell {
             send.request(),
             response -> answered(send.requestId(), response),
             (request, answer) -> send(send.broker(), request, answer));
+      } else if (effect instanceof CoordinatorRuntimeEffect.Launch launch) {
+        launch
+            .work()
+            .accept(
+                it ->
+                    node.after(
+                        1, Kind.LOCAL, "a posted task", () -> answered(launch.requestId(), it)));
       } else if (effect instanceof CoordinatorRuntimeEffect.Yield next) {
         // The time that the handlers have taken passes here.
         node.after(

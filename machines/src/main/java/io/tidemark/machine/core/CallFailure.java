@@ -25,6 +25,18 @@ final class CallFailure extends RuntimeException {
     this.thrown = thrown;
   }
 
+  /** For what the application's code has thrown. */
+  static CallFailure from(Throwable e) {
+    if (e instanceof CallFailure it) {
+      return it;
+    } else if (e instanceof UnreadableException) {
+      return new CallFailure(ErrorCode.HANDLER_FAILED, e.getMessage());
+    }
+    List<Thrown> chain = Thrown.chainOf(e);
+    String root = chain.size() == 1 ? "" : "; caused by " + chain.get(chain.size() - 1).summary();
+    return new CallFailure(ErrorCode.HANDLER_FAILED, chain.get(0).summary() + root, null, chain);
+  }
+
   /** The same failure of a command or a query. It has a need if this code cannot read that. */
   CallFailure of(Payload call, MachineLogic<?> logic) {
     return canRead(logic, call)
@@ -47,14 +59,8 @@ final class CallFailure extends RuntimeException {
   static <T> T guarded(Supplier<T> code) {
     try {
       return code.get();
-    } catch (CallFailure e) {
-      throw e;
-    } catch (UnreadableException e) {
-      throw new CallFailure(ErrorCode.HANDLER_FAILED, e.getMessage());
     } catch (Throwable e) {
-      List<Thrown> chain = Thrown.chainOf(e);
-      String root = chain.size() == 1 ? "" : "; caused by " + chain.get(chain.size() - 1).summary();
-      throw new CallFailure(ErrorCode.HANDLER_FAILED, chain.get(0).summary() + root, null, chain);
+      throw from(e);
     }
   }
 

@@ -6,13 +6,18 @@ import io.tidemark.stream.Head;
  * All that the heap has of a timer: when it is due, and where its record is. The earliest comes
  * first, and then the one that was started first.
  *
- * @param bits from the highest: the time in ms, the logarithm of the record's size, the failed
- *     attempts of this leader, and whether the time is the agreed one
+ * @param bits from the highest: the time in ms, the class of a call, the logarithm of the record's
+ *     size, the failed attempts of this leader, and whether the time is the agreed one
  */
 record Due(long bits, long offset) implements Comparable<Due> {
+  static final int MAX_CALL_CLASS = 255;
+
   private static final int MAX_FAILURES = 7;
+  private static final long FIRST_RETRY_MS = 1_000;
+  private static final long MAX_RETRY_MS = 60_000;
   private static final int SIZE_SHIFT = 4;
-  private static final int TIME_SHIFT = 9;
+  private static final int CLASS_SHIFT = 9;
+  private static final int TIME_SHIFT = 17;
   private static final long MAX_MS = Long.MAX_VALUE >> TIME_SHIFT;
 
   /** What a timer waits for. Only {@link #TIME} is not on the stopwatch. */
@@ -30,6 +35,11 @@ record Due(long bits, long offset) implements Comparable<Due> {
     return new Due(bitsOf(atMs, bytes) | (hasTime ? 1 : 0), offset);
   }
 
+  /** A call is due as soon as it is committed. */
+  static Due ofCall(TimerRecord it, long offset, int bytes, int callClass) {
+    return new Due(bitsOf(it.startedMs(), bytes) | ((long) callClass << CLASS_SHIFT), offset);
+  }
+
   /** Null for no entry. */
   static Due of(Head entry) {
     return entry.offset() < 0 ? null : new Due(entry.number(), entry.offset());
@@ -42,7 +52,16 @@ record Due(long bits, long offset) implements Comparable<Due> {
 
   /** The same timer, at another time on the stopwatch. */
   Due movedTo(long atMs, int failures) {
-    return new Due(bitsOf(atMs, bytes()) | (2L * Math.min(failures, MAX_FAILURES)), offset);
+    long kept = (long) callClass() << CLASS_SHIFT;
+    return new Due(bitsOf(atMs, bytes()) | kept | (2L * Math.min(failures, MAX_FAILURES)), offset);
+  }
+
+  /** Its next attempt. Calls that have failed together spread over the pause's second half. */
+  Due failedAt(long nowMs) {
+    long pauseMs = Math.min(FIRST_RETRY_MS << failures(), MAX_RETRY_MS);
+    long jitterMs =
+        isCall() ? (((offset + nowMs) * 0x9E3779B97F4A7C15L) >>> 32) % (pauseMs / 2) : 0;
+    return movedTo(nowMs + pauseMs - jitterMs, failures() + 1);
   }
 
   long atMs() {
@@ -51,6 +70,15 @@ record Due(long bits, long offset) implements Comparable<Due> {
 
   boolean isEndless() {
     return atMs() == MAX_MS;
+  }
+
+  /** Its number in {@link PendingCalls}; 0 for all but calls. */
+  int callClass() {
+    return (int) (bits >> CLASS_SHIFT) & MAX_CALL_CLASS;
+  }
+
+  boolean isCall() {
+    return callClass() > 0;
   }
 
   /** Rounded up to a power of two. */

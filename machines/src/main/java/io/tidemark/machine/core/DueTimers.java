@@ -23,12 +23,12 @@ final class DueTimers {
   private static final int RETRIES_PER_TICK = 100;
 
   private static final long SOON_MS = 2_000;
-  private static final long FIRST_RETRY_MS = 1_000;
-  private static final long MAX_RETRY_MS = 60_000;
   private static final List<Due.Kind> KINDS = List.of(Due.Kind.values());
 
   /** Runs the commands of timers. */
   interface Runner {
+    CallAttempts attempts();
+
     boolean mayFire();
 
     /** Returns whether the timer can fire now. Otherwise its machine starts to load. */
@@ -63,6 +63,7 @@ final class DueTimers {
   private final MachineTimers timers;
   private final Runner runner;
   private final TimerReads reads;
+  private final DueCalls calls;
 
   /** The last one of each key. */
   private final Map<ByteBuffer, Change> uncommitted = new HashMap<>();
@@ -82,11 +83,16 @@ final class DueTimers {
     this.parked = new ParkedList(host);
     this.pace = new TimerPace(host, log, this::fireDue);
     this.reads = new TimerReads(host, this::wasRead);
+    this.calls = new DueCalls(host, this, timers, runner.attempts());
   }
 
   private boolean exists(ByteBuffer key) {
     Change last = uncommitted.get(key);
     return last == null ? timers.find(key) != null : last.starts();
+  }
+
+  boolean addsCall(TimerRecord change) {
+    return CallRecords.isCall(change) && !exists(change.key());
   }
 
   /** Only changes that leave more timers than before need room. */
@@ -125,11 +131,12 @@ final class DueTimers {
     uncommitted.remove(record.key(), new Change(record.offset(), record.value() != null));
     if (ended != null) {
       parked.remove(ended);
+      calls.remove(ended);
     }
   }
 
   void afterApply() {
-    if (!reads.isEmpty()) {
+    if (!reads.isEmpty() || timers.calls.size() > 0) {
       fireDue();
     }
   }
@@ -137,6 +144,7 @@ final class DueTimers {
   void timePassed() {
     retriesLeft = RETRIES_PER_TICK;
     reads.timePassed();
+    calls.timePassed();
     fireDue();
   }
 
@@ -154,6 +162,7 @@ final class DueTimers {
       goesOn = attempt(reads.first());
       readDue();
     }
+    calls.startDue(stopwatch.read());
   }
 
   /** The kinds take turns, so that a mass of one holds up no other. */
@@ -181,15 +190,31 @@ final class DueTimers {
     fireDue();
   }
 
+  boolean isCurrent(Read read) {
+    return timers.isTaken(read.due)
+        && (read.timer == null || !uncommitted.containsKey(read.timer.key()));
+  }
+
+  /** The result of a taken call fires like a timer, in the place of that call (E9). */
+  void answered(Due due, TimerRecord call, Payload reply) {
+    if (CallRecords.callOf(call).wantsResult()) {
+      reads.start(due, CallRecords.resultOf(call, reply));
+      runner.prepare(call);
+    } else if (!uncommitted.containsKey(call.key())) {
+      calls.remove(due);
+      cancel(call.key());
+    }
+  }
+
   /** Returns false if the first timer, and so all others, must wait for its machine. */
   private boolean attempt(Read read) {
     TimerRecord timer = read.timer;
-    if (timers.isTaken(read.due) && (timer == null || !uncommitted.containsKey(timer.key()))) {
+    if (isCurrent(read)) {
       if (timer != null && !runner.prepare(timer)) {
         awaitsLoad = runner.afterLoad(timer, this::loaded);
         return false;
       }
-      pace.run(() -> fire(read));
+      pace.run(() -> fireOrPark(read));
     }
     reads.removeFirst();
     return true;
@@ -204,13 +229,36 @@ final class DueTimers {
     }
   }
 
+  private void fireOrPark(Read read) {
+    try {
+      if (read.due.isCall()) {
+        fireResult(read);
+      } else {
+        fire(read);
+      }
+    } catch (CallFailure e) {
+      park(read, e);
+    }
+  }
+
+  /** A failing result replaces its call. As a timer, it runs again at once, and is then listed. */
+  private void fireResult(Read read) {
+    calls.remove(read.due);
+    try {
+      runner.fire(read.timer);
+    } catch (CallFailure e) {
+      TimerRecord result = new TimerRecord(read.timer.id(), read.timer.timer(), stopwatch.read());
+      CallFailure.requireFits(
+          (long) Steps.RECORD_BYTES + result.key().remaining() + result.value().remaining(),
+          host.maxBytes(),
+          e.getMessage() + ". The call runs again, because its result is too large to park");
+      append(result);
+    }
+  }
+
   private void fire(Read read) {
     Due due = read.due;
-    if (read.timer == null) {
-      park(read, "its record at offset %d cannot be read: %s".formatted(due.offset(), read.error));
-      return;
-    }
-    Due stored = Due.of(read.timer, due.offset(), due.bytes());
+    Due stored = Due.of(read.timerOrFail(), due.offset(), due.bytes());
     // Its clock may have gone back since it was due.
     boolean isEarly =
         due.failures() == 0 && !stored.isEndless() && stored.atMs() > nowMs(stored.kind());
@@ -218,19 +266,14 @@ final class DueTimers {
       timers.move(read.timer.key(), due, stored);
       return;
     }
-    try {
-      runner.fire(read.timer);
-    } catch (CallFailure e) {
-      park(read, e.getMessage());
-    }
+    runner.fire(read.timer);
   }
 
-  private void park(Read read, String reason) {
+  void park(Read read, CallFailure failure) {
     Due due = read.due;
-    long atMs = stopwatch.read() + Math.min(FIRST_RETRY_MS << due.failures(), MAX_RETRY_MS);
     ByteBuffer key = read.timer == null ? null : read.timer.key();
-    timers.move(key, due, due.movedTo(atMs, due.failures() + 1));
-    parked.failed(due, read.timer, reason);
+    timers.move(key, due, due.failedAt(stopwatch.read()));
+    parked.failed(due, read.timer, failure.getMessage());
   }
 
   /** Retries or discards a parked timer. The reply says whether there was one. */
@@ -274,12 +317,14 @@ final class DueTimers {
 
   boolean isDueSoon() {
     return !reads.isEmpty()
+        || calls.isDueBy(stopwatch.read() + SOON_MS)
         || KINDS.stream().anyMatch(it -> timers.nextMs(it) <= nowMs(it) + SOON_MS);
   }
 
   /** Timers that wait for a read or a load no longer fire. */
   void close() {
     isClosed = true;
+    calls.close();
     timers.reset();
   }
 }

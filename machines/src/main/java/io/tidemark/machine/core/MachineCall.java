@@ -35,7 +35,11 @@ public record MachineCall(Operation operation, String id, String key, Payload me
    * @throws IllegalArgumentException when it is not allowed
    */
   public static String checked(String what, String text) {
-    boolean isValid = !text.isEmpty() && text.length() <= MAX_LENGTH;
+    return checked(what, text, MAX_LENGTH);
+  }
+
+  static String checked(String what, String text, int maxLength) {
+    boolean isValid = !text.isEmpty() && text.length() <= maxLength;
     for (int i = 0; isValid && i < text.length(); ) {
       int point = text.codePointAt(i);
       // UTF-8 has no bytes for half of a surrogate pair, so two such texts would become one.
@@ -45,7 +49,7 @@ public record MachineCall(Operation operation, String id, String key, Payload me
     if (!isValid) {
       throw new IllegalArgumentException(
           "invalid %s '%.50s'; allowed: 1 to %d characters of Unicode, except for U+0000"
-              .formatted(what, text, MAX_LENGTH));
+              .formatted(what, text, maxLength));
     }
     return text;
   }

@@ -35,6 +35,7 @@ public final class MachineHost<S> implements ReplicatedState {
   final FullestMachines fullest;
   final MachineTimers timers;
   final TimerGuard guard;
+  final CallAttempts attempts;
   final IdempotencyKeys keys;
   final PendingMessages outgoing;
   final Marks marks = new Marks();
@@ -52,11 +53,12 @@ public final class MachineHost<S> implements ReplicatedState {
    * @param salt secret, so that nobody can choose IDs that collide in the index
    */
   public MachineHost(MachineLogic<S> logic, StateHost host, UUID salt) {
-    this(logic, host, salt, TimerGuard.NONE);
+    this(logic, host, salt, new CallAttempts(logic, TimerGuard.NONE, host::now));
   }
 
-  public MachineHost(MachineLogic<S> logic, StateHost host, UUID salt, TimerGuard guard) {
-    this.guard = guard;
+  public MachineHost(MachineLogic<S> logic, StateHost host, UUID salt, CallAttempts attempts) {
+    this.attempts = attempts;
+    this.guard = attempts.guard;
     this.logic = logic;
     this.host = host;
     this.problems = new MachineProblems(host);
@@ -276,7 +278,7 @@ public final class MachineHost<S> implements ReplicatedState {
         logic.name(),
         store.size(),
         store.inMemory(),
-        timers.size() - (int) parkedMessages.size(),
+        timers.size() - timers.calls.size() - (int) parkedMessages.size(),
         timers.parked(),
         steps == null ? null : steps.due.parked.oldest(),
         commands,
@@ -287,6 +289,7 @@ public final class MachineHost<S> implements ReplicatedState {
         problems.shown(),
         steps == null
             ? new MessagesStatus(outgoing.size(), parkedMessages.size(), 0, Map.of())
-            : steps.sender.status(parkedMessages.size()));
+            : steps.sender.status(parkedMessages.size()),
+        timers.calls.status(stopwatch.read()));
   }
 }

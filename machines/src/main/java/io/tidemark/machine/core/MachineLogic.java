@@ -1,7 +1,7 @@
 package io.tidemark.machine.core;
 
 import java.util.List;
-import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
@@ -90,8 +90,11 @@ public interface MachineLogic<S> {
     throw new UnreadableException("type '%s' makes no calls".formatted(name()));
   }
 
-  /** Runs the function of a call once. It may block, and the stage may never complete. */
-  default CompletionStage<Payload> attempt(OutsideCall call) {
+  /**
+   * Runs the function of a call once. It may block. The outcome is a reply or an exception; it
+   * comes on any thread, or never.
+   */
+  default void attempt(OutsideCall call, BiConsumer<Payload, Throwable> outcome) {
     throw new UnreadableException("type '%s' makes no calls".formatted(name()));
   }
 

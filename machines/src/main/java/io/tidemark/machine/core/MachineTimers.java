@@ -7,17 +7,19 @@ import io.tidemark.stream.Head;
 import io.tidemark.stream.StreamIndex;
 import java.nio.ByteBuffer;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
- * The committed timers of a partition (M13). They stay in the log, and an index has a {@link Due}
- * for each.
+ * The committed timers and calls of a partition (M13, E8). They stay in the log, and an index has a
+ * {@link Due} for each.
  *
- * <p>Invariant: each timer is either in the queue of its kind, or the leader has taken it.
+ * <p>Invariant: each timer is either in the queue of its kind or class, or the leader has taken it.
  */
 final class MachineTimers {
   /** At most, while the index grows. It includes the queues. */
@@ -27,6 +29,7 @@ final class MachineTimers {
   private static final int SEARCHED_BYTES = 4 << 10;
 
   final ShortTimers recent;
+  final PendingCalls calls = new PendingCalls();
 
   private final StreamIndex index;
   private final Stopwatch stopwatch;
@@ -35,10 +38,14 @@ final class MachineTimers {
   /** They stay empty until a leader asks them. */
   private final Map<Due.Kind, DueQueue> queues = new EnumMap<>(Due.Kind.class);
 
+  private final Map<Integer, DueQueue> callQueues = new HashMap<>();
+
   /** By offset. */
   private final Set<Long> taken = new HashSet<>();
 
   private int parked;
+  private int callsAndResults;
+  private long heldBytes;
 
   MachineTimers(Stopwatch stopwatch, MemoryAccount memory, UUID salt) {
     this.index = new StreamIndex(salt);
@@ -52,10 +59,9 @@ final class MachineTimers {
   void reset() {
     taken.clear();
     recent.clear();
+    callQueues.clear();
     for (Due.Kind kind : Due.Kind.values()) {
-      queues.put(
-          kind,
-          new DueQueue(it -> forEach(kind, it), () -> 1 + (int) (index.bytes() / SEARCHED_BYTES)));
+      queues.put(kind, newQueue(it -> !it.isCall() && it.kind() == kind));
     }
     if (parked > 0) {
       parked = 0;
@@ -67,11 +73,23 @@ final class MachineTimers {
     }
   }
 
-  private void forEach(Due.Kind kind, Consumer<Due> visitor) {
+  private DueQueue newQueue(Predicate<Due> has) {
+    return new DueQueue(it -> forEach(has, it), () -> 1 + (int) (index.bytes() / SEARCHED_BYTES));
+  }
+
+  private DueQueue queueOf(Due due) {
+    return due.isCall() ? queueOf(due.callClass()) : queues.get(due.kind());
+  }
+
+  private DueQueue queueOf(int callClass) {
+    return callQueues.computeIfAbsent(callClass, own -> newQueue(it -> it.callClass() == own));
+  }
+
+  private void forEach(Predicate<Due> has, Consumer<Due> visitor) {
     index.forEach(
         entry -> {
           Due due = Due.of(entry);
-          if (due.kind() == kind && !isTaken(due)) {
+          if (has.test(due) && !isTaken(due)) {
             visitor.accept(due);
           }
         });
@@ -83,28 +101,49 @@ final class MachineTimers {
     if (old != null) {
       dequeue(old);
       recent.remove(old.offset());
+      if (old.isCall()) {
+        calls.remove(old.offset());
+      }
+    }
+    if (CallRecords.isRecordKey(record.key())) {
+      callsAndResults += Boolean.compare(record.value() != null, old != null);
     }
     if (record.value() == null) {
       index.remove(record.key());
     } else {
       TimerRecord timer = TimerRecord.read(record.value());
-      Due due = Due.of(timer, record.offset(), record.value().remaining());
+      int bytes = record.value().remaining();
+      Due due =
+          CallRecords.isCall(timer)
+              ? Due.ofCall(timer, record.offset(), bytes, calls.add(timer, record.offset()))
+              : Due.of(timer, record.offset(), bytes);
       index.put(record.key(), new Head(due.bits(), due.offset()));
       enqueue(due);
       stopwatch.applied(timer.startedMs());
     }
-    memory.set(recent.bytes() + Math.max(index.bytes(), (long) TIMER_BYTES * size()));
+    hold(0);
     return old;
   }
 
+  /** Counts more or fewer bytes of calls that a leader has in its heap. */
+  void hold(long change) {
+    heldBytes += change;
+    long indexed = Math.max(index.bytes(), (long) TIMER_BYTES * size());
+    memory.set(heldBytes + calls.bytes() + recent.bytes() + indexed);
+  }
+
+  boolean hasRoom(long bytes) {
+    return memory.hasRoom(bytes);
+  }
+
   private void dequeue(Due due) {
-    queues.get(due.kind()).remove(due);
+    queueOf(due).remove(due);
     taken.remove(due.offset());
     parked -= Integer.signum(due.failures());
   }
 
   private void enqueue(Due due) {
-    queues.get(due.kind()).add(due);
+    queueOf(due).add(due);
     parked += Integer.signum(due.failures());
   }
 
@@ -122,9 +161,18 @@ final class MachineTimers {
   /** Takes the next timer from its queue, until it is moved or a committed record ends it. */
   Due take(Due.Kind kind) {
     Due first = queues.get(kind).first();
-    queues.get(kind).remove(first);
-    taken.add(first.offset());
+    take(first);
     return first;
+  }
+
+  void take(Due due) {
+    queueOf(due).remove(due);
+    taken.add(due.offset());
+  }
+
+  /** Null without one. */
+  Due firstCall(int callClass) {
+    return queueOf(callClass).first();
   }
 
   boolean isTaken(Due due) {
@@ -150,12 +198,16 @@ final class MachineTimers {
     if (!memory.hasRoom((long) TIMER_BYTES * more)) {
       throw new CallFailure(
           ErrorCode.MEMORY_FULL,
-          "its partition has %d timers, and %s".formatted(size(), memory.refusal()));
+          "its partition has %d timers and calls, and %s".formatted(size(), memory.refusal()));
     }
   }
 
   int size() {
     return index.size();
+  }
+
+  int callsAndResults() {
+    return callsAndResults;
   }
 
   int parked() {

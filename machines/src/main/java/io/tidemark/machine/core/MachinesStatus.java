@@ -26,4 +26,5 @@ public record MachinesStatus(
     long divergences,
     int unavailable,
     Map<String, String> problems,
-    MessagesStatus messages) {}
+    MessagesStatus messages,
+    CallsStatus calls) {}

@@ -88,6 +88,9 @@ final class Steps<S> {
       requireRoom();
       sender.requireRoom(messages.size());
     }
+    if (isOfClient && !changes.isEmpty() && changes.stream().anyMatch(due::addsCall)) {
+      requireRoom();
+    }
     if (isOfClient && tip.offset() < 0 && !outcome.events().isEmpty() && !outcome.isEmpty()) {
       store.requireRoom();
     }
@@ -129,7 +132,8 @@ final class Steps<S> {
   }
 
   private void requireRoom() {
-    long pending = sender.size() + machines.parkedMessages.size();
+    long pending =
+        sender.size() + machines.parkedMessages.size() + machines.timers.callsAndResults();
     if (pending >= MAX_PENDING) {
       throw new CallFailure(
           ErrorCode.OVERLOADED,
@@ -174,6 +178,9 @@ final class Steps<S> {
             "the key '%.50s' of a timer must not begin with '%s'".formatted(timer.key(), RESERVED));
       }
       changes.add(new TimerRecord(tip.id(), timer, machines.stopwatch.read()));
+    }
+    for (int i = 0; i < decision.calls().size(); i++) {
+      changes.add(CallRecords.of(tip.id(), decision.calls().get(i), machines.stopwatch.read()));
     }
     boolean isEmpty = !states.isEmpty() && store.empty.mayDelete(after.state(), context.version());
     ByteBuffer reply = MachineReply.of(decision.reply().apply(after.state()));

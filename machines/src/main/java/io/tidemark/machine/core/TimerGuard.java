@@ -1,9 +1,23 @@
 package io.tidemark.machine.core;
 
+import io.tidemark.common.ErrorCode;
+
 /** Protects a node from a timer whose command ends the JVM. A name is {@code TYPE/MACHINE/KEY}. */
 public interface TimerGuard {
   String SETTING = "tidemark.held-timers";
   TimerGuard NONE = new TimerGuard() {};
+
+  static String nameOf(String type, String id, String key) {
+    return type + "/" + id + "/" + key;
+  }
+
+  /** Throws if the operator holds the timer. */
+  default void requireAllowed(String name) {
+    if (holds(name)) {
+      throw new CallFailure(
+          ErrorCode.HANDLER_FAILED, "its leader's setting " + SETTING + " holds it");
+    }
+  }
 
   /** Returns whether the operator has forbidden this timer to run. */
   default boolean holds(String name) {

@@ -33,6 +33,14 @@ final class TimerReads {
       this.due = due;
       this.failsAt = failsAt;
     }
+
+    TimerRecord timerOrFail() {
+      if (timer == null) {
+        throw new CallFailure(
+            error, "its record at offset %d cannot be read: %s".formatted(due.offset(), error));
+      }
+      return timer;
+    }
   }
 
   private final StateHost host;

@@ -1,6 +1,5 @@
 package io.tidemark.machine.core;
 
-import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.standby.StateHost;
 import io.tidemark.standby.StateLog;
@@ -17,6 +16,11 @@ final class WorkRunner<S> implements DueTimers.Runner, MessageReceiver.Runner {
     this.steps = steps;
     this.log = log;
     this.parked = machines.parkedMessages;
+  }
+
+  @Override
+  public CallAttempts attempts() {
+    return machines.attempts;
   }
 
   @Override
@@ -97,10 +101,7 @@ final class WorkRunner<S> implements DueTimers.Runner, MessageReceiver.Runner {
 
   private void run(String id, String key, Payload command, TimerRecord fired, Received message) {
     String name = nameOf(id, key);
-    if (machines.guard.holds(name)) {
-      throw new CallFailure(
-          ErrorCode.HANDLER_FAILED, "its leader's setting " + TimerGuard.SETTING + " holds it");
-    }
+    machines.guard.requireAllowed(name);
     try {
       machines.guard.run(name, () -> steps.run(steps.newest(id), command, fired, message, null));
     } catch (CallFailure e) {
@@ -113,6 +114,6 @@ final class WorkRunner<S> implements DueTimers.Runner, MessageReceiver.Runner {
 
   private String nameOf(String id, String key) {
     String shown = ParkedMessages.isKey(key) ? ParkedMessages.NAME : key;
-    return machines.logic.name() + "/" + id + "/" + shown;
+    return TimerGuard.nameOf(machines.logic.name(), id, shown);
   }
 }

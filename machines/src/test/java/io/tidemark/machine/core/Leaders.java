@@ -5,6 +5,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.coordinator.CoordinatorRuntimeEffect;
 import io.tidemark.log.compaction.KeepFrom;
+import io.tidemark.machine.Calls;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.internal.MachineTypes;
 import io.tidemark.machine.internal.PayloadCodec;
@@ -13,6 +14,7 @@ import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.Origin;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.ProduceRequest;
@@ -51,13 +53,15 @@ final class Leaders {
   private MetadataImage image = MetadataImage.EMPTY;
   private long nowMs;
   boolean isCut;
+  Calls calls = Calls.none();
 
   /** Returns its first partition. */
   Partition start(MachineType<?, ?> type, int count) {
     UUID topic = new UUID(1, image.nextOffset());
     change(new MetadataRecord.TopicCreated(type.topic(), topic, Map.of()));
     for (int i = count - 1; i >= 0; i--) {
-      Partition it = new Partition(new PartitionId(topic, i), MachineTypes.logicOf(type, codec));
+      Partition it =
+          new Partition(new PartitionId(topic, i), MachineTypes.logicOf(type, calls, codec));
       partitions.put(it.id, it);
       it.restart();
     }
@@ -68,6 +72,10 @@ final class Leaders {
   void remove(Partition any) {
     partitions.keySet().removeIf(it -> it.topicId().equals(any.id.topicId()));
     change(new MetadataRecord.TopicDeleted(any.id.topicId()));
+  }
+
+  void setRehearsal(boolean isOn) {
+    change(new MetadataRecord.OriginChanged(Origin.NONE.with(Origin.NONE.order(), isOn)));
   }
 
   private void change(MetadataRecord record) {
@@ -114,7 +122,7 @@ final class Leaders {
     }
 
     void update(MachineType<?, ?> type) {
-      logic = MachineTypes.logicOf(type, codec);
+      logic = MachineTypes.logicOf(type, calls, codec);
       restart();
     }
 
@@ -198,6 +206,8 @@ final class Leaders {
       for (var effect : input.apply(own.at(nowMs * 1_000_000, AgreedTime.exactly(nowMs)))) {
         if (effect instanceof CoordinatorRuntimeEffect.Send it) {
           steps.add(() -> serve(it.request(), answerTo(own, it.requestId())));
+        } else if (effect instanceof CoordinatorRuntimeEffect.Launch it) {
+          it.work().accept(answerTo(own, it.requestId()));
         } else if (effect instanceof CoordinatorRuntimeEffect.Fault it) {
           throw it.cause();
         }

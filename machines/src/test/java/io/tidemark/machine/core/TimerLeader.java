@@ -138,6 +138,11 @@ final class TimerLeader implements DueTimers.Runner {
   }
 
   @Override
+  public CallAttempts attempts() {
+    return new CallAttempts(null, TimerGuard.NONE, host::now);
+  }
+
+  @Override
   public boolean mayFire() {
     return true;
   }

@@ -79,7 +79,7 @@ final class Diagnosis {
     } else if (view.image().backups().holdsWork()) {
       found.add(
           Kind.RESTORE_UNFINISHED.of(
-              "Timers, jobs, outboxes, projections, elections, retention and compaction wait, because the restore is a rehearsal."));
+              "Timers, calls, jobs, outboxes, projections, elections, retention and compaction wait, because the restore is a rehearsal."));
     } else if (!view.image().backups().topics().isEmpty()) {
       found.add(
           Kind.RESTORE_UNFINISHED.of(

@@ -10,6 +10,7 @@ import io.tidemark.common.BackupStatus;
 import io.tidemark.common.GroupState;
 import io.tidemark.common.PartitionState;
 import io.tidemark.log.Voter;
+import io.tidemark.machine.core.CallsStatus;
 import io.tidemark.machine.core.MachinesStatus;
 import io.tidemark.machine.core.MessagesStatus;
 import io.tidemark.machine.core.Parked;
@@ -289,7 +290,8 @@ class StatusTest {
             divergences,
             unavailable,
             Map.of("hamlet", "no handler"),
-            MessagesStatus.NONE);
+            MessagesStatus.NONE,
+            CallsStatus.NONE);
     reportsShows(id, List.of(new MachineReplica(SHOWS, leads, unavailable == 0, silentMs, state)));
   }
 

@@ -208,6 +208,8 @@ public final class CoordinatorRuntimeActor
           .accept(
               limit.partition(),
               new ReplicaInput.LimitCompaction(limit.offset(), limit.noLagBytes()));
+    } else if (effect instanceof CoordinatorRuntimeEffect.Launch launch) {
+      launch.work().accept(answerTo(launch.requestId()));
     } else if (effect instanceof CoordinatorRuntimeEffect.Yield next) {
       answerTo(next.requestId()).accept(next.answer());
     } else if (effect instanceof CoordinatorRuntimeEffect.Offload offload) {

@@ -141,6 +141,8 @@ final class ModelNode {
   private void perform(Standby own, CoordinatorRuntimeEffect effect) {
     if (effect instanceof CoordinatorRuntimeEffect.Send send) {
       send(send, answerTo(own, send.requestId()));
+    } else if (effect instanceof CoordinatorRuntimeEffect.Launch launch) {
+      launch.work().accept(answerTo(own, launch.requestId()));
     } else if (effect instanceof CoordinatorRuntimeEffect.Yield next) {
       answerTo(own, next.requestId()).accept(next.answer());
     } else if (effect instanceof CoordinatorRuntimeEffect.Offload offload) {

@@ -1,0 +1,200 @@
+package io.tidemark.machine.core;
+
+import io.tidemark.machine.core.TimerReads.Read;
+import io.tidemark.standby.StateHost;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Starts the attempts of a leader's committed calls, and hands their outcomes to {@link DueTimers}
+ * (E8 to E11). It lives for one epoch. Each class has its own queue, and only the calls that could
+ * run now are in the heap.
+ *
+ * <p>Invariant: an outcome counts only while its call's record is the last appended one of its key.
+ */
+final class DueCalls {
+  /** A class may hold this much even in a full memory, because calls must end to free it. */
+  private static final int ASSURED_BYTES = 128 << 10;
+
+  private static final int FLIGHT_BYTES = 600;
+
+  /** The calls of one class that wait for their records, their attempts or their results' turns. */
+  private static final class Window {
+    /** The first readable call tells the real one. */
+    private int limit = 1;
+
+    private int calls;
+    private long bytes;
+  }
+
+  private static final class Flight {
+    private final Due due;
+
+    /** Null while the record is read. */
+    private CallAttempts.Attempt attempt;
+
+    private boolean isAnswered;
+
+    Flight(Due due) {
+      this.due = due;
+    }
+  }
+
+  private final StateHost host;
+  private final DueTimers owner;
+  private final MachineTimers timers;
+  private final CallAttempts attempts;
+  private final TimerReads reads;
+  private final List<Window> windows = new ArrayList<>();
+
+  /** By offset. */
+  private final Map<Long, Flight> flights = new HashMap<>();
+
+  private int lastClass;
+  private boolean isClosed;
+
+  DueCalls(StateHost host, DueTimers owner, MachineTimers timers, CallAttempts attempts) {
+    this.host = host;
+    this.owner = owner;
+    this.timers = timers;
+    this.attempts = attempts;
+    this.reads = new TimerReads(host, it -> owner.fireDue());
+  }
+
+  void startDue(long nowMs) {
+    readDue(nowMs);
+    for (Read read = reads.first(); read != null; read = reads.first()) {
+      reads.removeFirst();
+      attempt(read);
+      readDue(nowMs);
+    }
+  }
+
+  /** The classes take turns. */
+  private void readDue(long nowMs) {
+    int classes = timers.calls.classes();
+    for (int idle = 0; idle < classes && reads.hasRoom(); ) {
+      lastClass = lastClass % classes + 1;
+      Due due = next(lastClass, nowMs);
+      idle = due == null ? idle + 1 : 0;
+      if (due != null) {
+        take(due);
+        reads.start(due, timers.recent.remove(due.offset()));
+      }
+    }
+  }
+
+  private void take(Due due) {
+    timers.take(due);
+    flights.put(due.offset(), new Flight(due));
+    count(due, 1);
+  }
+
+  /** Null unless a call of the class may start by that time. */
+  private Due next(int callClass, long byMs) {
+    Window window = windowOf(callClass);
+    boolean hasRoom =
+        window.calls < window.limit
+            && (window.bytes < ASSURED_BYTES || timers.hasRoom(window.bytes));
+    Due first = hasRoom ? timers.firstCall(callClass) : null;
+    return first != null && first.atMs() <= byMs ? first : null;
+  }
+
+  private Window windowOf(int callClass) {
+    while (windows.size() < callClass) {
+      windows.add(new Window());
+    }
+    return windows.get(callClass - 1);
+  }
+
+  private void count(Due due, int change) {
+    long bytes = change * ((long) FLIGHT_BYTES + due.bytes());
+    windowOf(due.callClass()).calls += change;
+    windowOf(due.callClass()).bytes += bytes;
+    timers.hold(bytes);
+  }
+
+  private void attempt(Read read) {
+    Flight flight = flights.get(read.due.offset());
+    if (flight == null
+        || flight.isAnswered
+        || !flight.due.equals(read.due)
+        || !owner.isCurrent(read)) {
+      return;
+    }
+    try {
+      flight.attempt = attempts.prepare(read.timerOrFail());
+      host.launch(
+          inbox ->
+              flight.attempt.start(
+                  (reply, failure) -> inbox.accept(() -> ended(flight, read, reply, failure))));
+      windowOf(read.due.callClass()).limit = flight.attempt.limit();
+    } catch (CallFailure e) {
+      failed(flight, read, e);
+    }
+  }
+
+  private void ended(Flight flight, Read read, Payload reply, CallFailure failure) {
+    if (failure != null) {
+      failed(flight, read, failure);
+    } else if (!isClosed) {
+      answered(read, reply);
+    }
+    owner.fireDue();
+  }
+
+  private void failed(Flight flight, Read read, CallFailure failure) {
+    if (!flight.isAnswered && flight.equals(flights.get(read.due.offset()))) {
+      remove(read.due);
+      owner.park(read, failure);
+    }
+  }
+
+  /** The reply of an attempt that has timed out counts, too. Otherwise a slow call never ends. */
+  private void answered(Read read, Payload reply) {
+    Due due = timers.find(read.timer.key());
+    if (due == null || due.offset() != read.due.offset()) {
+      return;
+    }
+    if (!timers.isTaken(due)) {
+      take(due);
+    }
+    Flight flight = flights.get(due.offset());
+    if (flight != null && !flight.isAnswered) {
+      flight.isAnswered = true;
+      owner.answered(due, read.timer, reply);
+    }
+  }
+
+  /** Makes room for the next call of its class. */
+  void remove(Due due) {
+    Flight flight = flights.remove(due.offset());
+    if (flight != null) {
+      count(due, -1);
+      if (flight.attempt != null) {
+        flight.attempt.withdraw();
+      }
+    }
+  }
+
+  void timePassed() {
+    reads.timePassed();
+    attempts.timePassed();
+  }
+
+  boolean isDueBy(long ms) {
+    for (int callClass = 1; callClass <= timers.calls.classes(); callClass++) {
+      if (next(callClass, ms) != null) {
+        return true;
+      }
+    }
+    return !reads.isEmpty();
+  }
+
+  void close() {
+    isClosed = true;
+    List.copyOf(flights.values()).forEach(it -> remove(it.due));
+  }
+}

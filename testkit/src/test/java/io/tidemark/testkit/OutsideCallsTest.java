@@ -1,0 +1,92 @@
+package io.tidemark.testkit;
+
+import static io.tidemark.testkit.TestNodes.await;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.machine.Call;
+import io.tidemark.machine.Calls;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineSet;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Machines;
+import io.tidemark.machine.Query;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Calls on real nodes and threads. */
+@Tag("long")
+class OutsideCallsTest {
+  @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.threeNodes();
+
+  record Place() implements Command<Long, Long> {}
+
+  record Get() implements Query<Long, Long> {}
+
+  record Charge() implements Call<Long> {}
+
+  record Mail() implements Call<Long> {}
+
+  record Added(long n) {}
+
+  private static final int LIMIT = 2;
+  private static final List<String> IDS = IntStream.range(0, 60).mapToObj(it -> "o" + it).toList();
+  private static final MachineType<Added, Long> ORDER =
+      MachineType.<Added, Long>of("order", 0L)
+          .withPartitions(6)
+          .onCommand(
+              Place.class,
+              (sum, it, e) ->
+                  e.none()
+                      .call("card", new Charge())
+                      .call("mail", new Mail())
+                      .thenReply(now -> now))
+          .onResult(Charge.class, (sum, it, n, e) -> e.persist(new Added(n)))
+          .onResult(Mail.class, (sum, it, n, e) -> e.persist(new Added(n)))
+          .onQuery(Get.class, (sum, get) -> sum)
+          .onEvent(Added.class, (sum, added) -> sum + added.n());
+
+  private final CompletableFuture<Long> bank = new CompletableFuture<>();
+  private final List<Integer> chargingNodes = new CopyOnWriteArrayList<>();
+
+  private MachineSet<Long> start(int node) {
+    Calls calls =
+        Calls.on(Charge.class, LIMIT, it -> completedFuture(charge(node)))
+            .on(Mail.class, it -> completedFuture(1L));
+    return Machines.get(TIDEMARK.node(node)).init(ORDER, calls);
+  }
+
+  private long charge(int node) {
+    chargingNodes.add(node);
+    return bank.join();
+  }
+
+  private static void awaitAll(MachineSet<Long> orders, long sum) {
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(
+            () -> IDS.forEach(id -> assertEquals(sum, await(orders.refFor(id).ask(new Get())))));
+  }
+
+  @Test
+  void a_blocking_function_keeps_its_nodes_limit_and_each_result_counts_once_after_a_kill() {
+    List<MachineSet<Long>> nodes = List.of(start(1), start(2), start(3));
+    IDS.forEach(id -> await(nodes.get(0).refFor(id).ask(new Place())));
+    awaitAll(nodes.get(0), 1);
+    Awaitility.await()
+        .until(() -> chargingNodes.size() == LIMIT * chargingNodes.stream().distinct().count());
+
+    int killed = chargingNodes.get(0);
+    TIDEMARK.kill(killed);
+    bank.complete(100L);
+
+    awaitAll(nodes.get(killed % 3), 101);
+  }
+}
