@@ -10,13 +10,21 @@ final class ConcurrencyLimit {
   private static final int FIRST = 64;
   private static final int MAX = 8_192;
   private static final long INTERVAL = 100_000_000;
-  private static final long ALLOWED_WAIT = 150_000_000;
+  private static final long MIN_WAIT = 150_000_000;
+  private static final long MAX_WAIT = 350_000_000;
 
   private int limit = FIRST;
 
   /** The mean latency without a queue; 0 until it is known. */
   private long base;
 
+  /**
+   * A sixth of the calls' time-out. Load also adds latency that is no queue, such as larger
+   * commits. With too little room for that, the limit would sink until the entities are idle.
+   */
+  private long allowedWait = MIN_WAIT;
+
+  private long shortestTimeout = Long.MAX_VALUE;
   private long beganAt;
   private long answers;
   private long latencies;
@@ -26,8 +34,12 @@ final class ConcurrencyLimit {
     return limit;
   }
 
+  long baseLatency() {
+    return base;
+  }
+
   long targetLatency() {
-    return base + base / 2 + ALLOWED_WAIT;
+    return base + base / 2 + allowedWait;
   }
 
   /** No answer comes in time, so the mailboxes must drain. */
@@ -39,8 +51,9 @@ final class ConcurrencyLimit {
   /**
    * @param inFlight when the call was sent. With a later count, the limit would oscillate
    */
-  void answered(long latency, int inFlight, long now) {
+  void answered(long latency, long timeout, int inFlight, long now) {
     beganAt = answers++ == 0 ? now : beganAt;
+    shortestTimeout = Math.min(shortestTimeout, timeout);
     latencies += latency;
     inFlights += inFlight;
     if (now - beganAt < INTERVAL) {
@@ -50,12 +63,14 @@ final class ConcurrencyLimit {
     double meanInFlight = (double) inFlights / answers;
     // With so few calls, a higher latency is no queue: the entities or their disks are slower.
     base = base == 0 || meanInFlight <= MIN ? mean : Math.min(base, mean);
+    allowedWait = Math.max(MIN_WAIT, Math.min(MAX_WAIT, shortestTimeout / 6));
     double factor = Math.min(2, (double) targetLatency() / mean);
     limit = Math.max(factor < 1 ? MIN : limit, Math.min(MAX, (int) (meanInFlight * factor)));
     endInterval();
   }
 
   private void endInterval() {
+    shortestTimeout = Long.MAX_VALUE;
     answers = 0;
     latencies = 0;
     inFlights = 0;

@@ -86,9 +86,9 @@ final class EntityQueue {
 
   void ended(Call call, long now) {
     if (now < call.deadline) {
-      places.answered(now - call.startedAt, call.inFlight, now);
+      places.answered(now - call.startedAt, call.timeout, call.inFlight, now);
       // Only the wait in this queue counts, because some commands are slow by nature.
-      admission.answered(call.startedAt - call.deadline + call.timeout, now - call.startedAt, now);
+      admission.answered(call.startedAt - call.deadline + call.timeout, places.baseLatency(), now);
       newestAnswered = Math.max(newestAnswered, call.startedAt);
       // A call that has timed out keeps its place, because it may still be in a mailbox.
       placed.remove(call);

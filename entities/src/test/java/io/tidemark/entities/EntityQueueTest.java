@@ -7,8 +7,10 @@ import io.tidemark.common.ErrorCode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,6 +29,11 @@ class EntityQueueTest {
   private int handlerMs = 1;
   private int inTime;
 
+  /** The way to the entities, which is no queue. */
+  private int delayMs;
+
+  private final Map<EntityQueue.Call, Long> arrivals = new HashMap<>();
+
   private void call(String id, int timeoutMs) {
     made++;
     queue.add(
@@ -36,6 +43,7 @@ class EntityQueueTest {
             open.add(this);
             if (!id.startsWith("down")) {
               mailboxes.add(this);
+              arrivals.put(this, now + delayMs * MS);
             }
           }
 
@@ -53,7 +61,8 @@ class EntityQueueTest {
         call.run();
       }
       now += MS;
-      EntityQueue.Call next = now / MS % handlerMs == 0 ? mailboxes.poll() : null;
+      boolean hasArrived = arrivals.getOrDefault(mailboxes.peek(), now) <= now;
+      EntityQueue.Call next = hasArrived && now / MS % handlerMs == 0 ? mailboxes.poll() : null;
       if (open.remove(next)) {
         inTime += now < next.deadline ? 1 : 0;
         queue.ended(next, now);
@@ -93,6 +102,16 @@ class EntityQueueTest {
     run(4_000, 1, () -> call("e" + made, 2_000));
 
     assertTrue(inTime >= 160, inTime + " of 200 answers were in time");
+  }
+
+  @Test
+  void the_entities_stay_busy_when_load_makes_each_answer_slower() {
+    run(1_000, 1, () -> call("e" + made, 2_000));
+    delayMs = 180;
+    inTime = 0;
+    run(10_000, 2, () -> call("e" + made, 2_000));
+
+    assertTrue(inTime >= 8_500, inTime + " of 10000 answers were in time");
   }
 
   @Test
