@@ -14,38 +14,44 @@ import io.tidemark.client.OwnedPartition;
 import io.tidemark.client.PartitionOffset;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.Transactional;
+import io.tidemark.client.internal.Failures;
 import io.tidemark.cluster.internal.Node;
-import io.tidemark.cluster.journal.Journal;
 import io.tidemark.cluster.journal.JournalCommand.Hold;
-import io.tidemark.cluster.journal.LogPosition;
-import io.tidemark.cluster.journal.Scan;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
+import io.tidemark.dispatch.ApplicationDispatcher;
 import io.tidemark.entities.journal.Stores;
 import io.tidemark.entities.query.EventHandling;
 import io.tidemark.entities.query.Holds;
-import io.tidemark.entities.query.JournalSources;
+import io.tidemark.entities.query.JournalOutboxLog;
+import io.tidemark.entities.query.MachineOutboxLog;
 import io.tidemark.entities.query.MessageCheck;
+import io.tidemark.entities.query.OutboxLog;
 import io.tidemark.entities.query.Restarts;
-import io.tidemark.entities.query.SharedReader;
-import io.tidemark.protocol.GroupRequests;
+import io.tidemark.machine.MachineSet;
+import io.tidemark.machine.internal.StartedType;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.supervision.Supervisor;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * Turns the events of entities into messages in topics. Readers with {@code read_committed} get the
- * messages of each stored event exactly once, and none for an event that was not stored.
+ * Turns the events of entities or of machines into messages in topics. Readers with {@code
+ * read_committed} get the messages of each stored event exactly once, and none for an event that
+ * was not stored.
  *
- * <p>The journal is a topic, so the outbox is a transactional stream over it. The nodes share its
- * partitions in the consumer group {@code tidemark-outbox-NAME}, whose offsets never expire. The
- * cleaner removes no event that an outbox has not read, even while it is stopped.
+ * <p>The events are in a topic, so the outbox is a transactional stream over it. The nodes share
+ * its partitions in the consumer group {@code tidemark-outbox-NAME}, whose offsets never expire.
+ * For machines, {@code @} and their topic follow the name. The cleaner removes no event that an
+ * outbox has not read, even while it is stopped.
  */
 public final class Outbox {
   private static final int MAX_RECORDS_IN_TRANSACTION = 10_000;
@@ -55,16 +61,18 @@ public final class Outbox {
 
   private static final Duration REMOVE_PAUSE = Duration.ofMillis(250);
 
-  private final Stores stores;
-  private final Holds holds;
-  private final EventHandling<?, List<ProducerRecord<ByteBuffer, ByteBuffer>>> handling;
+  private final OutboxLog log;
+  private final Function<OwnedPartition, Source<OutboxLog.Read, NotUsed>> reader;
+  private final BiFunction<String, Long, CompletionStage<Done>> skips;
   private final SharedKillSwitch running = KillSwitches.shared("outbox");
 
   private Outbox(
-      Holds holds, EventHandling<?, List<ProducerRecord<ByteBuffer, ByteBuffer>>> handling) {
-    this.stores = holds.stores();
-    this.holds = holds;
-    this.handling = handling;
+      OutboxLog log,
+      Function<OwnedPartition, Source<OutboxLog.Read, NotUsed>> reader,
+      BiFunction<String, Long, CompletionStage<Done>> skips) {
+    this.log = log;
+    this.reader = reader;
+    this.skips = skips;
   }
 
   /**
@@ -102,31 +110,63 @@ public final class Outbox {
       String entityType,
       ProducerSettings<K, V> producer,
       Function<EventEnvelope<E>, List<ProducerRecord<K, V>>> messages) {
-    Holds holds = holdsOf(system, block, name);
-    Function<EventEnvelope<E>, CompletionStage<List<ProducerRecord<ByteBuffer, ByteBuffer>>>>
-        convert =
-            event -> {
-              var all = messages.apply(event).stream().map(producer::serialize).toList();
-              all.forEach(it -> MessageCheck.require(it, Node.of(system).broker().image()));
-              return CompletableFuture.completedFuture(all);
-            };
-    Outbox outbox =
-        new Outbox(
-            holds,
-            new EventHandling<>(
-                holds.stores(), "outbox/" + name, entityType, !block.endsWith(".query"), convert));
-    Restarts.forEver(
-            "Outbox " + Restarts.uniqueName(holds.stores(), name),
-            () -> outbox.run(producer.forBytes()))
-        .via(outbox.running.flow())
-        .run(system)
+    JournalOutboxLog log = logOf(system, block, name);
+    var handling =
+        new EventHandling<E, List<ProducerRecord<ByteBuffer, ByteBuffer>>>(
+            log.stores(),
+            "outbox/" + name,
+            entityType,
+            !block.endsWith(".query"),
+            it -> CompletableFuture.completedFuture(checked(messages.apply(it), producer, system)));
+    return new Outbox(log, it -> log.read(it, handling), handling::skip).keepRunning(producer);
+  }
+
+  /**
+   * Publishes the events of a type of machine, in their order for each machine. Call it on each
+   * node, right after {@code Machines.init}. A new name starts at the first event that the log
+   * still has. From then on, no snapshot or deletion removes an event before it is published. A
+   * failing event holds up only its partition, and the cluster's status names it.
+   *
+   * @param name 1 to 100 letters, digits, '.', '_' and '-'; each type has names of its own
+   * @param messages gets a machine's ID and one event. It may be called again for the same event
+   * @param <E> type of all events of these machines
+   * @param <K> type of the messages' keys
+   * @param <V> type of the messages' values
+   * @throws IllegalArgumentException for an invalid name, or a set from {@code Machines.connect}
+   */
+  @SuppressWarnings("unchecked") // An event of another class fails like any other bad event.
+  public static <E, K, V> Outbox start(
+      MachineSet<?> machines,
+      String name,
+      ProducerSettings<K, V> producer,
+      BiFunction<String, E, List<ProducerRecord<K, V>>> messages) {
+    MachineOutboxLog log = new MachineOutboxLog(StartedType.of(machines), name);
+    // A snapshot may replace events at once, so the holds precede this node's next commands.
+    // The stream repeats them, and reports a failure.
+    new Holds(log).holdAll(0);
+    BiFunction<String, Object, List<ProducerRecord<ByteBuffer, ByteBuffer>>> convert =
+        (id, event) -> checked(messages.apply(id, (E) event), producer, log.system());
+    return new Outbox(log, it -> log.read(it, convert), log::skip).keepRunning(producer);
+  }
+
+  private static <K, V> List<ProducerRecord<ByteBuffer, ByteBuffer>> checked(
+      List<ProducerRecord<K, V>> messages, ProducerSettings<K, V> producer, ActorSystem<?> system) {
+    var all = messages.stream().map(producer::serialize).toList();
+    all.forEach(it -> MessageCheck.require(it, Node.of(system).broker().image()));
+    return all;
+  }
+
+  private Outbox keepRunning(ProducerSettings<?, ?> producer) {
+    Restarts.forEver("Outbox " + log.name(), () -> run(producer.forBytes()))
+        .via(running.flow())
+        .run(log.system())
         .exceptionally(
             failure -> {
               // Only the failure of the stream's own actor gets past the restarts.
-              Supervisor.get(system).failed("outbox " + name, failure);
+              Supervisor.get(log.system()).failed("outbox " + log.name(), failure);
               return Done.getInstance();
             });
-    return outbox;
+    return this;
   }
 
   /** Stops this node's part. The other nodes take it over. */
@@ -136,10 +176,14 @@ public final class Outbox {
 
   /**
    * Lets it pass the event at which it fails, within 5 s. Works on any node. The stage fails with a
-   * {@link JournalException} if it does not fail at this event.
+   * {@link JournalException}, or for machines a {@code MachineException}, if it does not fail at
+   * this event.
+   *
+   * @param id the persistence ID, or the machine's ID
+   * @param sequenceNr the event's number, as the cluster's status shows it
    */
-  public CompletionStage<Done> skip(String persistenceId, long sequenceNr) {
-    return handling.skip(persistenceId, sequenceNr);
+  public CompletionStage<Done> skip(String id, long sequenceNr) {
+    return skips.apply(id, sequenceNr);
   }
 
   /**
@@ -153,33 +197,34 @@ public final class Outbox {
 
   /** The same for a further journal; see {@link ReplicatedJournal#get(ActorSystem, String)}. */
   public static CompletionStage<Done> remove(ActorSystem<?> system, String block, String name) {
-    Holds holds = holdsOf(system, block, name);
-    return holds
-        .stores()
-        .pool()
-        .deliver(
-            deleteGroup(holds, REMOVE_ATTEMPTS)
-                .thenCompose(deleted -> holds.holdAll(Hold.RELEASE)));
+    return remove(logOf(system, block, name));
   }
 
-  private static CompletionStage<Done> deleteGroup(Holds holds, int attempts) {
-    return holds
-        .stores()
-        .call(
-            it ->
-                it.client()
-                    .admin()
-                    .deleteGroup(holds.group())
-                    .thenApply(deleted -> Done.getInstance()))
+  /** The same for an outbox of machines. Until then, their topic is not compacted any further. */
+  public static CompletionStage<Done> remove(MachineSet<?> machines, String name) {
+    return remove(new MachineOutboxLog(StartedType.of(machines), name));
+  }
+
+  private static CompletionStage<Done> remove(OutboxLog log) {
+    return ApplicationDispatcher.pool(log.system())
+        .deliver(
+            deleteGroup(log, REMOVE_ATTEMPTS)
+                .thenCompose(deleted -> new Holds(log).holdAll(Hold.RELEASE)));
+  }
+
+  private static CompletionStage<Done> deleteGroup(OutboxLog log, int attempts) {
+    return log.client()
+        .thenCompose(it -> it.admin().deleteGroup(log.group()))
+        .thenApply(deleted -> Done.getInstance())
         .exceptionallyCompose(
             failure -> {
               ErrorCode error =
-                  failure instanceof GroupException it
+                  Failures.cause(failure) instanceof GroupException it
                       ? it.error()
                       : ErrorCode.UNKNOWN_SERVER_ERROR;
               if (error == ErrorCode.NON_EMPTY_GROUP && attempts > 1) {
                 return Patterns.after(
-                    REMOVE_PAUSE, holds.stores().system(), () -> deleteGroup(holds, attempts - 1));
+                    REMOVE_PAUSE, log.system(), () -> deleteGroup(log, attempts - 1));
               }
               return error == ErrorCode.GROUP_ID_NOT_FOUND
                   ? CompletableFuture.completedFuture(Done.getInstance())
@@ -187,62 +232,46 @@ public final class Outbox {
             });
   }
 
-  private static Holds holdsOf(ActorSystem<?> system, String block, String name) {
+  private static JournalOutboxLog logOf(ActorSystem<?> system, String block, String name) {
     Stores stores = ReplicatedJournal.get(system, block).stores();
-    return new Holds(stores, GroupRequests.OUTBOX_PREFIX + Restarts.uniqueName(stores, name));
+    return new JournalOutboxLog(stores, Restarts.uniqueName(stores, name));
   }
 
   private Source<Long, NotUsed> run(ProducerSettings<ByteBuffer, ByteBuffer> producer) {
-    return new JournalSources(stores)
-        .later(
-            it ->
-                holds
-                    .holdAll(0)
-                    .thenCompose(held -> Node.of(stores.system()).whenReleased())
-                    .thenApply(held -> holds.follow(publish(it, producer))));
+    Holds holds = new Holds(log);
+    return Source.completionStage(
+            holds
+                .holdAll(0)
+                .thenCompose(held -> Node.of(log.system()).whenReleased())
+                .thenCompose(released -> log.client()))
+        .mapError(CompletionException.class, Failures::cause)
+        .flatMapConcat(client -> holds.follow(publish(client, producer)));
   }
 
   private Source<PartitionOffset, NotUsed> publish(
-      Stores.Started started, ProducerSettings<ByteBuffer, ByteBuffer> producer) {
+      TidemarkClient client, ProducerSettings<ByteBuffer, ByteBuffer> producer) {
     var consumer =
-        ConsumerSettings.create(
-                started.client(), Deserializer.byteBuffer(), Deserializer.byteBuffer())
-            .withGroupId(holds.group());
-    return Transactional.partitions(consumer, stores.journal().topic())
-        .flatMapMerge(2 * Journal.MAX_PARTITIONS, this::messagesOf)
+        ConsumerSettings.create(client, Deserializer.byteBuffer(), Deserializer.byteBuffer())
+            .withGroupId(log.group());
+    return Transactional.partitions(consumer, log.topic())
+        .flatMapMerge(2 * log.partitions(), this::messagesOf)
         .via(
             Transactional.flow(
                 producer.withParallelism(MAX_RECORDS_IN_TRANSACTION),
-                holds.group() + "-" + started.streams().node()))
+                log.group() + "-" + Node.of(log.system()).brokerId()))
         .map(Transactional.Envelope::partitionOffset)
         .mapMaterializedValue(control -> NotUsed.getInstance());
   }
 
   private Source<Transactional.Envelope<ByteBuffer, ByteBuffer>, NotUsed> messagesOf(
       OwnedPartition owned) {
-    return Source.completionStage(startOf(owned))
-        .flatMapConcat(start -> handling.partition(owned.partition().partition(), start))
+    return reader
+        .apply(owned)
         .via(owned.whileOwned())
         .mapConcat(
-            it -> {
-              var messages = it.results().stream().flatMap(List::stream).toList();
-              return owned.readUpTo(it.after().offset(), it.after().epoch()).stream()
-                  .map(offset -> new Transactional.Envelope<>(messages, offset))
-                  .toList();
-            });
-  }
-
-  /**
-   * If the journal has lost published events, the outbox continues where the histories part. If the
-   * group has lost offsets, the messages below the hold are out already.
-   */
-  private CompletionStage<LogPosition> startOf(OwnedPartition owned) {
-    int partition = owned.partition().partition();
-    return SharedReader.of(stores)
-        .scan(partition, Scan.check(new LogPosition(0, owned.startOffset(), owned.startEpoch())))
-        .thenCombine(
-            holds.hold(partition, 0),
-            (page, held) ->
-                held > page.next().offset() ? new LogPosition(0, held, -1) : page.next());
+            it ->
+                owned.readUpTo(it.offset(), it.epoch()).stream()
+                    .map(offset -> new Transactional.Envelope<>(it.messages(), offset))
+                    .toList());
   }
 }

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** The handlers of a type by their classes, and the migrations of its classes. Immutable. */
@@ -15,36 +16,46 @@ record Handlers<E, S>(
     Map<Class<?>, BiFunction<S, Object, ?>> queries,
     Map<Class<?>, BiFunction<S, Object, S>> events,
     Map<Class<?>, ResultHandler<E, S, Object, Object>> results,
+    Map<String, Predicate<? super S>> lists,
     Changes changes) {
 
   static <E, S> Handlers<E, S> none() {
-    return new Handlers<>(Map.of(), Map.of(), Map.of(), Map.of(), Changes.NONE);
+    return new Handlers<>(Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Changes.NONE);
   }
 
   <R, C> Handlers<E, S> onCommand(Class<C> type, CommandHandler<E, S, C, R> handler) {
     CommandHandler<E, S, Object, R> any =
         (state, it, to) -> handler.apply(state, type.cast(it), to);
-    return new Handlers<>(plus(commands, type, any), queries, events, results, changes);
+    return new Handlers<>(plus(commands, type, any), queries, events, results, lists, changes);
   }
 
   <Q> Handlers<E, S> onQuery(Class<Q> type, BiFunction<S, Q, ?> handler) {
     BiFunction<S, Object, ?> any = (state, it) -> handler.apply(state, type.cast(it));
-    return new Handlers<>(commands, plus(queries, type, any), events, results, changes);
+    return new Handlers<>(commands, plus(queries, type, any), events, results, lists, changes);
   }
 
   <T> Handlers<E, S> onEvent(Class<T> type, BiFunction<S, T, S> handler) {
     BiFunction<S, Object, S> any = (state, it) -> handler.apply(state, type.cast(it));
-    return new Handlers<>(commands, queries, plus(events, type, any), results, changes);
+    return new Handlers<>(commands, queries, plus(events, type, any), results, lists, changes);
   }
 
   @SuppressWarnings("unchecked") // It gets only this class, and the result that the class declares.
   Handlers<E, S> onResult(Class<?> type, ResultHandler<E, S, ?, ?> handler) {
     var any = (ResultHandler<E, S, Object, Object>) handler;
-    return new Handlers<>(commands, queries, events, plus(results, type, any), changes);
+    return new Handlers<>(commands, queries, events, plus(results, type, any), lists, changes);
+  }
+
+  Handlers<E, S> withList(String name, Predicate<? super S> condition) {
+    Map<String, Predicate<? super S>> all = new HashMap<>(lists);
+    if (all.put(name, condition) != null) {
+      throw new IllegalArgumentException(
+          "the list '%s' is declared twice; keep one".formatted(name));
+    }
+    return new Handlers<>(commands, queries, events, results, Map.copyOf(all), changes);
   }
 
   Handlers<E, S> with(Migration migration) {
-    return new Handlers<>(commands, queries, events, results, changes.plus(migration.steps));
+    return new Handlers<>(commands, queries, events, results, lists, changes.plus(migration.steps));
   }
 
   /**

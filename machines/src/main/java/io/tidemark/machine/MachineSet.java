@@ -1,5 +1,8 @@
 package io.tidemark.machine;
 
+import akka.NotUsed;
+import akka.actor.typed.ActorSystem;
+import akka.stream.javadsl.Source;
 import io.tidemark.client.core.GapHeader;
 import io.tidemark.client.internal.SessionClient;
 import io.tidemark.cluster.internal.Declaration;
@@ -7,11 +10,14 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
 import io.tidemark.machine.core.MachineCall;
 import io.tidemark.machine.core.MachineRecords;
+import io.tidemark.machine.internal.RuntimeCalls;
+import io.tidemark.machine.internal.StartedType;
 import io.tidemark.machine.internal.TypeLogic;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,12 +26,27 @@ import org.jspecify.annotations.Nullable;
  * @param <S> type of the state
  */
 public final class MachineSet<S> {
+  static {
+    StartedType.setReader(set -> ((MachineSet<?>) set).type);
+  }
+
+  private final StartedType type;
   private final TypeLogic<?> logic;
   private final MachineCalls calls;
   private final Duration timeout;
 
   MachineSet(
-      TypeLogic<?> logic, SessionClient client, @Nullable Declaration declared, Duration timeout) {
+      ActorSystem<?> system,
+      TypeLogic<?> logic,
+      SessionClient client,
+      @Nullable Declaration declared,
+      Duration timeout) {
+    this.type =
+        new StartedType(
+            system,
+            logic,
+            declared,
+            new RuntimeCalls(client::call, timeout, MachineException::new));
     this.logic = logic;
     this.calls = new MachineCalls(logic, client, declared);
     this.timeout = timeout;
@@ -39,6 +60,41 @@ public final class MachineSet<S> {
    */
   public MachineRef<S> refFor(String id) {
     return new MachineRef<>(calls, MachineCall.checked("machine ID", id), timeout);
+  }
+
+  /** Emits all IDs of a list; see {@link #list(String, String, String)}. */
+  public Source<String, NotUsed> list(String name) {
+    return list(name, "", "");
+  }
+
+  /**
+   * Emits the IDs of the machines in a {@link MachineType#withList list}, in the order of {@link
+   * String#compareTo}. It reads pages as the stream demands them, and loads no machine. Each page
+   * is linearizable for its partition, but the whole is no snapshot. It emits each ID at most once,
+   * and misses none that stays in the list meanwhile.
+   *
+   * <p>Each page waits up to {@code tidemark.client.api-timeout} for a leader, or for a running
+   * fill. Then the stream fails with {@link MachineException}. It fails at once if the list is new
+   * and not on all replicas yet, or if its fill fails.
+   *
+   * @param prefix only IDs that begin with it; null or empty for all
+   * @param afterId only IDs above it, such as the last one of an earlier call; null or empty for
+   *     all
+   * @throws IllegalArgumentException when the type has no such list, or a text could be no ID
+   */
+  public Source<String, NotUsed> list(
+      String name, @Nullable String prefix, @Nullable String afterId) {
+    if (!logic.lists().containsKey(name)) {
+      throw new IllegalArgumentException(
+          "machine type '%s' has no list '%s', only %s; declare it with withList"
+              .formatted(logic.name(), name, new TreeSet<>(logic.lists().keySet())));
+    }
+    return new ListReader(type, name, bound("prefix", prefix), bound("machine ID", afterId))
+        .source();
+  }
+
+  private static String bound(String what, @Nullable String text) {
+    return text == null || text.isEmpty() ? "" : MachineCall.checked(what, text);
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.tidemark.machine;
 
 import io.tidemark.controller.NewPartitions;
+import io.tidemark.machine.core.MachineCall;
 import io.tidemark.machine.core.MachineSettings;
 import io.tidemark.machine.internal.MachineTypes;
 import io.tidemark.machine.internal.PayloadCodec;
@@ -8,6 +9,7 @@ import io.tidemark.protocol.TopicName;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -124,6 +126,23 @@ public final class MachineType<E, S> {
    */
   public <T extends E> MachineType<E, S> onEvent(Class<T> type, BiFunction<S, T, S> handler) {
     return with(handlers.onEvent(type, handler));
+  }
+
+  /**
+   * Declares a list of the machines whose state meets a condition; see {@link
+   * MachineSet#list(String, String, String)}. An entry commits with its machine's events. A machine
+   * with the empty state is in no list. Each replica keeps the listed IDs in its heap.
+   *
+   * <p>Raise the {@link #withVersion version} when you add a list or change its condition. The
+   * leaders fill a new list in the background when all replicas have that version. After each
+   * change of the version, they check all entries, and readers wait. Code without the list removes
+   * it.
+   *
+   * @param list its name, of 1 to 1,000 characters
+   * @param condition may use only the state: no clock, no I/O. If it throws, the command fails
+   */
+  public MachineType<E, S> withList(String list, Predicate<? super S> condition) {
+    return with(handlers.withList(MachineCall.checked("name of a list", list), condition));
   }
 
   /**

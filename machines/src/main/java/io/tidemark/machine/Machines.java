@@ -63,6 +63,7 @@ public final class Machines implements Extension {
 
   private record Started(MachineType<?, ?> type, Calls calls, MachineSet<?> set) {}
 
+  private final ActorSystem<?> system;
   private final @Nullable Standbys standbys;
   private final Function<String, SessionClient> clients;
   private final PayloadCodec codec;
@@ -73,6 +74,7 @@ public final class Machines implements Extension {
 
   private Machines(
       ActorSystem<?> system, @Nullable Standbys standbys, Function<String, SessionClient> clients) {
+    this.system = system;
     this.standbys = standbys;
     this.clients = clients;
     this.guard =
@@ -163,7 +165,7 @@ public final class Machines implements Extension {
   private <S> MachineSet<S> start(MachineType<?, S> type, Calls calls) {
     TypeLogic<S> logic = type.logic(calls, codec);
     if (standbys == null) {
-      return new MachineSet<>(logic, clients.apply(type.topic()), null, timeout);
+      return new MachineSet<>(system, logic, clients.apply(type.topic()), null, timeout);
     }
     Declaration declared =
         new Declaration(
@@ -184,6 +186,6 @@ public final class Machines implements Extension {
         ApplicationDispatcher.ID,
         host -> new MachineHost<>(logic, host, UUID.randomUUID(), attempts));
     codec.started().put(type.name(), logic);
-    return new MachineSet<>(logic, clients.apply(type.topic()), declared, timeout);
+    return new MachineSet<>(system, logic, clients.apply(type.topic()), declared, timeout);
   }
 }

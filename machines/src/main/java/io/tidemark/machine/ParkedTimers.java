@@ -1,15 +1,12 @@
 package io.tidemark.machine;
 
 import io.tidemark.client.core.SessionCall;
-import io.tidemark.common.ErrorCode;
 import io.tidemark.machine.core.MachineCall;
 import io.tidemark.machine.core.MachineCall.Operation;
-import io.tidemark.machine.core.MachineReply;
 import io.tidemark.machine.core.Parked;
 import io.tidemark.machine.core.Payload;
-import io.tidemark.protocol.Parts;
+import io.tidemark.machine.internal.RuntimeCalls;
 import io.tidemark.protocol.SessionRequest.Kind;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,13 +26,11 @@ import java.util.function.IntUnaryOperator;
  */
 public final class ParkedTimers {
   private final String type;
-  private final Consumer<SessionCall> client;
-  private final Duration timeout;
+  private final RuntimeCalls calls;
 
   ParkedTimers(String type, Consumer<SessionCall> client, Duration timeout) {
     this.type = type;
-    this.client = client;
-    this.timeout = timeout;
+    this.calls = new RuntimeCalls(client, timeout, MachineException::new);
   }
 
   /**
@@ -93,34 +88,8 @@ public final class ParkedTimers {
 
   private CompletionStage<Payload> call(
       Operation operation, String id, String key, IntUnaryOperator route) {
-    CompletableFuture<Payload> result = new CompletableFuture<>();
-    SessionCall.Callback callback =
-        new SessionCall.Callback() {
-          @Override
-          public SessionCall.Delivery delivery() {
-            return SessionCall.Delivery.POOLED;
-          }
-
-          @Override
-          public void replied(ByteBuffer bytes, long position) {
-            MachineReply reply = MachineReply.decode(bytes);
-            if (reply.error() == ErrorCode.NONE) {
-              result.complete(reply.value());
-            } else {
-              failed(reply.error(), false, reply.reason());
-            }
-          }
-
-          @Override
-          public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
-            String message = "A call to the parked timers of type '%s' failed: %s";
-            result.completeExceptionally(
-                new MachineException(error, outcomeUnknown, message.formatted(type, reason)));
-          }
-        };
     Kind kind = operation == Operation.LIST_PARKED ? Kind.READ : Kind.COMMANDS;
-    ByteBuffer body = new MachineCall(operation, id, key, new Payload("", Parts.NONE)).encode();
-    client.accept(new SessionCall(kind, route, body, 0, timeout.toNanos(), callback));
-    return result;
+    String what = "A call to the parked work of type '%s'".formatted(type);
+    return calls.call(what, kind, new MachineCall(operation, id, key, Payload.NONE), route);
   }
 }

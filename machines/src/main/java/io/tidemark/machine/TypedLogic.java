@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the handlers of a type on serialized messages. */
@@ -80,6 +81,11 @@ final class TypedLogic<E, S> implements TypeLogic<S> {
   @Override
   public S empty() {
     return empty;
+  }
+
+  @Override
+  public Map<String, Predicate<? super S>> lists() {
+    return handlers.lists();
   }
 
   @Override

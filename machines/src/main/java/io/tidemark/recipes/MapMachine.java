@@ -14,6 +14,9 @@ final class MapMachine {
   /** As an expected revision, it matches each one. */
   static final long ANY = -1;
 
+  /** The list of all keys with a value. */
+  static final String KEYS = "keys";
+
   /**
    * @param value in Base64
    */
@@ -67,6 +70,7 @@ final class MapMachine {
         .onQuery(Get.class, (stored, get) -> stored)
         .onEvent(
             Written.class, (stored, written) -> new Stored(written.value(), written.revision()))
-        .onEvent(Removed.class, (stored, removed) -> Stored.NONE);
+        .onEvent(Removed.class, (stored, removed) -> Stored.NONE)
+        .withList(KEYS, stored -> true);
   }
 }

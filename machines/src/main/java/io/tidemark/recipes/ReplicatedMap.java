@@ -19,8 +19,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A map with a copy on each replica. Each operation is linearizable, except {@link #getLocal}. Each
- * key is a machine, so no operation spans two keys, and the keys cannot be listed. Thread-safe.
+ * A map with a copy on each replica. Each operation is linearizable, except {@link #getLocal} and
+ * {@link #keys(String)}. Each key is a machine, so no operation spans two keys. Thread-safe.
  *
  * <p>Stages fail with {@link io.tidemark.machine.MachineException}, and complete on the
  * application's threads. A value that the serializer or the deserializer rejects causes an {@link
@@ -126,6 +126,16 @@ public final class ReplicatedMap<V> {
    */
   public Source<Optional<Versioned<V>>, NotUsed> watch(String key) {
     return keys.refFor(key).watch(new MapMachine.Get()).map(it -> decode(key, it));
+  }
+
+  /**
+   * Emits the keys that begin with the prefix, sorted, and reads no value. It has the guarantees of
+   * {@link MachineSet#list(String, String, String)}.
+   *
+   * @param prefix empty for all keys
+   */
+  public Source<String, NotUsed> keys(String prefix) {
+    return keys.list(MapMachine.KEYS, prefix, "");
   }
 
   private CompletionStage<OptionalLong> write(String key, long expected, V value) {

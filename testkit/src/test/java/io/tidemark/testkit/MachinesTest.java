@@ -24,6 +24,7 @@ import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
 import io.tidemark.machine.Query;
 import io.tidemark.machine.core.MachinesStatus;
+import io.tidemark.recipes.ReplicatedMap;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.awaitility.Awaitility;
@@ -135,6 +137,73 @@ class MachinesTest {
             .take(count)
             .via(counter.flow(100))
             .runWith(Sink.seq(), TIDEMARK.system()));
+  }
+
+  private static List<String> all(Source<String, ?> ids) {
+    return await(ids.runWith(Sink.seq(), TIDEMARK.system()));
+  }
+
+  @Test
+  void a_map_lists_its_keys_by_prefix() {
+    IntStream.of(1, 2, 3)
+        .forEach(it -> ReplicatedMap.of(Machines.get(TIDEMARK.node(it)), "listed", String.class));
+    var map =
+        ReplicatedMap.of(
+            Machines.connect(TIDEMARK.system(), TIDEMARK.addresses()), "listed", String.class);
+    assertEquals(List.of(), all(map.keys("")));
+
+    List.of("b/2", "c", "b/10", "a", "b/", "b/3").forEach(it -> await(map.put(it, "")));
+    await(map.remove("b/3"));
+
+    assertEquals(List.of("b/", "b/10", "b/2"), all(map.keys("b/")));
+  }
+
+  @Test
+  @Tag("long")
+  void an_added_list_is_filled_and_then_paged_through_evictions_and_a_fail_over() {
+    var old = counter("listed").withPartitions(2).withMaxInMemory(5);
+    var type = old.withVersion(2).withList("odd", it -> it % 2 == 1);
+    var deployed = new AtomicReference<>(old);
+    List<String> ids = IntStream.range(1_000, 2_000).mapToObj(it -> it + "x".repeat(900)).toList();
+    try (var nodes =
+        TidemarkTestKit.threeNodes()
+            .onStart((id, it) -> Machines.get(it).init(deployed.get()))
+            .start()) {
+      MachineSet<Long> set = Machines.connect(nodes.system(), nodes.addresses()).init(type);
+      await(
+          Source.from(ids).mapAsync(100, it -> set.refFor(it).ask(new Add(1))).run(nodes.system()));
+      assertEquals(
+          ErrorCode.MACHINE_UNAVAILABLE,
+          failureOf(set.list("odd").run(nodes.system()).thenApply(it -> it)).error());
+      deployed.set(type);
+      for (int node = 1; node <= 3; node++) {
+        nodes.stop(node);
+        nodes.restart(node);
+        nodes.awaitInSync(type.topic());
+      }
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(1))
+          .ignoreExceptions()
+          .until(() -> all(set.list("odd")).equals(ids));
+
+      CompletableFuture<Void> reached = new CompletableFuture<>();
+      CompletableFuture<Void> killed = new CompletableFuture<>();
+      var rest =
+          set.list("odd", "1", ids.get(9))
+              .mapAsync(
+                  1,
+                  id -> {
+                    reached.complete(null);
+                    return killed.thenApply(done -> id);
+                  })
+              .runWith(Sink.seq(), nodes.system());
+      await(reached);
+      await(set.refFor(ids.get(999)).ask(new Add(1)));
+      nodes.kill(nodes.leader(type, ids.get(999)));
+      killed.complete(null);
+
+      assertTrue(ids.subList(10, 999).equals(await(rest)));
+    }
   }
 
   @Test

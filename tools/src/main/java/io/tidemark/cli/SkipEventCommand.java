@@ -21,7 +21,7 @@ final class SkipEventCommand implements Callable<Integer> {
   @CommandLine.Option(
       names = "--topic",
       paramLabel = "TOPIC",
-      description = "The journal's topic (default: ${DEFAULT-VALUE}).")
+      description = "The topic of the journal or of the machines (default: ${DEFAULT-VALUE}).")
   private String topic = TopicName.JOURNAL;
 
   @CommandLine.Parameters(
@@ -30,7 +30,10 @@ final class SkipEventCommand implements Callable<Integer> {
       description = "outbox/NAME or projection/NAME.")
   private String reader;
 
-  @CommandLine.Parameters(index = "1", paramLabel = "ID", description = "The persistence ID.")
+  @CommandLine.Parameters(
+      index = "1",
+      paramLabel = "ID",
+      description = "The persistence ID, or the machine's ID.")
   private String id;
 
   @CommandLine.Parameters(index = "2", paramLabel = "N", description = "The sequence number.")

@@ -25,6 +25,8 @@ import io.tidemark.machine.MachineException;
 import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
+import io.tidemark.machine.internal.OutboxClient;
+import io.tidemark.machine.internal.StartedType;
 import io.tidemark.management.TidemarkDashboard;
 import io.tidemark.recipes.FencedLock;
 import io.tidemark.recipes.Locks;
@@ -126,6 +128,19 @@ class MachineTopicsTest {
     assertFalse(join(skips.isSkipped(write, 2)));
     assertEquals(0, run("skip-event", "outbox/o", "A|a & b", "2"));
     assertTrue(join(skips.isSkipped(write, 2)));
+  }
+
+  @Test
+  void an_operator_skips_only_the_event_of_a_machine_that_fails() {
+    var type = MachineType.of("published", 0).withPartitions(1);
+    var outbox =
+        new OutboxClient(StartedType.of(Machines.get(TIDEMARK.node(1)).init(type)).calls(), "o");
+    join(outbox.hold(0, 0));
+    assertFalse(join(outbox.noteFailure("a & b", 2, 1)));
+
+    assertEquals(1, run("skip-event", "--topic", type.topic(), "outbox/o", "a & b", "3"));
+    assertEquals(0, run("skip-event", "--topic", type.topic(), "outbox/o", "a & b", "2"));
+    assertTrue(join(outbox.noteFailure("a & b", 2, 1)));
   }
 
   @Test

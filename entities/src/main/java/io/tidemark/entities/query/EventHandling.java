@@ -14,7 +14,6 @@ import io.tidemark.cluster.journal.StreamId;
 import io.tidemark.cluster.journal.Term;
 import io.tidemark.entities.journal.Envelopes;
 import io.tidemark.entities.journal.Stores;
-import io.tidemark.protocol.TopicName;
 import io.tidemark.supervision.BackgroundFailures;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,8 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Passes the events of an entity type to the handler of an outbox or a projection. A failing event
@@ -35,10 +32,7 @@ import org.slf4j.LoggerFactory;
  * @param <R> the handler's result for an event
  */
 public final class EventHandling<E, R> {
-  private static final Logger LOG = LoggerFactory.getLogger(EventHandling.class);
-  private static final long FIRST_PAUSE_MS = 200;
-  private static final long MAX_PAUSE_MS = 5_000;
-  private static final Duration MAX_CALL = Duration.ofSeconds(30);
+  static final Duration MAX_CALL = Duration.ofSeconds(30);
 
   /**
    * The results for one record.
@@ -90,16 +84,18 @@ public final class EventHandling<E, R> {
 
   /** Never ends by itself. Run it only once. */
   public Source<Handled<R>, NotUsed> partition(int partition, LogPosition from) {
-    Run run = new Run("%s in %s-%d".formatted(name, stores.journal().topic(), partition));
+    PartitionWork run =
+        new PartitionWork(
+            "%s in %s-%d".formatted(name, stores.journal().topic(), partition), failures);
     AtomicReference<LogPosition> at = new AtomicReference<>(from);
     return Restarts.<Handled<R>>forEver(
-            run.work,
+            run.name,
             () ->
                 reader.read(
                     filter,
                     Map.of(partition, new Start(at.get(), 0)),
                     Reach.LIVE_WITH_PROGRESS,
-                    () -> run::handle))
+                    () -> found -> handle(run, found)))
         .map(
             it -> {
               at.set(it.after());
@@ -112,41 +108,20 @@ public final class EventHandling<E, R> {
             });
   }
 
-  /** The work on one partition. */
-  private final class Run {
-    private final String work;
-    private volatile boolean isStopped;
-
-    Run(String work) {
-      this.work = work;
-    }
-
-    CompletionStage<Handled<R>> handle(Found found) {
-      CompletionStage<List<R>> results =
-          found.entry() == null
-              ? CompletableFuture.completedFuture(List.of())
-              : reader
-                  .eventsOf(found.entry(), skipsMigrated)
-                  .thenCompose(it -> new Write(this, found, it).next());
-      return results.thenApply(
-          it -> new Handled<>(found.partition(), found.after(), found.entry() != null, it));
-    }
-
-    synchronized void report(String reason) {
-      if (!isStopped) {
-        failures.report(work, reason);
-      }
-    }
-
-    synchronized void stop() {
-      isStopped = true;
-      failures.clear(work);
-    }
+  private CompletionStage<Handled<R>> handle(PartitionWork run, Found found) {
+    CompletionStage<List<R>> results =
+        found.entry() == null
+            ? CompletableFuture.completedFuture(List.of())
+            : reader
+                .eventsOf(found.entry(), skipsMigrated)
+                .thenCompose(it -> new Write(run, found, it).next());
+    return results.thenApply(
+        it -> new Handled<>(found.partition(), found.after(), found.entry() != null, it));
   }
 
   /** The work on one atomic write. Each step starts the next one. */
   private final class Write {
-    private final Run run;
+    private final PartitionWork run;
     private final Found found;
     private final StreamId id;
     private final Iterator<StoredEvent> events;
@@ -160,7 +135,7 @@ public final class EventHandling<E, R> {
     /** The attempt that is overdue; otherwise null. */
     private HandlerCalls.Call<List<R>> overdue;
 
-    Write(Run run, Found found, List<StoredEvent> events) {
+    Write(PartitionWork run, Found found, List<StoredEvent> events) {
       this.run = run;
       this.found = found;
       this.id = found.entry().id();
@@ -169,7 +144,7 @@ public final class EventHandling<E, R> {
     }
 
     CompletionStage<List<R>> next() {
-      failures.clear(run.work);
+      run.clear();
       if (events.hasNext()) {
         event = events.next();
         pauseMs = 0;
@@ -188,7 +163,7 @@ public final class EventHandling<E, R> {
       (call.result().isDone() ? call.result() : call.inTime())
           .whenCompleteAsync(
               (result, failure) -> {
-                if (run.isStopped) {
+                if (run.isStopped()) {
                   done.cancel(false);
                 } else if (failure == null && result == null) {
                   drop();
@@ -204,7 +179,7 @@ public final class EventHandling<E, R> {
     }
 
     private void drop() {
-      failures.clear(run.work);
+      run.clear();
       done.complete(List.of());
     }
 
@@ -220,7 +195,7 @@ public final class EventHandling<E, R> {
     private CompletionStage<List<R>> handle(StoredEvent stored) {
       List<R> own = new ArrayList<>();
       CompletionStage<?> all = CompletableFuture.completedFuture(null);
-      if (!run.isStopped) {
+      if (!run.isStopped()) {
         for (EventEnvelope<E> it : envelopes.<E>numbered(id, stored)) {
           all = all.thenCompose(before -> handler.apply(it)).thenAccept(own::add);
         }
@@ -229,10 +204,10 @@ public final class EventHandling<E, R> {
     }
 
     private void failed(Throwable cause) {
-      if (pauseMs == 0) {
-        LOG.warn("{} fails, and retries: {}", run.work, advice(), cause);
-      }
-      pauseMs = Math.max(FIRST_PAUSE_MS, Math.min(MAX_PAUSE_MS, 2 * pauseMs));
+      String advice =
+          PartitionWork.advice(
+              stores.journal().topic(), name, id.persistenceId(), event.sequenceNr());
+      pauseMs = run.failed(pauseMs, advice, cause);
       // The note comes first, so that the advice works as soon as it is shown.
       CompletionStage<?> noted =
           isNoted
@@ -243,7 +218,7 @@ public final class EventHandling<E, R> {
       noted.whenComplete(
           (written, failure) -> {
             isNoted = failure == null;
-            run.report(advice() + ". The cause: " + cause);
+            run.report(advice, cause);
             stores
                 .system()
                 .scheduler()
@@ -254,20 +229,8 @@ public final class EventHandling<E, R> {
           });
     }
 
-    private String advice() {
-      String topic = stores.journal().topic();
-      return ("event %d of %s holds up this partition. Fix the cause, or run: tidemark skip-event"
-              + " --at HOST:PORT%s %s '%s' %1$d")
-          .formatted(
-              event.sequenceNr(),
-              id.persistenceId(),
-              topic.equals(TopicName.JOURNAL) ? "" : " --topic " + topic,
-              name,
-              id.persistenceId().replace("'", "'\\''"));
-    }
-
     private void retry(Throwable cause) {
-      if (run.isStopped) {
+      if (run.isStopped()) {
         return;
       }
       LogPosition before = new LogPosition(found.after().journal(), found.entry().offset(), -1);
@@ -281,11 +244,7 @@ public final class EventHandling<E, R> {
                 if (page.entries().isEmpty()) {
                   drop();
                 } else if (isSkipped) {
-                  LOG.warn(
-                      "{} skips event {} of {}, as an operator has requested",
-                      run.work,
-                      event.sequenceNr(),
-                      id.persistenceId());
+                  run.skipped(id.persistenceId(), event.sequenceNr());
                   next();
                 } else {
                   attempt();

@@ -4,34 +4,26 @@ import akka.Done;
 import akka.NotUsed;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.PartitionOffset;
-import io.tidemark.cluster.journal.Journal;
-import io.tidemark.cluster.journal.JournalCommand;
-import io.tidemark.cluster.journal.LogPosition;
-import io.tidemark.cluster.journal.Scan;
-import io.tidemark.entities.journal.Stores;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
 
 /** Keeps each replica's cleaner below the offsets that an outbox has committed. */
-public record Holds(Stores stores, String group) {
+public record Holds(OutboxLog log) {
   private static final int MAX_HELD_OTHER_RECORDS = 1_000;
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-  /** Returns the held offset, which never decreases. */
-  public CompletionStage<Long> hold(int partition, long offset) {
-    return stores
-        .call(it -> it.streams().run(partition, new JournalCommand.Hold(group, offset)))
-        .thenApplyAsync(result -> result.head().number(), stores.system().executionContext());
-  }
-
+  /** It sends all commands before it returns, so this node's later ones follow them. */
   public CompletionStage<Done> holdAll(long offset) {
-    return Source.range(0, stores.journal().partitions() - 1)
-        .mapAsync(Journal.MAX_PARTITIONS, it -> hold(it, offset))
-        .run(stores.system());
+    return CompletableFuture.allOf(
+            IntStream.range(0, log.partitions())
+                .mapToObj(it -> log.hold(it, offset).toCompletableFuture())
+                .toArray(CompletableFuture<?>[]::new))
+        .thenApply(held -> Done.getInstance());
   }
 
   /** Moves the holds behind committed offsets. Run it only once. */
@@ -45,20 +37,19 @@ public record Holds(Stores stores, String group) {
         .mapConcat(tick -> List.copyOf(committed.keySet()))
         .map(it -> Map.entry(it, committed.remove(it)))
         .mapAsync(
-            Journal.MAX_PARTITIONS,
+            log.partitions(),
             it ->
                 move(it.getKey(), held.getOrDefault(it.getKey(), 0L), it.getValue())
                     .thenApply(now -> held.merge(it.getKey(), now, Math::max)));
   }
 
-  /** A hold is a record, too. So few others do not move it, or an idle journal would never rest. */
+  /** A hold is a record, too. So few others do not move it, or an idle topic would never rest. */
   private CompletionStage<Long> move(int partition, long held, long committed) {
-    return SharedReader.of(stores)
-        .scan(partition, Scan.check(LogPosition.START))
+    return log.lastEntry(partition)
         .thenCompose(
-            page ->
-                page.lastEntry() >= held || committed - held > MAX_HELD_OTHER_RECORDS
-                    ? hold(partition, committed)
+            last ->
+                last >= held || committed - held > MAX_HELD_OTHER_RECORDS
+                    ? log.hold(partition, committed)
                     : CompletableFuture.completedFuture(held));
   }
 }

@@ -8,7 +8,7 @@ import akka.stream.RestartSettings;
 import akka.stream.javadsl.RestartSource;
 import akka.stream.javadsl.Source;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.JournalException;
+import io.tidemark.common.TidemarkException;
 import io.tidemark.entities.journal.Stores;
 import io.tidemark.supervision.BackgroundFailures;
 import java.time.Duration;
@@ -76,15 +76,20 @@ public final class Restarts {
 
   private static boolean isShutdown(Throwable failure) {
     return failure instanceof akka.stream.AbruptStageTerminationException
-        || (failure instanceof JournalException it && it.error() == ErrorCode.PRODUCER_CLOSED);
+        || (failure instanceof TidemarkException it && it.error() == ErrorCode.PRODUCER_CLOSED);
+  }
+
+  public static String uniqueName(Stores stores, String name) {
+    return checkedName(name)
+        + (stores.block().equals(Stores.DEFAULT_BLOCK) ? "" : "@" + stores.block());
   }
 
   /** A name becomes a part of actor names and group IDs. */
-  public static String uniqueName(Stores stores, String name) {
+  static String checkedName(String name) {
     if (!name.matches("[\\w.-]{1,100}")) {
       throw new IllegalArgumentException(
           "invalid name '%s'; allowed: 1 to 100 of a-z, A-Z, 0-9, '.', '_', '-'".formatted(name));
     }
-    return stores.block().equals(Stores.DEFAULT_BLOCK) ? name : name + "@" + stores.block();
+    return name;
   }
 }

@@ -64,6 +64,15 @@ final class CallFailure extends RuntimeException {
     }
   }
 
+  /** Reads bytes from a client, which may be invalid. */
+  static <T> T parsed(Supplier<T> reading) {
+    try {
+      return reading.get();
+    } catch (IllegalArgumentException e) {
+      throw new CallFailure(ErrorCode.INVALID_REQUEST, e.getMessage());
+    }
+  }
+
   static void requireFits(long bytes, int maxBytes, String what) {
     if (bytes > maxBytes) {
       throw new CallFailure(

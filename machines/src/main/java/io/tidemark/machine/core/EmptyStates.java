@@ -134,6 +134,11 @@ final class EmptyStates<S> {
     return null;
   }
 
+  /** Also if no tombstone may stand for it yet. */
+  boolean isEmpty(S state) {
+    return shared.isEqualTo(state) && logic.mayDelete(state, Integer.MAX_VALUE);
+  }
+
   /** Whether a tombstone may stand for this state. */
   boolean mayDelete(S state, int version) {
     return shared.isEqualTo(state) && knowsDeleted() && own >= 0 && logic.mayDelete(state, version);

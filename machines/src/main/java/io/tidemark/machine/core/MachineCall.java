@@ -22,7 +22,9 @@ public record MachineCall(Operation operation, String id, String key, Payload me
     HANDLE,
     LIST_PARKED,
     RETRY_TIMER,
-    DISCARD_TIMER
+    DISCARD_TIMER,
+    LIST,
+    OUTBOX
   }
 
   public MachineCall(String id, String idempotencyKey, Payload message) {

@@ -9,6 +9,7 @@ import io.tidemark.standby.ReplicatedState;
 import io.tidemark.standby.StateHost;
 import io.tidemark.standby.StateLog;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -37,6 +38,8 @@ public final class MachineHost<S> implements ReplicatedState {
   final TimerGuard guard;
   final CallAttempts attempts;
   final IdempotencyKeys keys;
+  final MachineLists<S> lists;
+  private final OutboxHolds holds;
   final PendingMessages outgoing;
   final Marks marks = new Marks();
   final ParkedMessages parkedMessages;
@@ -64,6 +67,8 @@ public final class MachineHost<S> implements ReplicatedState {
     this.problems = new MachineProblems(host);
     this.store = new MachineStore<>(logic, host, problems, salt);
     this.succession = new Succession(logic, host, store, problems);
+    this.lists = new MachineLists<>(logic, host, store, problems);
+    this.holds = new OutboxHolds(host);
     this.stopwatch = new Stopwatch(host);
     this.fullest = new FullestMachines(host.memory(MemoryUse.INDEXES));
     this.timers = new MachineTimers(stopwatch, host.memory(MemoryUse.TIMERS), salt);
@@ -101,6 +106,10 @@ public final class MachineHost<S> implements ReplicatedState {
       marks.apply(record);
     } else if (kind == ParkedMessages.KIND) {
       parkedMessages.apply(record);
+    } else if (kind == ListRecord.KIND) {
+      lists.apply(record);
+    } else if (kind == OutboxHolds.KIND) {
+      holds.apply(record);
     } else if (kind == KeyRecord.KIND) {
       keys.apply(record);
     } else if (kind == Stopwatch.KIND) {
@@ -125,6 +134,8 @@ public final class MachineHost<S> implements ReplicatedState {
     stopwatch.setLeading(true);
     steps = new Steps<>(this, log);
     succession.lead(id -> Optional.ofNullable(steps.newest(id)).ifPresent(steps.writer::repair));
+    lists.lead(log, steps::newest);
+    holds.lead(log);
   }
 
   @Override
@@ -138,6 +149,8 @@ public final class MachineHost<S> implements ReplicatedState {
     succession.stepDown();
     stopwatch.setLeading(false);
     keys.stepDown();
+    lists.stepDown();
+    holds.stepDown();
   }
 
   private MachineCall decode(ByteBuffer bytes) {
@@ -152,7 +165,9 @@ public final class MachineHost<S> implements ReplicatedState {
   public ByteBuffer command(ByteBuffer bytes) {
     try {
       MachineCall call = decode(bytes);
-      if (call.operation() != MachineCall.Operation.HANDLE) {
+      if (call.operation() == MachineCall.Operation.OUTBOX) {
+        return holds.run(call);
+      } else if (call.operation() != MachineCall.Operation.HANDLE) {
         return steps.due.change(call);
       }
       ByteBuffer key = KeyRecord.nameOf(call);
@@ -201,7 +216,10 @@ public final class MachineHost<S> implements ReplicatedState {
     ByteBuffer reply;
     try {
       MachineCall call = decode(bytes);
-      if (call.operation() != MachineCall.Operation.HANDLE) {
+      if (call.operation() == MachineCall.Operation.LIST) {
+        answer.accept(lists.page(call));
+        return;
+      } else if (call.operation() != MachineCall.Operation.HANDLE) {
         answer.accept(steps == null ? null : steps.due.list(call));
         return;
       }
@@ -252,6 +270,7 @@ public final class MachineHost<S> implements ReplicatedState {
     keys.timePassed();
     problems.timePassed();
     succession.timePassed();
+    lists.timePassed();
     if (steps != null) {
       steps.timePassed();
     }
@@ -260,6 +279,21 @@ public final class MachineHost<S> implements ReplicatedState {
   @Override
   public boolean isDueSoon() {
     return steps != null && (steps.due.isDueSoon() || steps.sender.isDueSoon());
+  }
+
+  @Override
+  public void epochAt(int leaderEpoch, long offset) {
+    holds.epochAt(leaderEpoch, offset);
+  }
+
+  @Override
+  public long compactionLimit(long applied) {
+    return holds.compactionLimit(applied);
+  }
+
+  /** The committed IDs of a list, for simulations; null unless it is filled. */
+  public List<String> listed(String list) {
+    return lists.all(list);
   }
 
   @Override

@@ -1,8 +1,10 @@
 package io.tidemark.machine.core;
 
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * The application's handlers and serializers for one type of machine. Each method may throw, and
@@ -62,6 +64,11 @@ public interface MachineLogic<S> {
   MachineSettings settings();
 
   S empty();
+
+  /** The condition of each list, by its name (E12). */
+  default Map<String, Predicate<? super S>> lists() {
+    return Map.of();
+  }
 
   /** Returns whether the snapshot has the empty state, or one that is declared as a former one. */
   default boolean wasEmpty(Payload snapshot) {

@@ -66,6 +66,11 @@ public final class MachineRecords {
     return text.substring(text.indexOf(0, 1) + 1);
   }
 
+  /** Returns whether this is the key of a machine's events, snapshots and tombstone. */
+  public static boolean isOfMachine(ByteBuffer key) {
+    return key.get(key.position()) != 0;
+  }
+
   static String text(ByteBuffer bytes) {
     byte[] copy = new byte[bytes.remaining()];
     bytes.get(bytes.position(), copy);

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * The committed machines of one replica (M12).
@@ -120,6 +121,18 @@ final class MachineStore<S> implements MachineLoads.Receiver {
     }
     requireIntact(tip);
     return result;
+  }
+
+  /** Runs a list's condition outside of a command. */
+  boolean examine(MachineState<S> tip, Predicate<MachineState<S>> condition) {
+    if (tip.state() == null) {
+      throw unavailable(tip.id());
+    }
+    try {
+      return CallFailure.guarded(() -> condition.test(tip));
+    } finally {
+      requireIntact(tip);
+    }
   }
 
   /** A new machine needs an entry in the index sooner or later. */
@@ -325,9 +338,14 @@ final class MachineStore<S> implements MachineLoads.Receiver {
     unreadable.put(id, host.now() + UNREADABLE_NANOS);
   }
 
-  Runnable watch(String id, long offset, Runnable changed) {
+  /** Of the machine's last record; −1 for none. */
+  long lastOffset(String id) {
     MachineState<S> tip = find(id);
-    long last = tip == null ? headOf(id).offset() : tip.offset();
+    return tip == null ? headOf(id).offset() : tip.offset();
+  }
+
+  Runnable watch(String id, long offset, Runnable changed) {
+    long last = lastOffset(id);
     if ((last < 0 ? lastDeletion : last) >= offset) {
       changed.run();
       return () -> {};

@@ -94,6 +94,9 @@ final class Steps<S> {
     if (isOfClient && tip.offset() < 0 && !outcome.events().isEmpty() && !outcome.isEmpty()) {
       store.requireRoom();
     }
+    if (isOfClient) {
+      machines.lists.requireRoom(outcome.entries());
+    }
     // A deletion frees more than its key takes.
     if (key != null && !(outcome.isEmpty() && tip.offset() >= 0)) {
       machines.keys.requireRoom();
@@ -150,6 +153,7 @@ final class Steps<S> {
       List<Payload> events,
       List<MachineState<S>> states,
       boolean isEmpty,
+      List<ListRecord> entries,
       List<TimerRecord> timers,
       List<MachineLogic.Message> messages,
       ByteBuffer reply) {}
@@ -184,10 +188,13 @@ final class Steps<S> {
     }
     boolean isEmpty = !states.isEmpty() && store.empty.mayDelete(after.state(), context.version());
     ByteBuffer reply = MachineReply.of(decision.reply().apply(after.state()));
+    List<ListRecord> entries = List.of();
     if (!states.isEmpty()) {
+      entries = machines.lists.changes(tip, after);
       store.requireIntact(after);
     }
-    return new Outcome<>(decision.events(), states, isEmpty, changes, decision.messages(), reply);
+    return new Outcome<>(
+        decision.events(), states, isEmpty, entries, changes, decision.messages(), reply);
   }
 
   /** A character takes at most 3 bytes. */
@@ -202,6 +209,9 @@ final class Steps<S> {
       ByteBuffer value = timer.value();
       bytes += RECORD_BYTES + timer.key().remaining() + (value == null ? 0 : value.remaining());
     }
+    for (int i = 0; i < outcome.entries().size(); i++) {
+      bytes += perRecord + 3L * outcome.entries().get(i).list().length();
+    }
     return bytes;
   }
 
@@ -211,6 +221,7 @@ final class Steps<S> {
       tip = writer.appendEvent(tip, outcome.events().get(i), outcome.states().get(i));
     }
     outcome.timers().forEach(due::append);
+    machines.lists.append(outcome.entries());
     return tip;
   }
 

@@ -12,6 +12,8 @@ import io.tidemark.cluster.journal.Streams;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
+import io.tidemark.machine.internal.OutboxClient;
+import io.tidemark.machine.internal.RuntimeCalls;
 import io.tidemark.protocol.Access;
 import io.tidemark.protocol.TopicName;
 import java.util.ArrayList;
@@ -24,6 +26,7 @@ import java.util.concurrent.CompletionStage;
 /** One page of an entity's events in the replicated journal, and its durable state. */
 final class EntityHistory {
   private static final int MAX_EVENTS = 100;
+  private static final String OUTBOX = "outbox/";
 
   /**
    * @param type the serializer's manifest, usually a class name
@@ -43,6 +46,9 @@ final class EntityHistory {
 
   /** Lets an outbox or a projection pass the event at which it fails. */
   static CompletionStage<?> skip(ApiRequest request) {
+    if (request.has("topic") && request.text("topic").startsWith(TopicName.MACHINES)) {
+      return skipOfMachine(request, request.text("topic"));
+    }
     Streams streams = journalOf(request, Operation.WRITE);
     if (!request.has("reader")) {
       throw request.wrong("reader", "outbox/NAME or projection/NAME");
@@ -59,6 +65,27 @@ final class EntityHistory {
                   ? new HttpException(StatusCodes.NOT_FOUND, it.getMessage())
                   : new CompletionException(Failures.cause(failure));
             });
+  }
+
+  private static CompletionStage<?> skipOfMachine(ApiRequest request, String topic) {
+    MachineRoutes.requireType(
+        request, Operation.WRITE, topic.substring(TopicName.MACHINES.length()));
+    if (!request.text("reader").startsWith(OUTBOX)) {
+      throw request.wrong("reader", "outbox/NAME");
+    }
+    RuntimeCalls calls =
+        new RuntimeCalls(
+            request.node().standbys().client(topic)::call,
+            request.node().system().settings().config().getDuration("tidemark.client.api-timeout"),
+            (error, isUnknown, message) ->
+                new HttpException(
+                    error == ErrorCode.INVALID_REQUEST
+                        ? StatusCodes.NOT_FOUND
+                        : StatusCodes.SERVICE_UNAVAILABLE,
+                    message));
+    return new OutboxClient(calls, request.text("reader").substring(OUTBOX.length()))
+        .skip(request.text("id"), request.number("number", Long.MAX_VALUE))
+        .thenApply(done -> Map.of("skipped", true));
   }
 
   private static Streams journalOf(ApiRequest request, Operation operation) {

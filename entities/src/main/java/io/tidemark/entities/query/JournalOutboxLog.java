@@ -1,0 +1,82 @@
+package io.tidemark.entities.query;
+
+import akka.NotUsed;
+import akka.actor.typed.ActorSystem;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.OwnedPartition;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.core.TableEffect.Read;
+import io.tidemark.cluster.journal.JournalCommand;
+import io.tidemark.cluster.journal.LogPosition;
+import io.tidemark.cluster.journal.Scan;
+import io.tidemark.cluster.journal.ScanPage;
+import io.tidemark.entities.journal.Stores;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** The events of entities, for an outbox. */
+public record JournalOutboxLog(Stores stores, String name) implements OutboxLog {
+  @Override
+  public ActorSystem<?> system() {
+    return stores.system();
+  }
+
+  @Override
+  public String topic() {
+    return stores.journal().topic();
+  }
+
+  @Override
+  public int partitions() {
+    return stores.journal().partitions();
+  }
+
+  @Override
+  public CompletionStage<TidemarkClient> client() {
+    return stores.call(it -> CompletableFuture.completedFuture(it.client()));
+  }
+
+  @Override
+  public CompletionStage<Long> hold(int partition, long offset) {
+    return stores
+        .call(it -> it.streams().run(partition, new JournalCommand.Hold(group(), offset)))
+        .thenApplyAsync(result -> result.head().number(), system().executionContext());
+  }
+
+  @Override
+  public CompletionStage<Long> lastEntry(int partition) {
+    return SharedReader.of(stores)
+        .scan(partition, Scan.check(LogPosition.START))
+        .thenApply(ScanPage::lastEntry);
+  }
+
+  public Source<Read, NotUsed> read(
+      OwnedPartition owned,
+      EventHandling<?, List<ProducerRecord<ByteBuffer, ByteBuffer>>> handling) {
+    return Source.completionStage(startOf(owned))
+        .flatMapConcat(start -> handling.partition(owned.partition().partition(), start))
+        .map(
+            it ->
+                new Read(
+                    it.after().offset(),
+                    it.after().epoch(),
+                    it.results().stream().flatMap(List::stream).toList()));
+  }
+
+  /**
+   * If the journal has lost published events, the outbox continues where the histories part. If the
+   * group has lost offsets, the messages below the hold are out already.
+   */
+  private CompletionStage<LogPosition> startOf(OwnedPartition owned) {
+    int partition = owned.partition().partition();
+    return SharedReader.of(stores)
+        .scan(partition, Scan.check(new LogPosition(0, owned.startOffset(), owned.startEpoch())))
+        .thenCombine(
+            hold(partition, 0),
+            (page, held) ->
+                held > page.next().offset() ? new LogPosition(0, held, -1) : page.next());
+  }
+}

@@ -1,0 +1,68 @@
+package io.tidemark.entities.query;
+
+import io.tidemark.protocol.TopicName;
+import io.tidemark.supervision.BackgroundFailures;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Shows operators the event at which an outbox or a projection fails in one partition. */
+final class PartitionWork {
+  private static final Logger LOG = LoggerFactory.getLogger(PartitionWork.class);
+  private static final long FIRST_PAUSE_MS = 200;
+  private static final long MAX_PAUSE_MS = 5_000;
+
+  final String name;
+  private final BackgroundFailures failures;
+  private volatile boolean isStopped;
+
+  PartitionWork(String name, BackgroundFailures failures) {
+    this.name = name;
+    this.failures = failures;
+  }
+
+  static String advice(String topic, String reader, String id, long number) {
+    return ("event %d of %s holds up this partition. Fix the cause, or run: tidemark skip-event"
+            + " --at HOST:PORT%s %s '%s' %1$d")
+        .formatted(
+            number,
+            id,
+            topic.equals(TopicName.JOURNAL) ? "" : " --topic " + topic,
+            reader,
+            id.replace("'", "'\\''"));
+  }
+
+  /**
+   * Returns the pause before the next attempt.
+   *
+   * @param pauseMs the last one; 0 at an event's first failure
+   */
+  long failed(long pauseMs, String advice, Throwable cause) {
+    if (pauseMs == 0) {
+      LOG.warn("{} fails, and retries: {}", name, advice, cause);
+    }
+    return Math.max(FIRST_PAUSE_MS, Math.min(MAX_PAUSE_MS, 2 * pauseMs));
+  }
+
+  void skipped(String id, long number) {
+    LOG.warn("{} skips event {} of {}, as an operator has requested", name, number, id);
+  }
+
+  synchronized void report(String advice, Throwable cause) {
+    if (!isStopped) {
+      failures.report(name, advice + ". The cause: " + cause);
+    }
+  }
+
+  void clear() {
+    failures.clear(name);
+  }
+
+  synchronized void stop() {
+    isStopped = true;
+    clear();
+  }
+
+  boolean isStopped() {
+    return isStopped;
+  }
+}

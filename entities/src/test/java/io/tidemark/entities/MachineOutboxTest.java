@@ -1,0 +1,133 @@
+package io.tidemark.entities;
+
+import static io.tidemark.entities.SharedNode.assertSays;
+import static io.tidemark.entities.SharedNode.failureOf;
+import static io.tidemark.entities.SharedNode.kit;
+import static io.tidemark.entities.SharedNode.result;
+import static io.tidemark.entities.SharedNode.system;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import akka.actor.typed.ActorSystem;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineSet;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Machines;
+import io.tidemark.machine.core.MachineCall;
+import io.tidemark.serialization.Serializer;
+import io.tidemark.supervision.BackgroundFailures;
+import io.tidemark.testkit.TidemarkTestKit;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+@ExtendWith(SharedNode.class)
+class MachineOutboxTest {
+  private static final Duration LONG = Duration.ofSeconds(90);
+
+  /** An empty text deletes the machine. The padding causes snapshots. */
+  record Write(String text, String padding) implements Command<String, String> {}
+
+  private static MachineType<Write, String> type(String name) {
+    return MachineType.<Write, String>of(name, "")
+        .withPartitions(2)
+        .onCommand(Write.class, (old, write, effect) -> effect.persist(write).thenReply(it -> it))
+        .onEvent(Write.class, (old, write) -> write.text());
+  }
+
+  private static void write(MachineSet<String> notes, String id, String... texts) {
+    for (String text : texts) {
+      result(notes.refFor(id).ask(new Write(text, "padding".repeat(500))));
+    }
+  }
+
+  private static Outbox publish(ActorSystem<?> node, MachineType<Write, String> type) {
+    return Outbox.start(
+        Machines.get(node).init(type),
+        "notes",
+        ProducerSettings.create(
+            Tidemark.get(node).client(), Serializer.string(), Serializer.string()),
+        (String id, Write it) ->
+            switch (it.text()) {
+              case "throws" -> throw new AssertionError("planted");
+              case "no topic" -> List.of(new ProducerRecord<>("missing", id));
+              default -> List.of(new ProducerRecord<>(type.name(), id + "=" + it.text()));
+            });
+  }
+
+  @Test
+  void a_failing_event_holds_up_only_its_partition_whose_events_outlast_the_cleaner() {
+    var type = type("held-notes");
+    MachineSet<String> notes = Machines.get(system).init(type);
+    kit.createTopic(type.name(), 1);
+    Outbox outbox = publish(system, type);
+    assertEquals(1, MachineCall.partitionOf("a", 2) + MachineCall.partitionOf("b", 2));
+
+    write(notes, "a", "throws", "1", "no topic", "2", "");
+    write(notes, "b", "1", "");
+    assertEquals(List.of("b=1", "b="), SharedNode.awaitMessages(kit, type.name(), 2));
+    await().atMost(LONG).until(() -> eventsAfterCompaction(type), it -> it == 5);
+    assertSays(failureOf(outbox.skip("a", 2)), "nothing was skipped");
+    for (int number : List.of(1, 3)) {
+      await()
+          .atMost(LONG)
+          .until(
+              () -> BackgroundFailures.get(system).current().toString(),
+              it -> it.contains("--topic __machines.held-notes outbox/notes 'a' " + number));
+      result(outbox.skip("a", number));
+    }
+    assertEquals(
+        List.of("b=1", "b=", "a=1", "a=2", "a="), SharedNode.awaitMessages(kit, type.name(), 5));
+
+    outbox.stop();
+    write(notes, "a", "3", "");
+    result(Outbox.remove(notes, "notes"));
+    await().atMost(LONG).until(() -> eventsAfterCompaction(type), it -> it == 0);
+  }
+
+  private static long eventsAfterCompaction(MachineType<?, ?> type) {
+    result(kit.client().admin().compact(type.topic()));
+    return kit
+        .read(
+            type.topic(),
+            (topic, it) -> StandardCharsets.ISO_8859_1.decode(it).toString(),
+            IsolationLevel.READ_COMMITTED)
+        .stream()
+        .filter(it -> it != null && it.contains("padding"))
+        .count();
+  }
+
+  @Test
+  @Tag("long")
+  void each_event_is_published_once_through_a_stop_a_compaction_and_a_kill() {
+    var type = type("notes");
+    try (TidemarkTestKit nodes =
+        TidemarkTestKit.threeNodes().onStart((id, it) -> Machines.get(it).init(type)).start()) {
+      nodes.createTopic("notes", 1);
+      MachineSet<String> first = Machines.get(nodes.node(1)).init(type);
+      publish(nodes.node(1), type).stop();
+      write(first, "a", "1", "2", "", "3");
+      result(nodes.client().admin().compact(type.topic()));
+      int leader = nodes.leader(type, "a");
+      ActorSystem<?> other = nodes.node(leader % 3 + 1);
+      publish(nodes.node(leader), type);
+      SharedNode.awaitMessages(nodes, "notes", 4);
+
+      write(first, "a", "4");
+      nodes.kill(leader);
+      publish(other, type);
+      write(Machines.get(other).init(type), "a", "5");
+
+      assertEquals(
+          List.of("a=1", "a=2", "a=", "a=3", "a=4", "a=5"),
+          SharedNode.awaitMessages(nodes, "notes", 6));
+    }
+  }
+}
