@@ -155,7 +155,7 @@ final class EntityQueue {
       return true;
     }
     boolean isTooLate =
-        call.deadline - now < Math.min(call.timeout / 2, 2 * places.targetLatency());
+        call.deadline - now < Math.min(call.timeout / 2, 3 * places.targetLatency());
     if (isTooLate) {
       call.refuse(
           admission.hasBacklog(now) && admission.skipped(now)
