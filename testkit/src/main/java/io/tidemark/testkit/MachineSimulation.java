@@ -128,10 +128,14 @@ public final class MachineSimulation<S> {
    * @param count from 1
    */
   public MachineSimulation<S> withSeeds(int count) {
+    return new MachineSimulation<>(spec, older, checkedSeeds(count));
+  }
+
+  static int checkedSeeds(int count) {
     if (count < 1) {
       throw new IllegalArgumentException("seeds = " + count + "; allowed: from 1");
     }
-    return new MachineSimulation<>(spec, older, count);
+    return count;
   }
 
   /**

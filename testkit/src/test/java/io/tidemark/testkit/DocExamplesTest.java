@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -50,20 +49,27 @@ class DocExamplesTest {
         example -> assertTrue(source.contains(example), test + " does not have: " + example));
   }
 
-  @Test
-  void every_example_of_the_page_on_scala_is_in_the_example_project() throws IOException {
+  @ParameterizedTest
+  @CsvSource({"scala.md, scala", "messages-and-calls.md, checkout"})
+  void every_example_of_a_page_is_in_its_example_project(String name, String project)
+      throws IOException {
     StringBuilder all = new StringBuilder();
-    try (Stream<Path> files = Files.walk(Path.of("../examples/scala/src"))) {
+    try (Stream<Path> files = Files.walk(Path.of("../examples", project, "src"))) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
         all.append(lines(Files.readString(file))).append('\n');
       }
     }
-    String page = Files.readString(Path.of("../docs/how-to/scala.md"));
+    String page = Files.readString(Path.of("../docs/how-to", name));
 
-    List<String> examples = SCALA.matcher(page).results().map(it -> lines(it.group(1))).toList();
+    List<String> examples =
+        (project.equals("scala") ? SCALA : JAVA)
+            .matcher(page)
+            .results()
+            .map(it -> lines(it.group(1)))
+            .toList();
 
     assertTrue(examples.size() >= 6, "the page has " + examples.size() + " examples");
-    examples.forEach(it -> assertTrue(all.indexOf(it) >= 0, "examples/scala does not have: " + it));
+    examples.forEach(it -> assertTrue(all.indexOf(it) >= 0, project + " does not have: " + it));
   }
 
   private static String example(String block) {

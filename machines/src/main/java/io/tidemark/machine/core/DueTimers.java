@@ -316,9 +316,15 @@ final class DueTimers {
   }
 
   boolean isDueSoon() {
-    return !reads.isEmpty()
-        || calls.isDueBy(stopwatch.read() + SOON_MS)
-        || KINDS.stream().anyMatch(it -> timers.nextMs(it) <= nowMs(it) + SOON_MS);
+    return !reads.isEmpty() || calls.isDueBy(stopwatch.read() + SOON_MS) || msToNext() <= SOON_MS;
+  }
+
+  long msToNext() {
+    long least = Long.MAX_VALUE;
+    for (Due.Kind kind : KINDS) {
+      least = Math.min(least, timers.nextMs(kind) - nowMs(kind));
+    }
+    return Math.max(0, least);
   }
 
   /** Timers that wait for a read or a load no longer fire. */

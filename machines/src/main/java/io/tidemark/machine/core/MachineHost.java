@@ -296,6 +296,11 @@ public final class MachineHost<S> implements ReplicatedState {
     return lists.all(list);
   }
 
+  /** Virtual time may jump this far. It is −1 unless this replica leads. */
+  public long msToNextTimer() {
+    return steps == null ? -1 : steps.due.msToNext();
+  }
+
   @Override
   public boolean isHealthy() {
     return succession.isFitToLead();

@@ -1,14 +1,30 @@
 package io.tidemark.testkit.simulation;
 
 import io.tidemark.machine.core.MachineLogic;
+import io.tidemark.machine.core.MachineLogic.CallLimit;
+import io.tidemark.machine.core.MachineLogic.Context;
+import io.tidemark.machine.core.MachineLogic.Decision;
+import io.tidemark.machine.core.MachineLogic.OutsideCall;
 import io.tidemark.machine.core.MachineSettings;
 import io.tidemark.machine.core.Payload;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** The application's handlers on one node. It reports each of their steps to the checks. */
+/**
+ * The application's handlers on one node. It reports each of their steps to the checks.
+ *
+ * @param stubs null if no call gets an answer
+ */
 record CheckedLogic<S>(
-    int node, MachineLogic<S> logic, MachineSettings settings, HandlerChecks<S> checks)
+    int node,
+    MachineLogic<S> logic,
+    MachineSettings settings,
+    HandlerChecks<S> checks,
+    CallStubs stubs)
     implements MachineLogic<S> {
 
   @Override
@@ -42,13 +58,41 @@ record CheckedLogic<S>(
   }
 
   @Override
+  public CallLimit limitOf(Payload request) {
+    return stubs == null
+        ? new CallLimit(request.type(), 1)
+        : checks.guarded(
+            () -> "Finding a stub for " + request.type() + " in withCalls",
+            () -> stubs.limitOf(checks.release, request));
+  }
+
+  @Override
+  public void attempt(OutsideCall call, BiConsumer<Payload, Throwable> outcome) {
+    if (stubs != null) {
+      stubs.attempt(checks.release, call, outcome);
+    }
+  }
+
+  @Override
+  public Map<String, Predicate<? super S>> lists() {
+    Map<String, Predicate<? super S>> checked = new TreeMap<>(logic.lists());
+    checked.replaceAll(
+        (name, it) -> (S state) -> checks.guarded(() -> "The list " + name, () -> it.test(state)));
+    return checked;
+  }
+
+  @Override
   public S apply(S state, Payload event) {
     return checks.apply(state, event);
   }
 
-  /** The checks call the application's queries. This one returns the whole state. */
+  /** A query without a type returns the whole state. */
   @Override
   public Payload query(S state, Payload query) {
+    if (!query.type().isEmpty()) {
+      return checks.guarded(
+          () -> "The handler of " + query.type(), () -> logic.query(state, query));
+    }
     return new Payload("", StandardCharsets.UTF_8.encode(Contents.of(state)));
   }
 

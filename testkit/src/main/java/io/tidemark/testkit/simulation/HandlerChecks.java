@@ -1,5 +1,6 @@
 package io.tidemark.testkit.simulation;
 
+import io.tidemark.machine.Command;
 import io.tidemark.machine.core.MachineLogic;
 import io.tidemark.machine.core.MachineLogic.Context;
 import io.tidemark.machine.core.MachineLogic.Decision;
@@ -13,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Runs the application's handlers in one run. They must not throw or change a state, they must keep
@@ -25,8 +27,8 @@ final class HandlerChecks<S> {
   final List<MachineLogic.Timer> timers;
 
   final TypeLogic<S> logic;
+  final Release<S> release;
   private final VirtualTime time;
-  private final Release<S> release;
 
   /** Null for the newest release, which must read everything. */
   private final HandlerChecks<?> newer;
@@ -58,16 +60,23 @@ final class HandlerChecks<S> {
     Decision<S> decision = guarded(handler, () -> logic.decide(state, command, context));
     time.step(
         () ->
-            "node %d runs %s, with the events %s"
+            "%s '%s' on node %d runs %s, with the events %s%s"
                 .formatted(
+                    logic.name(),
+                    context.machineId(),
                     node,
                     Contents.of(call),
-                    decision.events().stream().map(this::nameOf).toList()));
+                    decision.events().stream().map(this::nameOf).toList(),
+                    decision.messages().stream()
+                        .map(it -> ", sends %s to '%s'".formatted(it.command().type(), it.id()))
+                        .collect(Collectors.joining())));
     requireUnchanged(handler, state, before);
     decision.timers().stream().filter(it -> it.command() != null).forEach(timers::add);
     return new Decision<>(
         decision.events(),
         decision.timers(),
+        decision.messages(),
+        decision.calls(),
         after -> {
           Payload reply = guarded(handler, () -> decision.reply().apply(after));
           requireUnchanged(handler, after, contentsOf(after));
@@ -96,13 +105,16 @@ final class HandlerChecks<S> {
   }
 
   private void checkRules(S before, Object call, Payload bytes, S after) {
+    boolean isResult = call instanceof TypeLogic.Answered;
     Object reply =
-        guarded(
-            () -> "Reading the reply to " + Contents.of(call),
-            () -> logic.decodeReply(call, bytes));
+        isResult
+            ? null
+            : guarded(
+                () -> "Reading the reply to " + Contents.of(call),
+                () -> logic.decodeReply(call, bytes));
     MachineSpec.Step<S> step = new MachineSpec.Step<>(before, call, reply, after);
     for (MachineSpec.Rule<S> rule : release.spec.rules()) {
-      if (rule.calls().isInstance(call)) {
+      if (isResult ? rule.calls() == Command.class : rule.calls().isInstance(call)) {
         release.unusedRules.remove(rule);
         if (!guarded(rule::name, () -> rule.holds().test(step))) {
           time.fail(
@@ -138,6 +150,13 @@ final class HandlerChecks<S> {
       newer.requireSameResult(snapshotOf(state), event, snapshotOf(after));
     }
     return after;
+  }
+
+  /** Applies an event to one of these machines, and keeps no empty one. */
+  void replay(Map<String, S> states, String id, Payload event) {
+    S after = apply(states.getOrDefault(id, logic.empty()), event);
+    states.compute(
+        id, (key, old) -> contentsOf(after).equals(contentsOf(logic.empty())) ? null : after);
   }
 
   private Payload snapshotOf(S state) {

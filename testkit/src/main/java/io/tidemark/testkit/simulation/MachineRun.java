@@ -6,14 +6,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.machine.core.MachineCall;
 import io.tidemark.machine.core.MachineLogic;
-import io.tidemark.machine.core.MachineRecords;
 import io.tidemark.machine.core.MachineReply;
 import io.tidemark.machine.core.MachineSettings;
 import io.tidemark.machine.core.Payload;
 import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.SessionRequest.Kind;
-import io.tidemark.record.Record;
-import io.tidemark.record.RecordBatch;
+import io.tidemark.security.Caller;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -74,7 +72,7 @@ final class MachineRun<S> {
 
   private static <T> MachineLogic<T> logicOn(
       int node, HandlerChecks<T> code, UnaryOperator<MachineSettings> settings) {
-    return new CheckedLogic<>(node, code.logic, settings.apply(code.logic.settings()), code);
+    return new CheckedLogic<>(node, code.logic, settings.apply(code.logic.settings()), code, null);
   }
 
   void run(int commands) {
@@ -180,15 +178,9 @@ final class MachineRun<S> {
       // The empty state may have changed. The checks have compared the releases event by event.
       return;
     }
-    S replayed = checks.logic.empty();
-    for (RecordBatch batch : cluster.partition.committed) {
-      for (Record record : batch.records()) {
-        Payload event = MachineRecords.eventOf(record.value(), record.headers());
-        if (event != null && record.offset() < position) {
-          replayed = checks.apply(replayed, event);
-        }
-      }
-    }
+    Map<String, S> states = new HashMap<>();
+    cluster.partition.replay(0, position, (id, event) -> checks.replay(states, id, event));
+    S replayed = states.getOrDefault(ID, checks.logic.empty());
     String found = UTF_8.decode(reply.value().bytes()).toString();
     if (!found.equals(Contents.of(replayed))) {
       time.fail(

@@ -1,6 +1,7 @@
 package io.tidemark.testkit.simulation;
 
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.ObjLongConsumer;
 
 /**
  * Runs the seeds of one test.
@@ -31,17 +32,11 @@ public final class MachineRuns<S> {
    * @throws AssertionError when a check fails
    */
   public void run(int seeds) {
-    String only = System.getProperty(SEED);
-    if (only != null) {
-      runSeed(Long.parseLong(only));
-      return;
-    }
-    // The short histories come first, because they are easier to read.
-    long before = ThreadLocalRandom.current().nextLong(1L << 30) * 1_000;
-    for (int i = 1; i <= seeds; i++) {
-      runSeed(before + i);
-    }
-    if (!release.unusedRules.isEmpty()) {
+    forEachSeed(
+        "Machine type '%s'".formatted(release.logic.name()),
+        seeds,
+        (time, seed) -> new MachineRun<>(time, release, older).run(commandsOf(seed)));
+    if (System.getProperty(SEED) == null && !release.unusedRules.isEmpty()) {
       throw new AssertionError(
           "A rule was never checked, because no %s has run. Create it in the commands, or with withQueries"
               .formatted(release.unusedRules.iterator().next().calls().getSimpleName()));
@@ -55,15 +50,25 @@ public final class MachineRuns<S> {
     return seed % 20 == 0 ? 150 : 30;
   }
 
-  private void runSeed(long seed) {
-    VirtualTime time = new VirtualTime(seed);
-    try {
-      new MachineRun<>(time, release, older).run(commandsOf(seed));
-    } catch (AssertionError e) {
-      throw new AssertionError(
-          "%s%n%nMachine type '%s', seed %d. Repeat it with -D%s=%d. Its steps:%n%s"
-              .formatted(e.getMessage(), release.logic.name(), seed, SEED, seed, time.story()),
-          e.getCause());
+  /** Runs new seeds, or the one in {@link #SEED}. Adds the seed and its steps to a failure. */
+  public static void forEachSeed(String what, int seeds, ObjLongConsumer<VirtualTime> run) {
+    String only = System.getProperty(SEED);
+    // The short histories come first, because they are easier to read.
+    long first =
+        only == null
+            ? ThreadLocalRandom.current().nextLong(1L << 30) * 1_000 + 1
+            : Long.parseLong(only);
+    for (int i = 0; i < (only == null ? seeds : 1); i++) {
+      long seed = first + i;
+      VirtualTime time = new VirtualTime(seed);
+      try {
+        run.accept(time, seed);
+      } catch (AssertionError | RuntimeException e) {
+        throw new AssertionError(
+            "%s%n%n%s, seed %d. Repeat it with -D%s=%d. Its steps:%n%s"
+                .formatted(e.getMessage(), what, seed, SEED, seed, time.story()),
+            e.getCause() == null ? e : e.getCause());
+      }
     }
   }
 }

@@ -34,21 +34,36 @@ public final class ModelCluster {
   private final VirtualTime time;
   private final String topic;
   private final List<ModelNode> nodes = new ArrayList<>();
-  private boolean hasFaults = true;
+  private boolean hasFaults;
 
   /**
    * @param logicOfNode by the node's ID, from 1; asked at each start
    */
   public ModelCluster(VirtualTime time, IntFunction<MachineLogic<?>> logicOfNode) {
-    this.time = time;
-    this.topic = TopicName.MACHINES + logicOfNode.apply(1).name();
-    this.partition = new ModelPartition(topic);
+    this(new ModelTopics(time).create(logicOfNode.apply(1).name(), 1).get(0), logicOfNode);
+    startFaults(500);
+  }
+
+  ModelCluster(ModelPartition partition, IntFunction<MachineLogic<?>> logicOfNode) {
+    this.time = partition.topics.time;
+    this.topic = partition.topics.image.topicsById().get(partition.id.topicId()).name();
+    this.partition = partition;
+    partition.topics.clusters.put(partition.id, this);
     for (int id : ModelPartition.NODES) {
-      nodes.add(new ModelNode(id, time, new Links(), () -> logicOfNode.apply(id)));
+      nodes.add(new ModelNode(id, partition, new Links(), () -> logicOfNode.apply(id)));
     }
     nodes.forEach(ModelNode::start);
     elect();
-    time.repeat(500, () -> hasFaults, this::injectFault);
+  }
+
+  void startFaults(int maxIntervalMs) {
+    hasFaults = true;
+    time.repeat(maxIntervalMs, () -> hasFaults, this::injectFault);
+  }
+
+  private void step(String text) {
+    String name = topic.substring(TopicName.MACHINES.length()) + "-" + partition.id.partition();
+    time.step(() -> partition.topics.clusters.size() == 1 ? text : name + ": " + text);
   }
 
   /** Starts no further fault. The current ones end by themselves. */
@@ -69,7 +84,7 @@ public final class ModelCluster {
       if (node == leader()) {
         elect();
       }
-      node.learn(partition);
+      node.learn();
     }
   }
 
@@ -101,23 +116,23 @@ public final class ModelCluster {
       }
       case 3 -> elect();
       default -> {
-        time.step(() -> "the logs are compacted");
+        step("the logs are compacted");
         nodes.forEach(it -> it.log.compact());
       }
     }
   }
 
   private void fail(ModelNode node, String fault, String cure, Runnable end) {
-    time.step(() -> "node " + node.id + " " + fault);
+    step("node " + node.id + " " + fault);
     if (node == leader()) {
       time.within(50, this::elect);
     }
     time.within(
         500,
         () -> {
-          time.step(() -> "node " + node.id + " " + cure);
+          step("node " + node.id + " " + cure);
           end.run();
-          node.learn(partition);
+          node.learn();
         });
   }
 
@@ -126,12 +141,15 @@ public final class ModelCluster {
   }
 
   void elect(int leader) {
-    time.step(() -> "node " + leader + " becomes the leader");
+    step("node " + leader + " becomes the leader");
     partition.elect(leader, time.random.nextBoolean());
-    nodes.forEach(it -> time.within(it.id == leader ? 5 : 100, () -> it.learn(partition)));
+    nodes.forEach(it -> time.within(it.id == leader ? 5 : 100, it::learn));
+    partition.topics.clusters.values().stream()
+        .filter(it -> it != this)
+        .forEach(it -> time.within(100, it.leader()::learn));
   }
 
-  private ModelNode leader() {
+  ModelNode leader() {
     return nodes.get(partition.state().leader() - 1);
   }
 
@@ -167,14 +185,14 @@ public final class ModelCluster {
     private void commit() {
       if (leader().isHealthy()) {
         partition.commit();
-        leader().follow(partition);
-        nodes.forEach(it -> time.within(happens(5) ? 200 : 5, () -> it.follow(partition)));
+        leader().follow();
+        nodes.forEach(it -> time.within(happens(5) ? 200 : 5, it::follow));
       }
     }
 
     @Override
     public void ask(ModelNode from, int to, ReplicaRequest<?> request, Consumer<Response> answer) {
-      ModelNode receiver = nodes.get(to - 1);
+      ModelNode receiver = partition.topics.clusters.get(request.partition()).node(to);
       transmit(
           () -> {
             if (!from.isHealthy() || !receiver.isHealthy()) {
@@ -183,7 +201,7 @@ public final class ModelCluster {
             if (request instanceof ListOffsetsRequest) {
               answer.accept(partition.latest(to));
             } else {
-              receiver.asked((SessionRequest) request, answer);
+              receiver.asked((SessionRequest) request, it -> transmit(() -> answer.accept(it)));
             }
           });
     }
@@ -243,9 +261,16 @@ public final class ModelCluster {
           };
       core.submit(
           new SessionCall(kind, count -> 0, call.encode(), 0, CALL_NANOS, callback), time.now());
-      core.flush(time.now());
+      flush();
       if (!isTicking) {
         tick();
+      }
+    }
+
+    private void flush() {
+      core.flush(time.now());
+      if (core.nextDeadline() != Long.MAX_VALUE) {
+        time.after(Math.max(1, core.nextDeadline() - time.now()), () -> core.flush(time.now()));
       }
     }
 
@@ -269,7 +294,7 @@ public final class ModelCluster {
 
       private void answered(long requestId, Response response) {
         core.answered(requestId, (SessionResponse) response, time.now());
-        core.flush(time.now());
+        flush();
       }
 
       @Override
@@ -277,7 +302,7 @@ public final class ModelCluster {
         var described =
             new SessionCore.Described(
                 ErrorCode.NONE,
-                ModelPartition.ID.topicId(),
+                partition.id.topicId(),
                 MAX_BATCH_BYTES,
                 List.of(partition.state()));
         transmit(() -> core.described(described, time.now()));

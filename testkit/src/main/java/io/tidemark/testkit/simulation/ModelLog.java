@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** One replica's committed batches. They survive a crash, and compaction removes records. */
 final class ModelLog {
@@ -31,14 +32,22 @@ final class ModelLog {
 
   FetchResponse fetch(long offset, int maxBatches) {
     FetchResponse empty = FetchResponse.of(end(), 0, -1, -1).with(cleaned);
-    List<RecordBatch> found =
-        batches.stream().filter(it -> it.nextOffset() > offset).limit(maxBatches).toList();
+    List<RecordBatch> found = from(offset).limit(maxBatches).toList();
     return found.isEmpty() ? empty : empty.withRecords(RecordBatches.join(found));
   }
 
   /** Returns null when no batch covers the offset. */
   RecordBatch batchAt(long offset) {
-    return batches.stream().filter(it -> it.nextOffset() > offset).findFirst().orElse(null);
+    return from(offset).findFirst().orElse(null);
+  }
+
+  /** Most reads are near the end. */
+  private Stream<RecordBatch> from(long offset) {
+    int first = batches.size();
+    while (first > 0 && batches.get(first - 1).nextOffset() > offset) {
+      first--;
+    }
+    return batches.subList(first, batches.size()).stream();
   }
 
   /** Removes each record that a later one replaces. */

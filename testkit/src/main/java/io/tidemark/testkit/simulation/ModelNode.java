@@ -15,6 +15,7 @@ import io.tidemark.protocol.Response;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.standby.Standby;
 import io.tidemark.standby.StandbyStatus;
+import io.tidemark.standby.StateHost;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -52,6 +53,12 @@ final class ModelNode {
   /** Null before the first tick of a process. */
   StandbyStatus status;
 
+  /** Of the last process that has got its metadata; so is the next one. */
+  MachineHost<?> machines;
+
+  StateHost host;
+
+  private final ModelPartition partition;
   private final VirtualTime time;
   private final Network network;
   private final Supplier<MachineLogic<?>> logic;
@@ -61,12 +68,16 @@ final class ModelNode {
   /** Null while the node is down. */
   private Standby process;
 
-  ModelNode(int id, VirtualTime time, Network network, Supplier<MachineLogic<?>> logic) {
+  private int answersUnderWay;
+  private long deadline;
+
+  ModelNode(int id, ModelPartition partition, Network network, Supplier<MachineLogic<?>> logic) {
     this.id = id;
-    this.time = time;
+    this.partition = partition;
+    this.time = partition.topics.time;
     this.network = network;
     this.logic = logic;
-    this.skewMs = time.random.nextInt(MAX_SKEW_MS);
+    this.skewMs = time.isCalm ? 0 : time.random.nextInt(MAX_SKEW_MS);
   }
 
   boolean isHealthy() {
@@ -86,15 +97,37 @@ final class ModelNode {
         new Standby(
             new Standby.Setup(
                 id,
-                ModelPartition.ID,
-                host -> new MachineHost<>(logic.get(), host, new UUID(id, id)),
+                partition.id,
+                this::load,
                 it -> status = it,
                 SessionRequest.SESSION_TIMEOUT_NANOS),
             0);
     tick(process);
   }
 
+  private MachineHost<?> load(StateHost runtime) {
+    host = runtime;
+    machines = new MachineHost<>(logic.get(), host, new UUID(id, id));
+    return machines;
+  }
+
+  /** Returns whether it leads, has applied all that it has written, and awaits no own step. */
+  boolean leadsIdly() {
+    return isHealthy()
+        && answersUnderWay == 0
+        && host != null
+        && partition.endsAt(host.applied())
+        && process.nextDeadline() == Long.MAX_VALUE
+        && host.image().partition(partition.id).equals(partition.state())
+        && machines.msToNextTimer() >= 0;
+  }
+
+  void tickNow() {
+    input(process, Standby::timePassed);
+  }
+
   void crash() {
+    host = null;
     process = null;
     status = null;
     waitingFetches.clear();
@@ -109,7 +142,7 @@ final class ModelNode {
   }
 
   /** Copies the metadata and the committed batches, unless the node is down or cut off. */
-  void follow(ModelPartition partition) {
+  void follow() {
     if (isHealthy()) {
       log.copy(partition.committed);
       List<Runnable> waiting = List.copyOf(waitingFetches);
@@ -118,10 +151,10 @@ final class ModelNode {
     }
   }
 
-  void learn(ModelPartition partition) {
+  void learn() {
     if (isHealthy()) {
-      input(process, it -> it.imageChanged(partition.image));
-      follow(partition);
+      input(process, it -> it.imageChanged(partition.topics.image));
+      follow();
     }
   }
 
@@ -135,6 +168,11 @@ final class ModelNode {
       input
           .apply(own.at(time.now(), AgreedTime.exactly(START_MS + skewMs + time.now() / MS)))
           .forEach(effect -> perform(own, effect));
+      long next = own.nextDeadline();
+      if (next != deadline && next != Long.MAX_VALUE) {
+        time.after(Math.max(1, next - time.now()), () -> input(own, Standby::deadlineReached));
+      }
+      deadline = next;
     }
   }
 
@@ -159,7 +197,15 @@ final class ModelNode {
   }
 
   private Consumer<Response> answerTo(Standby own, long requestId) {
-    return response -> time.within(3, () -> input(own, it -> it.answered(requestId, response)));
+    return response -> {
+      answersUnderWay++;
+      time.within(
+          3,
+          () -> {
+            answersUnderWay--;
+            input(own, it -> it.answered(requestId, response));
+          });
+    };
   }
 
   private void send(CoordinatorRuntimeEffect.Send send, Consumer<Response> answer) {

@@ -1,22 +1,25 @@
 package io.tidemark.testkit.simulation;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
-import io.tidemark.metadata.MetadataImage;
+import io.tidemark.machine.core.MachineRecords;
+import io.tidemark.machine.core.Payload;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
-import java.util.UUID;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -24,27 +27,24 @@ import java.util.function.Consumer;
  * newest epoch adds to it. A replaced leader's last append may be committed or not.
  */
 final class ModelPartition {
-  static final PartitionId ID = new PartitionId(new UUID(1, 1), 0);
   static final List<Integer> NODES = List.of(1, 2, 3);
 
   private record Append(ProduceRequest request, Consumer<ProduceResponse> answer) {}
 
   final List<RecordBatch> committed = new ArrayList<>();
-  MetadataImage image = MetadataImage.EMPTY;
+  final ModelTopics topics;
+  final PartitionId id;
 
   private final Deque<Append> appends = new ArrayDeque<>();
   private int epoch = -1;
 
-  ModelPartition(String topic) {
-    apply(new MetadataRecord.TopicCreated(topic, ID.topicId(), Map.of()));
-  }
-
-  private void apply(MetadataRecord record) {
-    image = image.apply(image.nextOffset(), record);
+  ModelPartition(ModelTopics topics, PartitionId id) {
+    this.topics = topics;
+    this.id = id;
   }
 
   PartitionState state() {
-    return image.partition(ID);
+    return topics.image.partition(id);
   }
 
   /**
@@ -59,9 +59,9 @@ final class ModelPartition {
     }
     appends.clear();
     epoch++;
-    apply(
+    topics.apply(
         new MetadataRecord.PartitionChanged(
-            ID, new PartitionState(NODES, NODES, List.of(), leader, epoch, epoch, false)));
+            id, new PartitionState(NODES, NODES, List.of(), leader, epoch, epoch, false)));
   }
 
   void produce(ProduceRequest request, Consumer<ProduceResponse> answer) {
@@ -94,7 +94,25 @@ final class ModelPartition {
     return offset;
   }
 
-  private long end() {
+  boolean endsAt(long offset) {
+    return appends.isEmpty() && end() == offset;
+  }
+
+  /** Passes each committed event in this range of offsets, with its machine's ID. */
+  void replay(long from, long until, BiConsumer<String, Payload> events) {
+    for (RecordBatch batch : committed) {
+      if (batch.nextOffset() > from) {
+        for (Record record : batch.records()) {
+          Payload event = MachineRecords.eventOf(record.value(), record.headers());
+          if (event != null && record.offset() >= from && record.offset() < until) {
+            events.accept(UTF_8.decode(record.key().duplicate()).toString(), event);
+          }
+        }
+      }
+    }
+  }
+
+  long end() {
     return committed.isEmpty() ? 0 : committed.get(committed.size() - 1).nextOffset();
   }
 

@@ -1,5 +1,7 @@
 package io.tidemark.testkit.simulation;
 
+import akka.actor.typed.ActorSystem;
+import io.tidemark.machine.Calls;
 import io.tidemark.machine.core.Payload;
 import io.tidemark.machine.internal.MachineTypes;
 import io.tidemark.machine.internal.PayloadCodec;
@@ -27,6 +29,7 @@ final class Release<S> {
   /** A rule that no call reaches cannot fail. */
   final Set<MachineSpec.Rule<S>> unusedRules;
 
+  private final PayloadCodec codec;
   private final List<?> plainQueries;
 
   /** Kept between runs, because a clock may stand still during one. */
@@ -35,19 +38,28 @@ final class Release<S> {
   private long resultChars;
 
   Release(MachineSpec<S> spec) {
+    this(spec, codecOf(spec.system(), spec.commands().getClass().getClassLoader()));
+  }
+
+  Release(MachineSpec<S> spec, PayloadCodec codec) {
     this.spec = spec;
-    this.logic =
-        MachineTypes.logicOf(
-            spec.type(),
-            spec.system() == null
-                ? new PayloadCodec(spec.commands().getClass().getClassLoader())
-                : new PayloadCodec(spec.system()));
+    this.codec = codec;
+    this.logic = MachineTypes.logicOf(spec.type(), codec);
     this.unusedRules = new LinkedHashSet<>(spec.rules());
     this.plainQueries =
         logic.queries().stream()
             .sorted(Comparator.comparing(Class::getName))
             .flatMap(Release::withoutFields)
             .toList();
+  }
+
+  static PayloadCodec codecOf(ActorSystem<?> system, ClassLoader loader) {
+    return system == null ? new PayloadCodec(loader) : new PayloadCodec(system);
+  }
+
+  /** Only for running calls. The other types keep using {@link #logic}. */
+  TypeLogic<S> logicWith(Calls calls) {
+    return MachineTypes.logicOf(spec.type(), calls, new PayloadCodec(codec.bindings()));
   }
 
   private static Stream<?> withoutFields(Class<?> type) {

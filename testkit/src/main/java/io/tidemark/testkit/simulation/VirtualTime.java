@@ -1,6 +1,6 @@
 package io.tidemark.testkit.simulation;
 
-import java.util.ArrayList;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.Queue;
@@ -13,6 +13,8 @@ import java.util.function.Supplier;
 public final class VirtualTime {
   public static final long MS = 1_000_000;
   private static final int MAX_STEPS_SHOWN = 300;
+  private static final int MAX_EVENTS = 2_000_000;
+  private static final long CALM_NANOS = 10_000;
 
   private record Event(long at, long order, Runnable action) implements Comparable<Event> {
     @Override
@@ -24,13 +26,22 @@ public final class VirtualTime {
   private record Step(long at, Supplier<String> text) {}
 
   public final Random random;
+
+  /** Whether the run has no faults, and almost no latency. */
+  final boolean isCalm;
+
   private final Queue<Event> events = new PriorityQueue<>();
-  private final List<Step> steps = new ArrayList<>();
+  private final Queue<Step> steps = new ArrayDeque<>();
   private long now;
   private long order;
   private AssertionError failure;
 
   public VirtualTime(long seed) {
+    this(seed, false);
+  }
+
+  public VirtualTime(long seed, boolean isCalm) {
+    this.isCalm = isCalm;
     // The first numbers of Random are alike for neighbouring seeds.
     random = new Random(new SplittableRandom(seed).nextLong());
   }
@@ -46,7 +57,7 @@ public final class VirtualTime {
 
   /** Runs it after a random time of up to so many milliseconds. */
   public void within(int maxMs, Runnable action) {
-    after(1 + random.nextLong(maxMs * MS), action);
+    after(isCalm ? CALM_NANOS : 1 + random.nextLong(maxMs * MS), action);
   }
 
   /** Runs it again and again, at such random intervals, while the condition holds. */
@@ -75,7 +86,7 @@ public final class VirtualTime {
    * @throws AssertionError for the first {@link #fail}, or after a minute of virtual time
    */
   public void runUntil(String what, BooleanSupplier condition) {
-    for (long spent = 0; failure == null && !condition.getAsBoolean(); ) {
+    for (long spent = 0, count = 0; failure == null && !condition.getAsBoolean(); count++) {
       Event next = events.remove();
       spent += next.at() - now;
       now = next.at();
@@ -86,10 +97,19 @@ public final class VirtualTime {
       }
       if (spent > 60_000 * MS) {
         fail("Not within a minute: " + what, null);
+      } else if (count > MAX_EVENTS) {
+        fail("Not within %d steps: %s".formatted(MAX_EVENTS, what), null);
       }
     }
+    requireNoFailure();
+  }
+
+  void requireNoFailure() {
     if (failure != null) {
-      throw failure;
+      AssertionError first = failure;
+      // A test may expect it, and continue.
+      failure = null;
+      throw first;
     }
   }
 
@@ -104,15 +124,16 @@ public final class VirtualTime {
   public void step(Supplier<String> text) {
     if (failure == null) {
       steps.add(new Step(now, text));
+      if (steps.size() > MAX_STEPS_SHOWN) {
+        steps.remove();
+      }
     }
   }
 
   /** The last steps, one in each line. */
   public String story() {
     StringBuilder story = new StringBuilder();
-    steps.stream()
-        .skip(Math.max(0, steps.size() - MAX_STEPS_SHOWN))
-        .forEach(it -> story.append("%8d ms  %s%n".formatted(it.at() / MS, it.text().get())));
+    steps.forEach(it -> story.append("%8d ms  %s%n".formatted(it.at() / MS, it.text().get())));
     return story.toString();
   }
 }

@@ -1,0 +1,239 @@
+package io.tidemark.testkit;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.machine.Call;
+import io.tidemark.machine.Calls;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineType;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+
+class SeveralMachinesTest {
+  record Add(int cents) implements Command<Integer, Integer> {}
+
+  record Move(String to, int cents) implements Command<Integer, Integer> {}
+
+  record Later(long ms, int cents) implements Command<Integer, Integer> {}
+
+  record Borrow() implements Command<Integer, Integer> {}
+
+  record Report(int length) implements Command<Integer, Integer> {}
+
+  record Note(String text) implements Command<String, Integer> {}
+
+  record Loan(String account) implements Call<Integer> {}
+
+  record Added(int cents) {}
+
+  static final MachineType<Note, String> DIARY =
+      MachineType.<Note, String>of("diary", "")
+          .onCommand(
+              Note.class,
+              (s, it, e) -> e.persist(it).thenReply(n -> e.version() / it.text.length()))
+          .onEvent(Note.class, (s, it) -> s + it.text)
+          .withVersion(2);
+
+  static final MachineType<Added, Integer> ACCOUNT =
+      MachineType.<Added, Integer>of("account", 0)
+          .onCommand(Add.class, (s, it, e) -> e.persist(new Added(it.cents)).thenReply(n -> n))
+          .onCommand(
+              Move.class,
+              (s, it, e) ->
+                  e.persist(new Added(-it.cents))
+                      .send(SeveralMachinesTest.ACCOUNT, it.to, new Add(it.cents))
+                      .thenReply(n -> n))
+          .onCommand(
+              Later.class,
+              (s, it, e) ->
+                  e.persist(new Added(it.cents))
+                      .startTimer("again", it, Duration.ofMillis(it.ms))
+                      .thenReply(n -> n))
+          .onCommand(
+              Borrow.class,
+              (s, it, e) -> e.none().call("loan", new Loan(e.machineId())).thenReply(n -> n))
+          .onCommand(
+              Report.class,
+              (s, it, e) ->
+                  e.persist(new Added(1))
+                      .send(DIARY, "all", new Note("x".repeat(it.length)))
+                      .thenReply(n -> n))
+          .onResult(Add.class, (s, sent, sum, e) -> e.none())
+          .onResult(Loan.class, (s, sent, cents, e) -> e.persist(new Added(cents)))
+          .onEvent(Added.class, (s, it) -> s + it.cents)
+          .withList("overdrawn", it -> it < 0);
+
+  private final MachineTestKit kit = MachineTestKit.of(ACCOUNT, DIARY);
+  private int attempts;
+
+  private static String failureOf(Executable test, String expected) {
+    String message = assertThrows(AssertionError.class, test).getMessage();
+    assertTrue(message.contains(expected), message);
+    return message;
+  }
+
+  @Test
+  void settling_runs_the_messages_in_almost_no_time_and_checks_the_rules() {
+    Instant start = kit.now();
+    assertEquals(-5, kit.ask(ACCOUNT, "ada", new Move("ben", 5)));
+
+    assertTrue(kit.settle());
+
+    assertEquals(Map.of("ada", -5, "ben", 5), kit.states(ACCOUNT));
+    assertEquals(List.of("ada"), kit.list(ACCOUNT, "overdrawn"));
+    assertTrue(kit.now().isBefore(start.plusMillis(10)));
+    kit.withRule("no debts", it -> it.list(ACCOUNT, "overdrawn").isEmpty());
+    failureOf(kit::settle, "account 'ada': -5");
+  }
+
+  @Test
+  void handlers_see_their_own_version() {
+    assertEquals(2, kit.ask(DIARY, "all", new Note("x")));
+  }
+
+  @Test
+  void a_timer_fires_exactly_after_its_delay_and_its_successors_too() {
+    kit.ask(ACCOUNT, "ada", new Later(Duration.ofDays(1).toMillis(), 1));
+
+    kit.advance(Duration.ofDays(1));
+    assertEquals(2, kit.state(ACCOUNT, "ada"));
+    kit.advance(Duration.ofDays(30).minusSeconds(1));
+    assertEquals(32, kit.ask(ACCOUNT, "ada", new Add(1)));
+  }
+
+  @Test
+  void a_failing_call_stays_pending_until_time_passes() {
+    kit.withCalls(
+        Calls.on(
+            Loan.class,
+            it -> ++attempts < 4 ? failedFuture(new IOException("down")) : completedFuture(7)));
+    kit.tell(ACCOUNT, "ada", new Borrow());
+
+    assertFalse(kit.settle());
+    assertEquals(1, attempts);
+    kit.advance(Duration.ofSeconds(20));
+    assertEquals(7, kit.state(ACCOUNT, "ada"));
+  }
+
+  @Test
+  void the_test_completes_more_calls_than_may_run_at_once() {
+    CompletableFuture<Integer> answer = new CompletableFuture<>();
+    kit.withCalls(Calls.on(Loan.class, 2, it -> answer));
+    IntStream.range(0, 10).forEach(it -> kit.tell(ACCOUNT, "a" + it, new Borrow()));
+    assertFalse(kit.settle());
+
+    answer.complete(7);
+
+    assertTrue(kit.settle());
+    assertEquals(10, kit.states(ACCOUNT).size());
+  }
+
+  @Test
+  void stubs_can_be_replaced_after_a_long_outage() {
+    kit.withCalls(Calls.on(Loan.class, 2, it -> new CompletableFuture<>()));
+    IntStream.range(0, 5).forEach(it -> kit.tell(ACCOUNT, "a" + it, new Borrow()));
+    kit.advance(Duration.ofDays(30));
+
+    kit.withCalls(Calls.on(Loan.class, it -> completedFuture(7))).advance(Duration.ofMinutes(2));
+
+    assertEquals(5, kit.states(ACCOUNT).size());
+  }
+
+  @Test
+  void a_message_that_is_too_large_fails_its_command_and_changes_nothing() {
+    failureOf(() -> kit.ask(ACCOUNT, "ada", new Report(1 << 20)), "Note");
+
+    assertTrue(kit.settle());
+    assertEquals(Map.of(), kit.states(ACCOUNT));
+  }
+
+  @Test
+  void a_receiver_that_throws_fails_the_test() {
+    kit.tell(ACCOUNT, "ada", new Report(0));
+
+    failureOf(kit::settle, "ArithmeticException");
+    failureOf(kit::settle, "");
+  }
+
+  @Test
+  void a_missing_type_or_stub_is_named() {
+    MachineTestKit alone = MachineTestKit.of(ACCOUNT);
+    alone.tell(ACCOUNT, "ada", new Report(1));
+    kit.tell(ACCOUNT, "ada", new Borrow());
+
+    failureOf(alone::settle, "no type 'diary'");
+    failureOf(kit::settle, "stub for Loan");
+  }
+
+  @Test
+  void each_message_and_result_counts_once_under_faults_and_beside_a_periodic_timer() {
+    kit.withCalls(Calls.on(Loan.class, it -> completedFuture(7)))
+        .withRule("sum", it -> it.states(ACCOUNT).values().stream().mapToInt(n -> n).sum() == 70)
+        .withRule("notes", it -> it.state(DIARY, "all").length() == 10)
+        .withSeeds(Integer.getInteger("tidemark.kit.runs", 10))
+        .simulate(
+            (run, random) -> {
+              run.ask(ACCOUNT, "a0", new Add(-10));
+              if (random.nextInt(5) == 0) {
+                run.tell(ACCOUNT, "clock", new Later(10L << random.nextInt(20), 0));
+              }
+              for (int i = 0; i < 10; i++) {
+                run.tell(ACCOUNT, "a" + i, new Borrow());
+                run.tell(ACCOUNT, "a" + i, new Report(1));
+                run.ask(ACCOUNT, "a" + i, new Move("a" + random.nextInt(10), random.nextInt(9)));
+              }
+            });
+  }
+
+  @Test
+  void a_stub_that_is_not_idempotent_is_found_and_the_seed_repeats_the_same_steps() {
+    kit.withCalls(Calls.on(Loan.class, it -> completedFuture(++attempts)))
+        .withRule("once", it -> attempts == 1);
+    Executable test =
+        () ->
+            kit.simulate(
+                (run, random) -> {
+                  attempts = 0;
+                  run.tell(ACCOUNT, "ada", new Borrow());
+                  run.tell(ACCOUNT, "ada", new Report(1));
+                  run.tell(ACCOUNT, "ada", new Move("ben", 1));
+                });
+
+    String message = failureOf(test, "'once' is false");
+
+    System.setProperty(MachineTestKit.SEED, message.replaceAll("(?s).*, seed (\\d+).*", "$1"));
+    try {
+      assertEquals(message, failureOf(test, "the stub gets Loan"));
+    } finally {
+      System.clearProperty(MachineTestKit.SEED);
+    }
+  }
+
+  @Test
+  void a_call_that_never_ends_fails_a_simulation() {
+    kit.withCalls(Calls.on(Loan.class, it -> new CompletableFuture<>()));
+
+    failureOf(
+        () -> kit.simulate((run, random) -> run.tell(ACCOUNT, "ada", new Borrow())), "never ends");
+  }
+
+  @Test
+  void a_type_that_sends_and_calls_can_be_simulated_alone() {
+    List<Command<Integer, ?>> all = List.of(new Move("ben", 1), new Borrow(), new Report(1));
+
+    MachineTestKit.simulate(
+        ACCOUNT, it -> all.get(it.nextInt(3)), (before, after) -> Math.abs(after - before) < 2, 5);
+  }
+}
