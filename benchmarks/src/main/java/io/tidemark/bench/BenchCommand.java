@@ -30,6 +30,7 @@ import picocli.CommandLine.Command;
       FailoverCommand.class,
       ChaosCommand.class,
       MachinesCommand.class,
+      TransfersCommand.class,
       OverloadCommand.class,
       DamageCommand.class,
       LimitsCommand.class,

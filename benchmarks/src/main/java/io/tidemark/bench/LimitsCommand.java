@@ -1,5 +1,6 @@
 package io.tidemark.bench;
 
+import io.tidemark.bench.machines.Wallets;
 import io.tidemark.bench.limits.Calls;
 import io.tidemark.bench.limits.LimitMachines;
 import io.tidemark.bench.limits.ManyKeys;
@@ -21,11 +22,12 @@ import picocli.CommandLine.Option;
     description = {
       "Fills nodes that have heaps of 512 MiB and the default settings, and checks their answers."
           + " Then it kills all nodes, starts them, and checks again.",
-      "It fails when an answer is wrong, a node ends, or many maps take over 20 threads more than one."
+      "It fails when an answer is wrong, a node ends, or many maps take over 20 threads more than one.",
+      "Messages must leave the heap and the compacted log flat."
     })
 final class LimitsCommand implements Callable<Integer> {
   private static final Map<String, Integer> FULL_SIZES =
-      Map.of("keys", 10_000_000, "timers", 1_000_000, "map", 2_048, "maps", 200);
+      Map.of("keys", 10_000_000, "timers", 1_000_000, "map", 2_048, "maps", 200, "messages", 10_000_000);
   private static final int MAX_MORE_THREADS = 20;
   private static final int VALUES_PER_MIB = 32;
   private static final int VALUES_PER_MAP = 20;
@@ -39,13 +41,13 @@ final class LimitsCommand implements Callable<Integer> {
       names = "--part",
       required = true,
       paramLabel = "PART",
-      description = "keys (idempotency keys), timers, map or maps.")
+      description = "keys (idempotency keys), timers, map, maps or messages.")
   private String part;
 
   @Option(
       names = "--size",
       paramLabel = "N",
-      description = "Default: 10,000,000 keys; 1,000,000 timers; a map of 2,048 MiB; 200 maps.")
+      description = "Default: 10,000,000 keys or messages; 1,000,000 timers; a map of 2,048 MiB; 200 maps.")
   private Integer size;
 
   @Option(
@@ -75,7 +77,7 @@ final class LimitsCommand implements Callable<Integer> {
   public Integer call() throws Exception {
     cluster.check();
     cluster.require(
-        FULL_SIZES.containsKey(part), "--part " + part + "; allowed: keys, timers, map, maps");
+        FULL_SIZES.containsKey(part), "--part " + part + "; allowed: keys, timers, map, maps, messages");
     size = size == null ? FULL_SIZES.get(part) : size;
     cluster.require("--size", size, 1, 100 * FULL_SIZES.get(part));
     dueSeconds = dueSeconds == null ? 30 + size / 10_000 : dueSeconds;
@@ -98,6 +100,7 @@ final class LimitsCommand implements Callable<Integer> {
         "-Xmx512m",
         "-XX:+ExitOnOutOfMemoryError",
         "-Dakka.extensions.0=" + LimitMachines.class.getName(),
+        "-Dakka.extensions.1=" + Wallets.class.getName(),
         "-D" + LimitMachines.MAPS + "=" + maps);
   }
 
@@ -118,7 +121,7 @@ final class LimitsCommand implements Callable<Integer> {
     }
 
     start = System.nanoTime();
-    Part state = create(machines, calls);
+    Part state = create(bench, machines, calls, figures);
     state.fill();
     state.check();
     long threads = note(bench, "filled", start, figures);
@@ -136,7 +139,7 @@ final class LimitsCommand implements Callable<Integer> {
             "%d maps take %d more threads; allowed: %d".formatted(size, more, MAX_MORE_THREADS));
   }
 
-  private Part create(Machines machines, Calls calls) {
+  private Part create(BenchCluster bench, Machines machines, Calls calls, Figures figures) {
     return switch (part) {
       case "keys" -> new ManyKeys(machines, calls, size);
       case "timers" ->
@@ -145,6 +148,7 @@ final class LimitsCommand implements Callable<Integer> {
       case "map" ->
           new MapValues(machines, calls, 1, size * VALUES_PER_MIB, (1 << 20) / VALUES_PER_MIB);
       case "maps" -> new MapValues(machines, calls, size, size * VALUES_PER_MAP, 100);
+      case "messages" -> new ManyMessages(bench, figures, size);
       default -> throw new IllegalArgumentException("unknown part " + part);
     };
   }

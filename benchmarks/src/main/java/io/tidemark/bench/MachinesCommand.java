@@ -228,18 +228,9 @@ final class MachinesCommand implements Callable<Integer> {
               .get(i % partitions)
               .leader();
       takeStall(load);
-      bench.nodes().kill(node);
-      long killedAt = load.tally.acknowledged();
-      // Some call waits for each partition, so many further replies need all new leaders.
-      do {
-        bench.pauseUntil(System.nanoTime() + SETTLE_NANOS);
-      } while (load.tally.acknowledged() - killedAt < 4L * inFlight && load.tally.failed() == 0);
+      kill(bench, node, load.tally, inFlight);
       stalls[i] = takeStall(load);
-      bench.nodes().start(node);
-      for (String each : topics) {
-        bench.processes().awaitInSync("replicas in sync", each);
-      }
-      awaitPreferredLeaders(bench, topics);
+      restart(bench, node, topics);
       returns[i] = takeStall(load);
       bench
           .progress()
@@ -261,8 +252,26 @@ final class MachinesCommand implements Callable<Integer> {
             0);
   }
 
+  /** Returns when the calls succeed again. */
+  static void kill(BenchCluster bench, int node, Tally calls, int inFlight) throws Exception {
+    bench.nodes().kill(node);
+    long killedAt = calls.acknowledged();
+    // Some call waits for each partition, so many further replies need all new leaders.
+    do {
+      bench.pauseUntil(System.nanoTime() + SETTLE_NANOS);
+    } while (calls.acknowledged() - killedAt < 4L * inFlight && calls.failed() == 0);
+  }
+
+  static void restart(BenchCluster bench, int node, List<String> topics) throws Exception {
+    bench.nodes().start(node);
+    for (String each : topics) {
+      bench.processes().awaitInSync("replicas in sync", each);
+    }
+    awaitPreferredLeaders(bench, topics);
+  }
+
   /** The node leads again only when it has loaded its machines. */
-  private static void awaitPreferredLeaders(BenchCluster bench, List<String> topics)
+  static void awaitPreferredLeaders(BenchCluster bench, List<String> topics)
       throws Exception {
     for (String topic : topics) {
       bench

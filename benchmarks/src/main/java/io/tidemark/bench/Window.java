@@ -28,7 +28,7 @@ record Window(
   /** The time begins with the first record acknowledged: connecting is no part of it. */
   static Window measure(BenchCluster cluster, Tally tally, int warmup, int seconds)
       throws Exception {
-    awaitFirst(cluster, tally);
+    awaitMoreThan(0, cluster, tally);
     if (warmup > 0) {
       cluster.progress().report("warming up for " + warmup + " s");
       cluster.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(warmup));
@@ -59,9 +59,10 @@ record Window(
         used);
   }
 
-  private static void awaitFirst(BenchCluster cluster, Tally tally) throws InterruptedException {
+  /** Also returns when a call has failed. */
+  static void awaitMoreThan(long count, BenchCluster cluster, Tally tally) throws InterruptedException {
     long until = System.nanoTime() + TIMEOUT_NANOS;
-    while (tally.acknowledged() == 0 && tally.failed() == 0) {
+    while (tally.acknowledged() <= count && tally.failed() == 0) {
       if (System.nanoTime() > until) {
         throw new IllegalStateException(
             "nothing was acknowledged within %d s"

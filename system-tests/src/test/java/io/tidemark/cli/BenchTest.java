@@ -53,6 +53,17 @@ class BenchTest {
 
   @Test
   @Tag("share-4")
+  void transfers_arrive_once_through_a_kill() throws Exception {
+    CommandLineProcess bench = start("transfers --kills 1 --in-flight 8 --seconds 1 --warmup 0");
+
+    assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
+    assertTrue(bench.json().has("transfersPerSecond"), bench::output);
+    assertTrue(bench.json().get("longestStallMs").intValue() > 0, bench::output);
+    bench.assertNothingLeft();
+  }
+
+  @Test
+  @Tag("share-4")
   void restarted_nodes_serve_the_whole_backlog() throws Exception {
     CommandLineProcess bench =
         start("read --restart --backlog 4 --partitions 3 --seconds 1 --warmup 0");
@@ -111,6 +122,8 @@ class BenchTest {
             "transactions: partial",
             "compaction: stale",
             "machines: notLinearizable 1",
+            "transfers: lost 1",
+            "transfers: duplicates 1",
             "entities: overlap",
             "entities: lost",
             "cluster: healthyNodesEnded",

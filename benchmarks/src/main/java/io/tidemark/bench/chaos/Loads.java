@@ -14,6 +14,7 @@ public final class Loads {
         new TransactionLoad(),
         new CompactionLoad(),
         new MachineLoad(),
+        new TransferLoad(),
         new EntityLoad());
   }
 }

@@ -1,0 +1,99 @@
+package io.tidemark.bench;
+
+import static io.tidemark.cli.local.BlockingCalls.await;
+
+import io.tidemark.bench.limits.Part;
+import io.tidemark.bench.machines.Transfers;
+import io.tidemark.bench.machines.Wallets;
+import io.tidemark.client.PartitionReader;
+import java.time.Duration;
+
+/** Messages between the same machines. They must leave nothing in the heap or the compacted log. */
+final class ManyMessages implements Part {
+  private static final int CALLERS = 256;
+  private static final int MAX_MORE_HEAP_MIB = 8;
+
+  /** Two wallets for each caller, with a snapshot and the events that do not outweigh it yet. */
+  private static final int MAX_RECORDS = 2 * CALLERS * 64;
+
+  /** Tombstones stay for ten minutes. */
+  private static final int MAX_PASSES = 13;
+
+  private static final Duration BETWEEN_PASSES = Duration.ofMinutes(1);
+
+  private final BenchCluster bench;
+  private final Figures figures;
+  private final int messages;
+  private final Tally tally = new Tally(1);
+  private Transfers transfers;
+
+  ManyMessages(BenchCluster bench, Figures figures, int messages) {
+    this.bench = bench;
+    this.figures = figures;
+    this.messages = messages;
+  }
+
+  @Override
+  public void fill() throws Exception {
+    transfers = TransfersCommand.startTransfers(bench, Transfers.Mode.RATE, CALLERS, tally);
+    long early = heapAfter(messages / 10);
+    transfers.start();
+    long more = heapAfter(messages) - early;
+    figures
+        .add("moreHeapMiB", "more heap than after a tenth, MiB", more, 0)
+        .faultIf(more > MAX_MORE_HEAP_MIB, "the heap has grown by %d MiB".formatted(more));
+  }
+
+  /** The most of any node, in MiB. */
+  private long heapAfter(int count) throws Exception {
+    while (tally.acknowledged() < count) {
+      Window.awaitMoreThan(tally.acknowledged(), bench, tally);
+      if (tally.failed() > 0) {
+        throw new IllegalStateException("a call failed: " + tally.firstFailure());
+      }
+      bench.progress().show("messages", tally.acknowledged(), messages);
+    }
+    check();
+    await(bench.client().admin().compact(Wallets.TOPIC));
+    long heap = 0;
+    for (int id : BenchCluster.IDS) {
+      heap = Math.max(heap, bench.processCountsOf(id, true).heapBytes() >> 20);
+    }
+    return heap;
+  }
+
+  @Override
+  public void check() throws Exception {
+    Transfers.Faults faults = transfers.stopAndCheck();
+    figures.faultIf(faults.lost() + faults.duplicates() > 0, "messages: " + faults);
+  }
+
+  @Override
+  public void finish() throws Exception {
+    long records = recordsAfterPass();
+    for (int pass = 1; pass < MAX_PASSES && records > MAX_RECORDS; pass++) {
+      bench.progress().report("%,d records; waiting for tombstones to expire".formatted(records));
+      bench.pauseUntil(System.nanoTime() + BETWEEN_PASSES.toNanos());
+      records = recordsAfterPass();
+    }
+    figures
+        .add("compactedRecords", "records in the compacted log", records, 0)
+        .faultIf(records > MAX_RECORDS, "the log keeps over %d records".formatted(MAX_RECORDS));
+  }
+
+  private long recordsAfterPass() throws Exception {
+    int partitions = bench.processes().awaitInSync("in sync", Wallets.TOPIC).partitions().size();
+    await(bench.client().admin().compact(Wallets.TOPIC));
+    long records = 0;
+    for (int i = 0; i < partitions; i++) {
+      PartitionReader reader = await(bench.client().reader(Wallets.TOPIC, i));
+      records +=
+          await(
+              reader
+                  .source(await(reader.earliest()), await(reader.latest()))
+                  .runFold(0L, (count, it) -> count + 1, bench.processes().system()));
+      reader.close();
+    }
+    return records;
+  }
+}
