@@ -146,13 +146,20 @@ tests:
       - {series: 'tidemark_machines_divergences_total{instance="b"}', values: '0x5 1x10'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="TidemarkMachinesAreFaulty", alertstate="firing", severity="warning"})', eval_time: 10m, exp_samples: [{labels: '{}', value: 2}]}
-  - name: TidemarkTimersAreParked
+  - name: TidemarkWorkIsParked
     interval: 1m
     input_series:
-      - {series: 'tidemark_machines_timers_parked{instance="a"}', values: '0x5 3x10'}
-      - {series: 'tidemark_machines_timers_parked{instance="b"}', values: '0x10 3x5'}
+      - {series: 'tidemark_machines_parked{instance="a"}', values: '0x5 3x10'}
+      - {series: 'tidemark_machines_parked{instance="b"}', values: '0x10 3x5'}
     promql_expr_test:
-      - {expr: 'count(ALERTS{alertname="TidemarkTimersAreParked", alertstate="firing", severity="warning"})', eval_time: 13m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="TidemarkWorkIsParked", alertstate="firing", severity="warning"})', eval_time: 13m, exp_samples: [{labels: '{}', value: 1}]}
+  - name: TidemarkWorkIsOverdue
+    interval: 1m
+    input_series:
+      - {series: 'tidemark_machines_pending_age_seconds{instance="a"}', values: '0+60x10'}
+      - {series: 'tidemark_machines_pending_age_seconds{instance="b"}', values: '30x10'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="TidemarkWorkIsOverdue", alertstate="firing", severity="warning"})', eval_time: 8m, exp_samples: [{labels: '{}', value: 1}]}
   - name: TidemarkLimitNear
     interval: 1m
     input_series:

@@ -98,13 +98,20 @@ groups:
         annotations:
           summary: 'State machines on {{ $labels.instance }} have failed, or differ from their leader'
           description: An event handler throws, or is not deterministic. The dashboard names the machine and the reason.
-      - alert: TidemarkTimersAreParked
-        expr: tidemark_machines_timers_parked > 0
+      - alert: TidemarkWorkIsParked
+        expr: tidemark_machines_parked > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $value }} timers or scheduled jobs keep failing on {{ $labels.instance }}'
-          description: They are kept and retried. The command 'tidemark timers' shows the reasons.
+          summary: '{{ $value }} timers, calls, messages or scheduled jobs keep failing on {{ $labels.instance }}'
+          description: They are kept and retried. The command 'tidemark machine TYPE' shows the reasons.
+      - alert: TidemarkWorkIsOverdue
+        expr: tidemark_machines_pending_age_seconds > 300
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A message or a call has been pending for {{ $value | humanizeDuration }} on {{ $labels.instance }}'
+          description: Its receiver is down or too slow. The command 'tidemark status' shows the pending work of each type.
       - alert: TidemarkLimitNear
         expr: tidemark_limit_used_ratio > 0.7
         for: 1m

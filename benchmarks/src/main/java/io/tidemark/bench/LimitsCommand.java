@@ -1,12 +1,12 @@
 package io.tidemark.bench;
 
-import io.tidemark.bench.machines.Wallets;
 import io.tidemark.bench.limits.Calls;
 import io.tidemark.bench.limits.LimitMachines;
 import io.tidemark.bench.limits.ManyKeys;
 import io.tidemark.bench.limits.ManyTimers;
 import io.tidemark.bench.limits.MapValues;
 import io.tidemark.bench.limits.Part;
+import io.tidemark.bench.machines.Wallets;
 import io.tidemark.machine.Machines;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,7 +27,17 @@ import picocli.CommandLine.Option;
     })
 final class LimitsCommand implements Callable<Integer> {
   private static final Map<String, Integer> FULL_SIZES =
-      Map.of("keys", 10_000_000, "timers", 1_000_000, "map", 2_048, "maps", 200, "messages", 10_000_000);
+      Map.of(
+          "keys",
+          10_000_000,
+          "timers",
+          1_000_000,
+          "map",
+          2_048,
+          "maps",
+          200,
+          "messages",
+          10_000_000);
   private static final int MAX_MORE_THREADS = 20;
   private static final int VALUES_PER_MIB = 32;
   private static final int VALUES_PER_MAP = 20;
@@ -47,7 +57,8 @@ final class LimitsCommand implements Callable<Integer> {
   @Option(
       names = "--size",
       paramLabel = "N",
-      description = "Default: 10,000,000 keys or messages; 1,000,000 timers; a map of 2,048 MiB; 200 maps.")
+      description =
+          "Default: 10,000,000 keys or messages; 1,000,000 timers; a map of 2,048 MiB; 200 maps.")
   private Integer size;
 
   @Option(
@@ -77,7 +88,8 @@ final class LimitsCommand implements Callable<Integer> {
   public Integer call() throws Exception {
     cluster.check();
     cluster.require(
-        FULL_SIZES.containsKey(part), "--part " + part + "; allowed: keys, timers, map, maps, messages");
+        FULL_SIZES.containsKey(part),
+        "--part " + part + "; allowed: keys, timers, map, maps, messages");
     size = size == null ? FULL_SIZES.get(part) : size;
     cluster.require("--size", size, 1, 100 * FULL_SIZES.get(part));
     dueSeconds = dueSeconds == null ? 30 + size / 10_000 : dueSeconds;

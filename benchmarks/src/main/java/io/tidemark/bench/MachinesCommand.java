@@ -271,8 +271,7 @@ final class MachinesCommand implements Callable<Integer> {
   }
 
   /** The node leads again only when it has loaded its machines. */
-  static void awaitPreferredLeaders(BenchCluster bench, List<String> topics)
-      throws Exception {
+  static void awaitPreferredLeaders(BenchCluster bench, List<String> topics) throws Exception {
     for (String topic : topics) {
       bench
           .processes()

@@ -6,7 +6,6 @@ import io.tidemark.bench.limits.Part;
 import io.tidemark.bench.machines.Transfers;
 import io.tidemark.bench.machines.Wallets;
 import io.tidemark.client.PartitionReader;
-import java.time.Duration;
 
 /** Messages between the same machines. They must leave nothing in the heap or the compacted log. */
 final class ManyMessages implements Part {
@@ -15,11 +14,6 @@ final class ManyMessages implements Part {
 
   /** Two wallets for each caller, with a snapshot and the events that do not outweigh it yet. */
   private static final int MAX_RECORDS = 2 * CALLERS * 64;
-
-  /** Tombstones stay for ten minutes. */
-  private static final int MAX_PASSES = 13;
-
-  private static final Duration BETWEEN_PASSES = Duration.ofMinutes(1);
 
   private final BenchCluster bench;
   private final Figures figures;
@@ -71,11 +65,6 @@ final class ManyMessages implements Part {
   @Override
   public void finish() throws Exception {
     long records = recordsAfterPass();
-    for (int pass = 1; pass < MAX_PASSES && records > MAX_RECORDS; pass++) {
-      bench.progress().report("%,d records; waiting for tombstones to expire".formatted(records));
-      bench.pauseUntil(System.nanoTime() + BETWEEN_PASSES.toNanos());
-      records = recordsAfterPass();
-    }
     figures
         .add("compactedRecords", "records in the compacted log", records, 0)
         .faultIf(records > MAX_RECORDS, "the log keeps over %d records".formatted(MAX_RECORDS));

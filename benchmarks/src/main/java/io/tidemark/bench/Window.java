@@ -60,7 +60,8 @@ record Window(
   }
 
   /** Also returns when a call has failed. */
-  static void awaitMoreThan(long count, BenchCluster cluster, Tally tally) throws InterruptedException {
+  static void awaitMoreThan(long count, BenchCluster cluster, Tally tally)
+      throws InterruptedException {
     long until = System.nanoTime() + TIMEOUT_NANOS;
     while (tally.acknowledged() <= count && tally.failed() == 0) {
       if (System.nanoTime() > until) {

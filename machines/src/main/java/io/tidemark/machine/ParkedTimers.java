@@ -21,6 +21,10 @@ import java.util.function.IntUnaryOperator;
  * less often, and at least once a minute. Each new leader retries it at once. It stays until it
  * succeeds, its machine cancels or replaces it, or you discard it.
  *
+ * <p>Failing calls, results and received messages are stored as timers, so this covers them, too.
+ * Their keys begin with {@code tidemark.call.} or {@code tidemark.message.}. If you discard one, no
+ * machine gets its result.
+ *
  * <p>Thread-safe. Calls fail with {@link MachineException}, at the latest after {@code
  * tidemark.client.api-timeout}.
  */

@@ -28,7 +28,18 @@ final class MachineMeters {
         "machines.timers",
         "Timers that this node leads",
         it -> it.leads() ? it.state().timers() : 0);
-    gauge("machines.timers.parked", "Timers that fail on this leader", it -> it.state().parked());
+    gauge(
+        "machines.parked",
+        "Timers, calls and messages that fail on this leader",
+        it -> it.state().parked());
+    gauge(
+        "machines.pending",
+        "Messages and calls that this node has to complete",
+        it -> it.leads() ? it.state().pending() : 0);
+    Gauge.builder("tidemark.machines.pending.age", this::oldestPendingSeconds)
+        .description("The age of the oldest pending message or call")
+        .baseUnit("seconds")
+        .register(registry);
     gauge(
         "machines.unavailable",
         "Machines that this node cannot serve",
@@ -44,6 +55,15 @@ final class MachineMeters {
         "machines.divergences",
         "Snapshots that differed from this node's state",
         MachinesStatus::divergences);
+  }
+
+  private double oldestPendingSeconds() {
+    return replicas.stream()
+            .filter(MachineReplica::leads)
+            .mapToLong(it -> it.state().oldestPendingMs())
+            .max()
+            .orElse(0)
+        / 1e3;
   }
 
   private void gauge(String name, String description, ToLongFunction<MachineReplica> value) {

@@ -121,10 +121,12 @@ class DashboardApiTest {
   }
 
   @Test
-  void parked_timers_need_the_permissions_of_their_topic() throws Exception {
+  void machines_and_their_parked_work_need_the_permissions_of_their_topic() throws Exception {
+    assertEquals(403, bob.send("GET", "machine?type=show&id=a").statusCode());
+    assertEquals(404, ada.send("GET", "machine?type=show&id=a").statusCode());
     for (String method : List.of("GET", "PUT", "DELETE")) {
-      assertEquals(403, bob.send(method, "timers?type=show&machine=a&key=b").statusCode());
-      assertEquals(404, ada.send(method, "timers?type=show&machine=a&key=b").statusCode());
+      assertEquals(403, bob.send(method, "parked?type=show&id=a&key=b").statusCode());
+      assertEquals(404, ada.send(method, "parked?type=show&id=a&key=b").statusCode());
     }
   }
 

@@ -76,6 +76,8 @@ class DashboardLoginTest {
 
       assertEquals(200, status(port, TOPICS, LOCAL));
       assertEquals(403, status(port, RECORDS, LOCAL));
+      assertEquals(403, status(port, "GET /tidemark/api/machine?type=show&id=a", LOCAL));
+      assertEquals(403, status(port, "GET /tidemark/api/parked?type=show", LOCAL));
       assertEquals(403, status(port, DELETE, LOCAL));
     }
   }

@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.LongBinaryOperator;
+import java.util.function.ToIntFunction;
 
 /**
  * The heads of a partition's streams. It stores a salted 128-bit hash instead of each key, so an
@@ -25,6 +26,10 @@ public final class StreamIndex {
 
   private final UUID salt;
   private final KeyHash hash;
+
+  /** Null without groups. */
+  private ToIntFunction<ByteBuffer> groups;
+
   private long[] table;
   private int size;
 
@@ -40,6 +45,16 @@ public final class StreamIndex {
     this.hash = new KeyHash(salt);
     this.table = table;
     this.size = size;
+  }
+
+  /**
+   * An index for {@link #forEachIn}. A key's group replaces 32 bits of its hash. Do not copy or
+   * store it.
+   */
+  public static StreamIndex grouped(UUID salt, ToIntFunction<ByteBuffer> groups) {
+    StreamIndex index = new StreamIndex(salt);
+    index.groups = groups;
+    return index;
   }
 
   /** Returns {@link Head#NONE} for an unknown key. No method changes the key's position. */
@@ -61,7 +76,7 @@ public final class StreamIndex {
     int at = find(key);
     size += isFree(at) ? 1 : 0;
     table[at] = hash.first();
-    table[at + 1] = hash.second();
+    table[at + 1] = secondOf(key);
     table[at + NUMBER] = head.number();
     table[at + END] = head.offset() + 1;
   }
@@ -89,6 +104,15 @@ public final class StreamIndex {
   public void forEach(Consumer<Head> visitor) {
     for (int at = 0; at < table.length; at += WORDS) {
       if (!isFree(at)) {
+        visitor.accept(new Head(table[at + NUMBER], table[at + END] - 1));
+      }
+    }
+  }
+
+  /** Visits the entries of one group, in no order. It searches the whole table. */
+  public void forEachIn(int group, Consumer<Head> visitor) {
+    for (int at = 0; at < table.length; at += WORDS) {
+      if ((int) table[at + 1] == group && !isFree(at)) {
         visitor.accept(new Head(table[at + NUMBER], table[at + END] - 1));
       }
     }
@@ -133,7 +157,14 @@ public final class StreamIndex {
 
   private int find(ByteBuffer key) {
     hash.hash(key);
-    return find(hash.first(), hash.second());
+    return find(hash.first(), secondOf(key));
+  }
+
+  /** For the key that was hashed last. */
+  private long secondOf(ByteBuffer key) {
+    return groups == null
+        ? hash.second()
+        : (hash.second() << Integer.SIZE) | Integer.toUnsignedLong(groups.applyAsInt(key));
   }
 
   /** The entry with this hash, or the free one in which it belongs. */

@@ -52,6 +52,7 @@ class DashboardBrowserTest {
       page.await("h1", IN_SYNC);
       browseTopics(page);
       browseRecordsAndEntities(page);
+      repairOrder(page);
       resetGroup(page);
       backUp(page);
       watchKill(page, victim);
@@ -120,6 +121,34 @@ class DashboardBrowserTest {
 
     page.type("nav [href='#logging']", Chromium.ENTER);
     page.await("#note", "A change lasts");
+  }
+
+  private void repairOrder(Chromium page) throws Exception {
+    var orders = Machines.connect(nodes.system(), nodes.addresses()).init(ShopOrders.TYPE);
+    await(orders.refFor("4711").ask(new ShopOrders.Place("<b>Ada</b>", "hamlet")));
+    page.screen(1280, 1200, "light");
+    page.type("nav [href='#machine']", Chromium.ENTER);
+    page.type("#inspect [name=type]", "order" + Chromium.ENTER);
+    page.await("#problems", "The call 'card' of machine '4711' fails");
+    page.await("#table", "the bank is closed");
+    page.screenshot("dashboard-parked");
+
+    page.type("#table a", Chromium.ENTER);
+    page.await("#table", "\"buyer\": \"<b>Ada</b>\"");
+    page.await("#table", "timer 'deadline'");
+    page.await(".work pre", "ShopOrders.charge");
+    page.screenshot("dashboard-machine");
+    page.screen(390, 1600, "dark");
+    assertEquals("true", page.evaluate("document.documentElement.scrollWidth <= innerWidth"));
+    page.screenshot("dashboard-machine-phone");
+
+    page.screen(1280, 720, "light");
+    page.type("[data-change=retry]", Chromium.ENTER);
+    page.await("#outcome", "The next attempt has started");
+    page.type("[data-change=discard]", Chromium.ENTER);
+    page.type("#yes", Chromium.ENTER);
+    page.await("#outcome", "The work is discarded");
+    page.await(".work li", "timer 'deadline'");
   }
 
   private void resetGroup(Chromium page) throws Exception {

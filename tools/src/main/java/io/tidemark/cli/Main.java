@@ -19,7 +19,7 @@ import picocli.CommandLine.Command;
       RaiseLevelCommand.class,
       HistoryCommand.class,
       SkipEventCommand.class,
-      TimersCommand.class,
+      MachineCommand.class,
       ReleaseLockCommand.class,
       RemoveTypeCommand.class,
       BackupCommand.class,

@@ -58,10 +58,12 @@ final class StatusText {
       lines.add(
           String.format(
               Locale.ROOT,
-              "Machine type '%s': %,d machines, %,d timers; %d of %d partitions led, %d of %d replicas loaded",
+              "Machine type '%s': %,d machines, %,d timers, %,d pending, %,d parked; %d of %d partitions led, %d of %d replicas loaded",
               it.type(),
               it.machines(),
               it.timers(),
+              it.pending(),
+              it.parked(),
               it.led(),
               it.partitions(),
               it.loaded(),

@@ -12,7 +12,7 @@ final class CallFailure extends RuntimeException {
   /** What this replica lacks for the call; null if it would fail on each one. */
   final transient Need need;
 
-  private final transient List<Thrown> thrown;
+  final transient List<Thrown> thrown;
 
   CallFailure(ErrorCode error, String reason) {
     this(error, reason, null, List.of());

@@ -148,7 +148,7 @@ final class DueTimers {
     fireDue();
   }
 
-  private long nowMs(Due.Kind kind) {
+  long nowMs(Due.Kind kind) {
     return kind == Due.Kind.TIME ? log.timestamp() : stopwatch.read();
   }
 
@@ -273,7 +273,7 @@ final class DueTimers {
     Due due = read.due;
     ByteBuffer key = read.timer == null ? null : read.timer.key();
     timers.move(key, due, due.failedAt(stopwatch.read()));
-    parked.failed(due, read.timer, failure.getMessage());
+    parked.failed(due, read.timer, failure);
   }
 
   /** Retries or discards a parked timer. The reply says whether there was one. */
@@ -289,8 +289,8 @@ final class DueTimers {
       cancel(key);
       runner.discarded(call.id(), call.key());
       host.warn(
-          "discards the parked timer '%s' of machine '%s' on request"
-              .formatted(call.key(), call.id()));
+          "discards the parked %s of machine '%s' on request"
+              .formatted(Parked.nameOf(call.key()), call.id()));
     } else if (isFound && !timers.isTaken(due)) {
       timers.move(key, due, due.movedTo(0, due.failures()));
     }

@@ -24,7 +24,8 @@ public record MachineCall(Operation operation, String id, String key, Payload me
     RETRY_TIMER,
     DISCARD_TIMER,
     LIST,
-    OUTBOX
+    OUTBOX,
+    INSPECT
   }
 
   public MachineCall(String id, String idempotencyKey, Payload message) {

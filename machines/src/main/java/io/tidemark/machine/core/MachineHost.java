@@ -216,10 +216,11 @@ public final class MachineHost<S> implements ReplicatedState {
     ByteBuffer reply;
     try {
       MachineCall call = decode(bytes);
+      boolean inspects = call.operation() == MachineCall.Operation.INSPECT && steps != null;
       if (call.operation() == MachineCall.Operation.LIST) {
         answer.accept(lists.page(call));
         return;
-      } else if (call.operation() != MachineCall.Operation.HANDLE) {
+      } else if (call.operation() != MachineCall.Operation.HANDLE && !inspects) {
         answer.accept(steps == null ? null : steps.due.list(call));
         return;
       }
@@ -228,6 +229,9 @@ public final class MachineHost<S> implements ReplicatedState {
         if (!store.load(call.id(), () -> host.runQuery(answer, it -> query(bytes, it)))) {
           answer.accept(null);
         }
+        return;
+      } else if (inspects) {
+        steps.inspections.start(tip, call, answer);
         return;
       }
       reply = answer(tip, call.message());

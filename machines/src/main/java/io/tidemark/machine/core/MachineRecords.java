@@ -71,6 +71,15 @@ public final class MachineRecords {
     return key.get(key.position()) != 0;
   }
 
+  /** A hash (FNV-1a) of the ID in such a key. */
+  static int ownerOf(ByteBuffer key) {
+    int hash = 0x811c9dc5;
+    for (int at = key.position() + 2; key.get(at) != 0; at++) {
+      hash = (hash ^ (key.get(at) & 0xff)) * 0x01000193;
+    }
+    return hash;
+  }
+
   static String text(ByteBuffer bytes) {
     byte[] copy = new byte[bytes.remaining()];
     bytes.get(bytes.position(), copy);

@@ -48,7 +48,7 @@ final class MachineTimers {
   private long heldBytes;
 
   MachineTimers(Stopwatch stopwatch, MemoryAccount memory, UUID salt) {
-    this.index = new StreamIndex(salt);
+    this.index = StreamIndex.grouped(salt, MachineRecords::ownerOf);
     this.stopwatch = stopwatch;
     this.memory = memory;
     this.recent = new ShortTimers(memory);
@@ -93,6 +93,12 @@ final class MachineTimers {
             visitor.accept(due);
           }
         });
+  }
+
+  /** Some may be of another machine, whose ID has the same hash. */
+  void forEachOf(String id, Consumer<Due> visitor) {
+    index.forEachIn(
+        MachineRecords.ownerOf(TimerRecord.keyOf(id, "")), it -> visitor.accept(Due.of(it)));
   }
 
   /** Returns the timer that the record ends; or null. */

@@ -6,7 +6,7 @@ import java.util.Map;
  * The machines of one type on one replica.
  *
  * @param machines those with events; an empty machine does not count
- * @param parked timers that have failed (M19); only a leader knows them
+ * @param parked timers, calls and messages that have failed (M19); only a leader knows them
  * @param oldestParked null while none is listed
  * @param commands run here as the leader since the state was loaded, including failed ones
  * @param divergences events and snapshots that differed from this replica's own state (M16)
@@ -27,4 +27,14 @@ public record MachinesStatus(
     int unavailable,
     Map<String, String> problems,
     MessagesStatus messages,
-    CallsStatus calls) {}
+    CallsStatus calls) {
+
+  /** Messages and calls. */
+  public long pending() {
+    return messages.pending() + calls.pending();
+  }
+
+  public long oldestPendingMs() {
+    return Math.max(messages.oldestPendingMs(), calls.oldestPendingMs());
+  }
+}

@@ -15,6 +15,14 @@ import java.util.List;
  */
 public record Parked(String id, String key, String command, long attempts, String reason) {
 
+  /** Names the work that is stored as a timer with this key. */
+  public static String nameOf(String key) {
+    if (ParkedMessages.isKey(key)) {
+      return "received message";
+    }
+    return CallRecords.isKey(key) ? "call '" + CallRecords.keyOf(key) + "'" : "timer '" + key + "'";
+  }
+
   /** Writes the first ones, as far as they fit. */
   static Payload encode(List<Parked> all, int maxBytes) {
     List<ByteBuffer> entries = new ArrayList<>();

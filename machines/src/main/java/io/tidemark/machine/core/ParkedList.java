@@ -1,21 +1,24 @@
 package io.tidemark.machine.core;
 
+import io.tidemark.machine.core.MachineView.Progress;
 import io.tidemark.standby.StateHost;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 
 /**
- * Shows a leader's first parked timers to the operator (M19). When there is room again, others join
+ * Shows a leader's first parked work to the operator (M19). When there is room again, others join
  * at their next failure.
  */
 final class ParkedList {
   private static final int MAX_LISTED = 1_000;
   private static final long WARN_NANOS = 10_000_000_000L;
 
+  private record Entry(Parked work, String trace) {}
+
   private final StateHost host;
-  private final Map<Long, Parked> byOffset = new LinkedHashMap<>();
+  private final Map<Long, Entry> byOffset = new LinkedHashMap<>();
   private String lastReason = "";
+  private String preferred = "";
   private long warnAt = Long.MIN_VALUE;
 
   ParkedList(StateHost host) {
@@ -25,12 +28,12 @@ final class ParkedList {
   /**
    * @param timer null if its record is unreadable
    */
-  void failed(Due due, TimerRecord timer, String failure) {
-    String reason = "%.4000s".formatted(failure);
+  void failed(Due due, TimerRecord timer, CallFailure failure) {
+    String reason = "%.4000s".formatted(failure.getMessage());
     // Many timers usually fail for one reason, and share its text.
     lastReason = reason.equals(lastReason) ? lastReason : reason;
-    Parked before = byOffset.get(due.offset());
-    long attempts = 1 + (before == null ? due.failures() : before.attempts());
+    Entry before = byOffset.get(due.offset());
+    long attempts = 1 + (before == null ? due.failures() : before.work().attempts());
     Parked shown =
         timer == null
             ? new Parked("?", "?", "?", attempts, lastReason)
@@ -40,15 +43,40 @@ final class ParkedList {
                 timer.timer().command().type(),
                 attempts,
                 lastReason);
-    if (before != null || byOffset.size() < MAX_LISTED) {
-      byOffset.put(due.offset(), shown);
+    if (before != null || byOffset.size() < MAX_LISTED || shown.id().equals(preferred)) {
+      byOffset.put(due.offset(), new Entry(shown, shared(Thrown.traceOf(failure.thrown))));
+    }
+    if (byOffset.size() > MAX_LISTED) {
+      byOffset.remove(byOffset.keySet().iterator().next());
     }
     if (attempts == 1 && host.now() >= warnAt) {
       warnAt = host.now() + WARN_NANOS;
       host.warn(
-          "timer '%s' of machine '%s' failed. It is parked and retried; 'tidemark timers' lists all such timers: %s"
-              .formatted(shown.key(), shown.id(), reason));
+          "%s of machine '%s' failed. It is parked and retried; 'tidemark machine' lists all such work: %s"
+              .formatted(Parked.nameOf(shown.key()), shown.id(), reason));
     }
+  }
+
+  private String shared(String trace) {
+    return byOffset.values().stream()
+        .map(Entry::trace)
+        .filter(trace::equals)
+        .findAny()
+        .orElse(trace);
+  }
+
+  /** An operator looks at this machine, so its next failures join a full list, too. */
+  void prefer(String id) {
+    preferred = id;
+  }
+
+  Progress progressOf(Due due, long dueMs) {
+    Entry it = byOffset.get(due.offset());
+    if (it != null) {
+      return new Progress(-1, dueMs, it.work().attempts(), it.work().reason(), it.trace());
+    }
+    String reason = due.failures() == 0 ? "" : "its next attempt will show the reason";
+    return new Progress(-1, dueMs, due.failures(), reason, "");
   }
 
   void remove(Due due) {
@@ -57,10 +85,10 @@ final class ParkedList {
 
   /** Null without one. */
   Parked oldest() {
-    return byOffset.isEmpty() ? null : byOffset.values().iterator().next();
+    return byOffset.isEmpty() ? null : byOffset.values().iterator().next().work();
   }
 
   Payload encode() {
-    return Parked.encode(List.copyOf(byOffset.values()), host.maxBytes());
+    return Parked.encode(byOffset.values().stream().map(Entry::work).toList(), host.maxBytes());
   }
 }

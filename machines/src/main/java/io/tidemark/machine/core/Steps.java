@@ -31,6 +31,7 @@ final class Steps<S> {
   final DueTimers due;
   final MessageSender sender;
   final MessageReceiver receiver;
+  final Inspections<S> inspections;
   private final MachineHost<S> machines;
   private final MachineLogic<S> logic;
   private final StateHost host;
@@ -50,6 +51,8 @@ final class Steps<S> {
     this.runner = new WorkRunner<>(machines, this, log);
     this.due = new DueTimers(host, log, machines.stopwatch, machines.timers, runner);
     this.sender = new MessageSender(machines.sender, log);
+    WorkSearch search = new WorkSearch(machines.timers, due, machines.outgoing, sender, log);
+    this.inspections = new Inspections<>(host, logic, store, search);
     this.receiver = new MessageReceiver(host, log, machines.marks, runner);
   }
 

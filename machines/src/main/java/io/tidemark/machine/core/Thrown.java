@@ -62,6 +62,16 @@ public record Thrown(String text, List<StackTraceElement> frames) {
         + frames.stream().filter(Thrown::isOwn).findFirst().map(it -> " at " + it).orElse("");
   }
 
+  /** A stack trace without messages, so failures at the same place have equal ones. */
+  static String traceOf(List<Thrown> chain) {
+    StringBuilder out = new StringBuilder();
+    for (Thrown it : chain) {
+      out.append(out.isEmpty() ? "" : "\nCaused by: ").append(it.text.split(":", 2)[0]);
+      it.frames.forEach(frame -> out.append("\n  at ").append(frame));
+    }
+    return "%.16000s".formatted(out);
+  }
+
   /** Returns null for an empty chain. */
   public static Throwable toException(List<Thrown> chain) {
     return chain.isEmpty()

@@ -157,6 +157,13 @@ final class Leaders {
       return reply;
     }
 
+    MachineReply read(MachineCall call) {
+      List<ByteBuffer> answers = new ArrayList<>();
+      machines.query(call.encode(), answers::add);
+      pass(50);
+      return MachineReply.decode(answers.get(0));
+    }
+
     /** Of a machine in any partition of this type. */
     Object state(String machine) {
       int count = image.topicsById().get(id.topicId()).partitions();
@@ -208,6 +215,8 @@ final class Leaders {
           steps.add(() -> serve(it.request(), answerTo(own, it.requestId())));
         } else if (effect instanceof CoordinatorRuntimeEffect.Launch it) {
           it.work().accept(answerTo(own, it.requestId()));
+        } else if (effect instanceof CoordinatorRuntimeEffect.Offload it) {
+          answerTo(own, it.requestId()).accept(it.work().get());
         } else if (effect instanceof CoordinatorRuntimeEffect.Fault it) {
           throw it.cause();
         }

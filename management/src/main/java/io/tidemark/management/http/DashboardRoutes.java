@@ -21,6 +21,7 @@ import io.tidemark.management.watch.ClusterWatch;
 import io.tidemark.protocol.Access;
 import io.tidemark.protocol.BackupTask;
 import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.security.Caller;
 import java.io.UncheckedIOException;
 import java.util.Map;
@@ -137,9 +138,13 @@ public final class DashboardRoutes {
         requireLogin();
         yield EntityHistory.read(apiRequest);
       }
-      case "timers" -> {
+      case "machine" -> {
         requireLogin();
-        yield TimerRoutes.list(apiRequest, system);
+        yield MachineRoutes.inspect(apiRequest);
+      }
+      case "parked" -> {
+        requireLogin();
+        yield MachineRoutes.listParked(apiRequest, system);
       }
       case "log-levels" ->
           CompletableFuture.completedFuture(
@@ -163,8 +168,8 @@ public final class DashboardRoutes {
       case "DELETE nodes" -> Repairs.control(apiRequest, ControllerRequest.UnregisterBroker::new);
       case "PUT drain" -> Repairs.control(apiRequest, ControllerRequest.DrainBroker::new);
       case "DELETE drain" -> Repairs.control(apiRequest, ControllerRequest.ActivateBroker::new);
-      case "PUT timers" -> TimerRoutes.retry(apiRequest, system);
-      case "DELETE timers" -> TimerRoutes.discard(apiRequest, system);
+      case "PUT parked" -> MachineRoutes.retry(apiRequest, system);
+      case "DELETE parked" -> MachineRoutes.discard(apiRequest, system);
       case "DELETE type" -> MachineRoutes.removeType(apiRequest);
       case "DELETE lock" -> MachineRoutes.releaseLock(apiRequest, system);
       case "PUT skip" -> EntityHistory.skip(apiRequest);
@@ -191,6 +196,10 @@ public final class DashboardRoutes {
     return Map.of(
         "cluster",
         mayChange && apiRequest.may(Access.cluster(Operation.ALTER)),
+        "machine",
+        mayChange
+            && apiRequest.may(
+                Access.topic(Operation.WRITE, TopicName.MACHINES + apiRequest.text("type"))),
         "group",
         mayChange
             && apiRequest.has("group")

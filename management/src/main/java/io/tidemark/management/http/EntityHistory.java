@@ -12,6 +12,7 @@ import io.tidemark.cluster.journal.Streams;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
+import io.tidemark.machine.core.ValueText;
 import io.tidemark.machine.internal.OutboxClient;
 import io.tidemark.machine.internal.RuntimeCalls;
 import io.tidemark.protocol.Access;
@@ -154,6 +155,6 @@ final class EntityHistory {
   }
 
   private static Shown show(long number, long timeMs, List<String> tags, Payload it) {
-    return new Shown(number, timeMs, it.manifest(), tags, RecordSearch.show(it.bytes()));
+    return new Shown(number, timeMs, it.manifest(), tags, ValueText.of(it.bytes()));
   }
 }

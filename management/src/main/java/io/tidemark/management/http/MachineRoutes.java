@@ -3,17 +3,73 @@ package io.tidemark.management.http;
 import akka.actor.typed.ActorSystem;
 import akka.http.javadsl.model.StatusCodes;
 import io.tidemark.common.Acl.Operation;
+import io.tidemark.machine.Machines;
+import io.tidemark.machine.ParkedTimers;
+import io.tidemark.machine.core.MachineCall;
+import io.tidemark.machine.core.MachineView;
+import io.tidemark.machine.internal.RuntimeCalls;
 import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.Access;
 import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.recipes.Locks;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
-/** Removes a type of machine, and frees a lock. */
+/** Shows machines, changes their parked work, removes a type, and frees a lock. */
 final class MachineRoutes {
+  /** Shorter than the wait of the page, so that it can show the reason. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(12);
+
   private MachineRoutes() {}
+
+  static CompletionStage<?> inspect(ApiRequest request) {
+    Topic topic = requireType(request, Operation.READ, request.text("type"));
+    String id = name(request, "id");
+    long from = request.has("from") ? request.number("from", Long.MAX_VALUE) : -1;
+    return new RuntimeCalls(
+            request.node().standbys().client(topic.name())::call,
+            TIMEOUT,
+            (error, unknown, reason) -> new HttpException(StatusCodes.SERVICE_UNAVAILABLE, reason))
+        .call(
+            "Reading machine '%s'".formatted(id),
+            SessionRequest.Kind.READ,
+            MachineView.request(id, from),
+            count -> MachineCall.partitionOf(id, count))
+        .thenApply(it -> Map.of("machine", MachineView.decode(it)));
+  }
+
+  static CompletionStage<?> listParked(ApiRequest request, ActorSystem<?> system) {
+    return parked(request, Operation.READ, system).list().thenApply(it -> Map.of("parked", it));
+  }
+
+  static CompletionStage<?> retry(ApiRequest request, ActorSystem<?> system) {
+    return parked(request, Operation.WRITE, system)
+        .retry(name(request, "id"), name(request, "key"))
+        .thenApply(it -> Map.of("found", it));
+  }
+
+  static CompletionStage<?> discard(ApiRequest request, ActorSystem<?> system) {
+    return parked(request, Operation.WRITE, system)
+        .discard(name(request, "id"), name(request, "key"))
+        .thenApply(it -> Map.of("found", it));
+  }
+
+  private static String name(ApiRequest request, String parameter) {
+    try {
+      return MachineCall.checked(parameter, request.text(parameter));
+    } catch (IllegalArgumentException e) {
+      throw new HttpException(StatusCodes.BAD_REQUEST, e.getMessage());
+    }
+  }
+
+  private static ParkedTimers parked(
+      ApiRequest request, Operation operation, ActorSystem<?> system) {
+    requireType(request, operation, request.text("type"));
+    return Machines.get(system).parkedTimers(request.text("type"));
+  }
 
   static CompletionStage<?> removeType(ApiRequest request) {
     String type = request.text("type");

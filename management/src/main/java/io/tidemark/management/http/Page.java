@@ -23,7 +23,12 @@ final class Page {
 
   private static HttpResponse assemble() {
     String style = read("page.css");
-    String script = read("dom.js") + read("views.js") + read("changes.js") + read("page.js");
+    String script =
+        read("dom.js")
+            + read("views.js")
+            + read("machine.js")
+            + read("changes.js")
+            + read("page.js");
     String html = read("page.html").replace("/* style */", style).replace("/* script */", script);
     String policy =
         "default-src 'none'; connect-src 'self'; img-src data:; frame-ancestors 'self'; style-src '%s'; script-src '%s'"

@@ -13,12 +13,12 @@ import io.tidemark.client.PartitionReader;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.IsolationLevel;
+import io.tidemark.machine.core.ValueText;
 import io.tidemark.replica.actor.LogAccess;
 import java.nio.ByteBuffer;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +33,6 @@ import java.util.concurrent.atomic.AtomicLong;
 final class RecordSearch {
   private static final int MAX_RECORDS = 50;
   private static final int MAX_HEADERS = 20;
-  private static final int SHOWN_BYTES = 2_000;
   private static final Duration SCAN = Duration.ofSeconds(1);
 
   /** Each search holds a fetch in memory. */
@@ -135,30 +134,14 @@ final class RecordSearch {
     List<String> headers =
         record.headers().stream()
             .limit(MAX_HEADERS)
-            .map(it -> show(UTF_8.encode(it.key())) + ": " + show(it.value()))
+            .map(it -> ValueText.of(UTF_8.encode(it.key())) + ": " + ValueText.of(it.value()))
             .toList();
     return new Shown(
         record.partition(),
         record.offset(),
         record.timestamp(),
-        show(record.key()),
-        show(record.value()),
+        ValueText.of(record.key()),
+        ValueText.of(record.value()),
         headers);
-  }
-
-  /** The first bytes as text if they are text, otherwise in hexadecimal. */
-  static String show(ByteBuffer content) {
-    if (content == null) {
-      return null;
-    }
-    byte[] bytes = new byte[Math.min(content.remaining(), SHOWN_BYTES)];
-    content.duplicate().get(bytes);
-    boolean isWhole = bytes.length == content.remaining();
-    java.nio.CharBuffer text = java.nio.CharBuffer.allocate(bytes.length);
-    boolean isText =
-        !UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes), text, isWhole).isError()
-            && text.flip().chars().noneMatch(it -> it < ' ' && !Character.isWhitespace(it));
-    return (isText ? text.toString() : "0x" + HexFormat.of().formatHex(bytes))
-        + (isWhole ? "" : "… (" + content.remaining() + " bytes)");
   }
 }

@@ -47,6 +47,9 @@ final class MachineDiagnosis {
     first(report, it -> it.state().parked() > 0)
         .map(it -> parked(node, it.state(), report))
         .ifPresent(found::add);
+    first(report, it -> !it.state().messages().waiting().isEmpty())
+        .map(it -> waiting(node, it.state()))
+        .ifPresent(found::add);
     first(report, it -> it.silentMs() > BLOCKED_MS)
         .map(
             it ->
@@ -74,6 +77,13 @@ final class MachineDiagnosis {
     return found;
   }
 
+  private static Problem waiting(int node, MachinesStatus sender) {
+    var target = sender.messages().waiting().entrySet().iterator().next();
+    return Kind.MESSAGES_WAITING.of(
+        "On node %d, messages of type '%s' wait for type '%s': %s.",
+        node, sender.type(), target.getKey(), target.getValue());
+  }
+
   private static Problem parked(int node, MachinesStatus first, NodeReport report) {
     long all =
         report.machines().stream()
@@ -82,16 +92,18 @@ final class MachineDiagnosis {
             .mapToLong(MachinesStatus::parked)
             .sum();
     Parked oldest = first.oldestParked();
-    return Kind.TIMERS_PARKED.of(
+    return Kind.WORK_PARKED.of(
         "Node %d has parked %s of type '%s'.%s",
         node,
-        NumberText.count(all, "timer"),
+        NumberText.count(all, "work item"),
         first.type(),
         oldest == null
             ? ""
-            : " Timer '%s' of machine '%s' fails: %s"
+            : " The %s of machine '%s' fails: %s"
                 .formatted(
-                    oldest.key(), oldest.id(), oldest.reason().lines().findFirst().orElse("")));
+                    Parked.nameOf(oldest.key()),
+                    oldest.id(),
+                    oldest.reason().lines().findFirst().orElse("")));
   }
 
   private static Optional<MachineReplica> first(

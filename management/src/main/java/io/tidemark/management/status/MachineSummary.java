@@ -9,6 +9,8 @@ import java.util.function.ToLongFunction;
  * One type of state machine in the whole cluster. Machines and timers are those that the leaders
  * report.
  *
+ * @param pending messages and calls
+ * @param parked timers, calls and messages that fail
  * @param led partitions whose leader runs commands
  * @param loaded replicas that could lead at once
  */
@@ -17,6 +19,8 @@ public record MachineSummary(
     long machines,
     long inMemory,
     long timers,
+    long pending,
+    long parked,
     int led,
     int partitions,
     int loaded,
@@ -55,6 +59,8 @@ public record MachineSummary(
         sum(leaders, MachinesStatus::machines),
         sum(leaders, MachinesStatus::inMemory),
         sum(leaders, MachinesStatus::timers),
+        sum(leaders, MachinesStatus::pending),
+        sum(leaders, MachinesStatus::parked),
         leaders.size(),
         partitions.size(),
         (int) replicas.stream().filter(MachineReplica::loaded).count(),

@@ -77,9 +77,12 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
     MACHINES_BLOCKED(
         Severity.WARNING,
         "A handler or a serializer does not return. Take a thread dump, and restart the node."),
-    TIMERS_PARKED(
+    WORK_PARKED(
         Severity.WARNING,
-        "Deploy code that runs their commands: they are retried each minute. 'tidemark timers' lists, retries and discards them."),
+        "Fix the handler or the called service: the work is retried each minute. The view 'Machines' and 'tidemark machine' show, retry and discard it."),
+    MESSAGES_WAITING(
+        Severity.WARNING,
+        "Start the receiving type, or repair its partitions. The messages are kept and retried."),
     MACHINE_FAILED(
         Severity.WARNING,
         "The machine's data is unchanged. Its calls fail unless another replica can read it. Deploy code that can read it to this node."),

@@ -3,9 +3,9 @@
 const POLL_MS = 500;
 const BACKUP_TIMEOUT_MS = 600e3;
 
-function loadRights(group) {
-  const allow = rights => ['cluster', 'group'].forEach(it => document.body.classList.toggle(`may-${it}`, rights[it] === true));
-  api('rights', {group}).then(allow, () => allow({}));
+function loadRights(query) {
+  const allow = rights => ['cluster', 'group', 'machine'].forEach(it => document.body.classList.toggle(`may-${it}`, rights[it] === true));
+  api('rights', query).then(allow, () => allow({}));
 }
 
 function confirmed(question, effect, verb) {
@@ -46,16 +46,29 @@ async function backUp() {
   return 'The backup is complete.';
 }
 
+async function changeWork(query, method, outcome) {
+  const {found} = await api('parked', query, method);
+  load();
+  return found ? outcome : 'This work is no longer parked.';
+}
+
+async function discard(query) {
+  const effect = 'It is removed for good, and no machine gets a result for it. Messages behind it continue.';
+  if (await confirmed(`Discard ${query.key} of machine ${query.id}?`, effect, 'Discard')) run(() => changeWork(query, 'DELETE', 'The work is discarded.'));
+}
+
 const CHANGES = {
-  drain: async node => await confirmed(`Drain node ${node}?`, 'Its replicas and its vote move to other nodes. It keeps running, and you can activate it again.', 'Drain')
+  drain: async ({node}) => await confirmed(`Drain node ${node}?`, 'Its replicas and its vote move to other nodes. It keeps running, and you can activate it again.', 'Drain')
     && run(() => api('drain', {node}, 'PUT').then(() => `Node ${node} is draining.`)),
-  activate: async node => await confirmed(`Activate node ${node}?`, 'Replicas can move to it again.', 'Activate')
+  activate: async ({node}) => await confirmed(`Activate node ${node}?`, 'Replicas can move to it again.', 'Activate')
     && run(() => api('drain', {node}, 'DELETE').then(() => `Node ${node} is active again.`)),
   backup: () => run(backUp),
+  retry: ({key}) => run(() => changeWork({...place.query, key}, 'PUT', 'The next attempt has started.')),
+  discard: ({key}) => discard({...place.query, key}),
 };
 
 addEventListener('click', ({target}) => {
-  if (!document.body.classList.contains('changing')) CHANGES[target.dataset?.change]?.(target.dataset.node);
+  if (!document.body.classList.contains('changing')) CHANGES[target.dataset?.change]?.(target.dataset);
 });
 byId('reset').to.onchange = ({target}) => target.form.time.disabled = target.value !== 'time';
 byId('reset').onsubmit = async event => {

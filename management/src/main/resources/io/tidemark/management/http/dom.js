@@ -54,8 +54,8 @@ const duration = ms => scaled(ms, {s: 1e3, min: 60e3, h: 3600e3, days: 86400e3})
 const size = bytes => scaled(bytes, {B: 1, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30, TiB: 2 ** 40});
 
 /** A button of changes.js. It has no listener of its own, because patch reuses elements. */
-function changeButton(text, change, node) {
+function changeButton(text, change, subject) {
   const button = el('button', text);
-  Object.assign(button.dataset, {change, node});
+  Object.assign(button.dataset, {change}, subject);
   return button;
 }

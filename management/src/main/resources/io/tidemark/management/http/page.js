@@ -1,12 +1,13 @@
 // Requests, navigation and the keyboard. The address after # says what is shown, so each view can be shared.
 
 const REFRESH_MS = 400;
+const MACHINE_REFRESH_MS = 2000;
 const STATUS_TIMEOUT_MS = 5000;
 const SEARCH_TIMEOUT_MS = 15000;
 const SEARCH_REQUESTS = 30;
 const SEARCH_RECORDS = 50;
 const RATE_SAMPLES = 60;
-const TITLES = {partitions: 'Partitions', topics: 'Topics', topic: 'Topic', groups: 'Consumer groups', group: 'Group', records: 'Records', entity: 'History', logging: 'Log levels of this node'};
+const TITLES = {partitions: 'Partitions', topics: 'Topics', topic: 'Topic', groups: 'Consumer groups', group: 'Group', records: 'Records', machine: 'Machine', entity: 'History', logging: 'Log levels of this node'};
 
 /** Replaced at each change, so that late answers for an earlier one can be dropped. */
 let place;
@@ -14,7 +15,7 @@ let samples = [];
 
 async function api(name, query = {}, method = 'GET') {
   const url = `${location.origin}${location.pathname.replace(/\/$/, '')}/api/${name}?${new URLSearchParams(query)}`;
-  const signal = AbortSignal.timeout(method !== 'GET' || ['records', 'entity'].includes(name) ? SEARCH_TIMEOUT_MS : STATUS_TIMEOUT_MS);
+  const signal = AbortSignal.timeout(method !== 'GET' || ['records', 'entity', 'machine', 'parked'].includes(name) ? SEARCH_TIMEOUT_MS : STATUS_TIMEOUT_MS);
   const response = await fetch(url, {method, signal});
   const body = await response.json().catch(() => ({error: `The server answers with status ${response.status}`}));
   if (body.error) throw Object.assign(new Error(body.error), {refused: true, status: response.status});
@@ -100,6 +101,17 @@ async function loadHistory(at) {
   offer('next', next > 0 && {from: next});
 }
 
+async function loadMachine(at) {
+  const {type, id} = at.query;
+  if (!type) return show('note', 'Choose a type. Without an ID, you get its parked work.');
+  const {machine, parked} = await api(id ? 'machine' : 'parked', {...at.query, from: at.cursor ?? ''});
+  if (at !== place) return;
+  show('table', id ? machineView(machine) : parkedTable(type, parked));
+  show('note', id ? 'Compaction removes the events before a snapshot, unless the type retains them.' : `Parked work: ${number(parked.length)} listed.`);
+  offer('previous', at.pages.length > 0 && {cursor: at.pages.at(-1), pages: at.pages.slice(0, -1)});
+  offer('next', machine?.older >= 0 && {cursor: machine.older, pages: [...at.pages, at.cursor]});
+}
+
 async function loadLevels(at) {
   const {readOnly, levels} = await api('log-levels');
   if (at !== place) return;
@@ -112,7 +124,7 @@ const showError = error => show('error', error.message);
 
 function load() {
   const at = place;
-  const loader = {topic: loadTopic, records: loadRecords, entity: loadHistory, logging: loadLevels}[at.view] ?? loadTable;
+  const loader = {topic: loadTopic, records: loadRecords, machine: loadMachine, entity: loadHistory, logging: loadLevels}[at.view] ?? loadTable;
   return loader(at).then(() => at === place && show('error'), error => at === place && showError(error));
 }
 
@@ -127,12 +139,12 @@ function navigate() {
   const query = Object.fromEntries(new URLSearchParams(parameters));
   document.querySelectorAll('[data-views]').forEach(it => it.hidden = !it.dataset.views.split(' ').includes(view));
   document.querySelectorAll('nav a').forEach(it => it.setAttribute('aria-current', it.hash.startsWith(`#${view}`) && 'page'));
-  document.querySelectorAll('#search input, #lookup input, #filter').forEach(it => it.value = query[it.name] ?? '');
+  document.querySelectorAll('#search input, #lookup input, #inspect input, #filter').forEach(it => it.value = query[it.name] ?? '');
   show('title', `${TITLES[view]} ${query.id ?? ''}`);
   ['table', 'note', 'error', 'outcome'].forEach(id => show(id));
   ['fold', 'previous', 'next'].forEach(id => offer(id, null));
-  move({view, query, from: 0, cursor: null, fold: true});
-  loadRights(place.query.id ?? '');
+  move({view, query, from: 0, cursor: null, pages: [], fold: true});
+  loadRights({group: query.id ?? '', type: query.type ?? ''});
 }
 
 async function refresh() {
@@ -140,10 +152,16 @@ async function refresh() {
   setTimeout(refresh, REFRESH_MS);
 }
 
+/** Less often, because the leader reads its log for it. A slow answer does not hold up the status. */
+async function refreshMachine() {
+  if (!document.hidden && place.view === 'machine') await load();
+  setTimeout(refreshMachine, MACHINE_REFRESH_MS);
+}
+
 byId('filter').oninput = () => move({from: 0});
 byId('search').topic.oninput = byId('search').topic.onfocus = event =>
   api('topics', {filter: event.target.value}).then(page => show('topics', page.rows.map(it => el('option', it.name))), showError);
-byId('search').onsubmit = byId('lookup').onsubmit = event => {
+byId('search').onsubmit = byId('lookup').onsubmit = byId('inspect').onsubmit = event => {
   event.preventDefault();
   history.pushState(null, '', `#${event.target.dataset.views}?${new URLSearchParams([...new FormData(event.target)].filter(([, value]) => value))}`);
   navigate();
@@ -161,3 +179,4 @@ addEventListener('keydown', event => {
 addEventListener('hashchange', navigate);
 navigate();
 refresh();
+setTimeout(refreshMachine, MACHINE_REFRESH_MS);

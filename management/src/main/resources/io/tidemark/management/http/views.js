@@ -19,8 +19,10 @@ function showStatus({healthy, summary, problems, reportedBy, featureLevel, count
     el('li', pill(it.severity, it.severity), el('div', el('b', it.text), el('p.muted', it.advice)))));
   show('nodes', nodes.map(nodeCard));
   show('events', events.map(it => el(`li.${it.severity}`, el('time', time(it.timeMs)), it.text)));
-  show('types', table(['Type', 'Machines', 'In memory', 'Timers', 'Partitions led', 'Replicas loaded'], machines.map(it => [
-    it.type, number(it.machines), number(it.inMemory), number(it.timers),
+  show('type-names', machines.map(it => el('option', it.type)));
+  show('types', table(['Type', 'Machines', 'In memory', 'Timers', 'Pending', 'Parked', 'Partitions led', 'Replicas loaded'], machines.map(it => [
+    link(it.type, 'machine', {type: it.type}), number(it.machines), number(it.inMemory), number(it.timers),
+    number(it.pending), it.parked > 0 ? pill('WARNING', number(it.parked)) : '0',
     pill(it.led < it.partitions ? 'CRITICAL' : 'GOOD', `${it.led} of ${it.partitions}`),
     pill(it.loaded < it.replicas ? 'WARNING' : 'GOOD', `${it.loaded} of ${it.replicas}`)])));
   show('failovers', table(['Time', 'Fenced', 'Reason', 'Decided by', 'Entities were away for'], failovers.map(it => [
@@ -35,8 +37,8 @@ function showBackup(backup) {
 }
 
 function drainButton({id, mode}) {
-  if (mode === 'DRAINING') return changeButton('Activate…', 'activate', id);
-  return mode === 'ACTIVE' && changeButton('Drain…', 'drain', id);
+  if (mode === 'DRAINING') return changeButton('Activate…', 'activate', {node: id});
+  return mode === 'ACTIVE' && changeButton('Drain…', 'drain', {node: id});
 }
 
 function nodeCard(node) {

@@ -274,6 +274,7 @@ class StatusTest {
   }
 
   private Parked parked;
+  private MessagesStatus messages = MessagesStatus.NONE;
 
   private void runs(int id, boolean leads, long silentMs, int divergences, int unavailable) {
     var state =
@@ -290,7 +291,7 @@ class StatusTest {
             divergences,
             unavailable,
             Map.of("hamlet", "no handler"),
-            MessagesStatus.NONE,
+            messages,
             CallsStatus.NONE);
     reportsShows(id, List.of(new MachineReplica(SHOWS, leads, unavailable == 0, silentMs, state)));
   }
@@ -321,7 +322,8 @@ class StatusTest {
     apply(new MetadataRecord.PartitionChanged(SHOWS, image.partition(ORDERS)));
     List.of(1, 2, 3).forEach(id -> runs(id, id < 3, 0, 0, 0));
     assertTrue(status().healthy());
-    assertEquals(List.of(new MachineSummary("show", 7, 5, 2, 1, 1, 3, 3)), status().machines());
+    assertEquals(
+        List.of(new MachineSummary("show", 7, 5, 2, 0, 0, 1, 1, 3, 3)), status().machines());
 
     runs(3, false, 0, 0, 1);
     assertOnly(Kind.MACHINE_FAILED, "1 machine of type 'show'. Machine 'hamlet': no handler");
@@ -333,8 +335,12 @@ class StatusTest {
     parked = new Parked("hamlet", "end", "Expire", 3, "no handler");
     runs(3, true, 0, 0, 0);
     assertOnly(
-        Kind.TIMERS_PARKED,
-        "2 timers of type 'show'. Timer 'end' of machine 'hamlet' fails: no handler");
+        Kind.WORK_PARKED,
+        "2 work items of type 'show'. The timer 'end' of machine 'hamlet' fails: no handler");
+    parked = null;
+    messages = new MessagesStatus(4, 0, 9_000, Map.of("stock", "not started"));
+    runs(3, true, 0, 0, 0);
+    assertOnly(Kind.MESSAGES_WAITING, "messages of type 'show' wait for type 'stock': not started");
     reportsShows(3, List.of());
     assertOnly(Kind.MACHINES_NOT_STARTED, "Node 3 has replicas of machine type 'show'");
   }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("long")
-class TimersCommandTest {
+class MachineCommandTest {
   @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode();
 
   record Plan(long delayMs) implements Command<Long, Long> {}
@@ -88,7 +88,7 @@ class TimersCommandTest {
     System.setOut(new PrintStream(printed, true, UTF_8));
     try {
       Stream<String> all =
-          Stream.concat(Stream.of("timers", "--at", at, "billing"), Stream.of(options));
+          Stream.concat(Stream.of("machine", "--at", at, "billing"), Stream.of(options));
       assertEquals(exitCode, Main.execute(all.toArray(String[]::new)));
     } finally {
       System.setOut(usual);
@@ -96,27 +96,39 @@ class TimersCommandTest {
     return printed.toString(UTF_8);
   }
 
+  private void assertShows(String id, String... texts) {
+    String shown = run(0, id);
+    assertTrue(Stream.of(texts).allMatch(shown::contains), shown);
+  }
+
   @Test
   void timers_outlast_a_bug_and_older_code_unless_an_operator_discards_them() {
-    MachineSet<Long> faulty = Machines.get(TIDEMARK.node(1)).init(newer(true));
+    MachineSet<Long> faulty = deploy(newer(true));
     List<String> kept = List.of("ann", "ben", "cem", "dora");
     kept.forEach(id -> join(faulty.refFor(id).ask(new Plan(0))));
     join(faulty.refFor("gone & away").ask(new Plan(0)));
     join(faulty.refFor("later").ask(new Plan(3_600_000)));
     awaitParked(5);
+    assertShows(
+        "ann", "timer 'pay': Charge", "PARKED", "a bug", "  at io.tidemark.cli.MachineCommandTest");
+    assertShows("later", "pending, stored ", ", runs ");
 
     deploy(OLDER);
     awaitParked(5);
     String listed = run(0);
     kept.forEach(id -> assertTrue(listed.contains(id + "  pay  Charge  attempt "), listed));
-    run(0, "--retry", "ann", "pay", "--discard", "gone & away", "pay");
-    run(1, "--discard", "later", "pay");
+    run(0, "ann", "--retry", "pay");
+    run(0, "gone & away", "--discard", "pay");
+    run(1, "later", "--discard", "pay");
+    run(Main.USAGE, "--discard", "pay");
 
     MachineSet<Long> fixed = deploy(newer(false));
     for (String id : kept) {
       await().atMost(Duration.ofMinutes(1)).until(() -> join(fixed.refFor(id).ask(new Get())) == 1);
     }
     awaitParked(0);
+    assertShows("ann", "messages: none", "Charged {}");
+    assertTrue(run(0, "ann", "--json").contains("\"state\":\"1\""));
     assertEquals(0, join(fixed.refFor("gone & away").ask(new Get())));
   }
 }
