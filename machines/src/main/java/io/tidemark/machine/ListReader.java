@@ -23,7 +23,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntUnaryOperator;
 
-/** Reads a list from each partition in pages, and merges them (E13). */
+/** Reads a list from each partition in pages, and merges them. */
 record ListReader(StartedType type, String list, String prefix, String after) {
   /** The pages of all partitions together have about this many IDs. */
   private static final int BUFFERED_IDS = 16_000;
