@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import akka.stream.javadsl.Sink;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.machine.MachineException;
 import io.tidemark.machine.Machines;
@@ -57,6 +58,9 @@ class NodeMemoryTest {
     TIDEMARK.stop(1);
     TIDEMARK.restart(1);
 
+    assertEquals(
+        IntStream.range(0, 200).mapToObj(it -> "k" + it).sorted().toList(),
+        await(map("large").keys("k").runWith(Sink.seq(), TIDEMARK.node(1))));
     assertAllAreReadWithinTheLimit(value);
   }
 
