@@ -164,6 +164,7 @@ final class LogRepairs {
       Repair repair = entry.getValue();
       PartitionState state = image.partition(entry.getKey());
       repair.replaceable |= isFilled(entry.getKey(), image);
+      repair.attempts.notePeers(image, now);
       if (repair.attempts.isRunning()) {
         repair.attempts.timePassed(now, out);
       } else if (repair.replaceable && isAbandoned(entry.getKey(), image)) {

@@ -37,6 +37,11 @@ final class MendAttempts {
     FETCHING
   }
 
+  /**
+   * Another replica in service. It may have more records after a restart, or once it is in sync.
+   */
+  private record Peer(long brokerEpoch, boolean isOnline, boolean isInSync) {}
+
   private final int self;
   private final PartitionId partition;
   private Phase phase = Phase.PAUSED;
@@ -44,7 +49,10 @@ final class MendAttempts {
   private final Backoff pause = new Backoff(FIRST_PAUSE_NANOS, LAST_PAUSE_NANOS);
   private long diskSince;
   private long diskNanos;
+  private long restsUntil;
   private MissingRange range;
+
+  private List<Peer> peers = List.of();
 
   /** The brokers that may still supply the range. The first one has been asked. */
   private final Deque<Broker> sources = new ArrayDeque<>();
@@ -88,6 +96,26 @@ final class MendAttempts {
     return leaderCleanedSkipped;
   }
 
+  /** The back-off only holds for replicas that were asked as they are now. */
+  void notePeers(MetadataImage image, long now) {
+    PartitionState state = image.partition(partition);
+    List<Peer> before = peers;
+    peers =
+        sourcesIn(image).stream()
+            .filter(it -> it.id() != self && it.eligible())
+            .map(
+                it ->
+                    new Peer(
+                        it.epoch(),
+                        !state.offline().contains(it.id()),
+                        state.isr().contains(it.id())))
+            .toList();
+    if (!before.containsAll(peers)) {
+      pause.reset();
+      dueAt = Math.min(dueAt, Math.max(restsUntil, now + ANSWER_NANOS));
+    }
+  }
+
   void startIfDue(long now, List<BrokerEffect> out) {
     if (phase == Phase.PAUSED && now >= dueAt) {
       skipped = false;
@@ -129,7 +157,8 @@ final class MendAttempts {
     } else {
       stopsReplica = false;
       phase = Phase.PAUSED;
-      dueAt = now + Math.max(pause.next(), REST * diskNanos);
+      restsUntil = now + REST * diskNanos;
+      dueAt = Math.max(now + pause.next(), restsUntil);
     }
     return phase == Phase.PAUSED;
   }

@@ -198,6 +198,54 @@ class LogRepairsTest {
     attempt(MendAttempts.FIRST_PAUSE_NANOS, new MendProgress.Lacks(RANGE));
   }
 
+  /** Returns when the last attempt has ended. The longest pause follows it. */
+  private long failOften() {
+    image =
+        image.apply(
+            image.nextOffset(),
+            new MetadataRecord.BrokerUnfenced(OTHER, image.brokers().get(OTHER).epoch()));
+    state(SELF, List.of(SELF), List.of(), List.of());
+    repairs.found(ID);
+    long now = 0;
+    for (int i = 0; i < 8; i++) {
+      now += MendAttempts.LAST_PAUSE_NANOS;
+      attempt(now, new MendProgress.Lacks(RANGE));
+      for (int broker : List.of(OTHER, SELF)) {
+        repairs.fetched(
+            new BrokerInput.RangeFetched(ID, broker, RANGE.from(), NONE, false), image, now, out);
+      }
+      mended(now, new MendProgress.Finished());
+    }
+    out.clear();
+    return now;
+  }
+
+  @Test
+  void a_long_pause_ends_when_another_replica_catches_up() {
+    long now = failOften() + MendAttempts.LAST_PAUSE_NANOS / 2;
+    repairs.step(image, now, out);
+    assertEquals(List.of(), out);
+
+    state(SELF, List.of(SELF, OTHER), List.of(), List.of());
+    repairs.step(image, now, out);
+
+    attempt(now + MendAttempts.ANSWER_NANOS, new MendProgress.Lacks(RANGE));
+    assertAsked(OTHER);
+  }
+
+  @Test
+  void a_long_wait_for_an_answer_ends_when_another_replica_catches_up() {
+    long now = failOften() + MendAttempts.LAST_PAUSE_NANOS;
+    attempt(now, new MendProgress.Lacks(RANGE));
+    out.clear();
+
+    state(SELF, List.of(SELF, OTHER), List.of(), List.of());
+    repairs.step(image, now, out);
+    repairs.step(image, now + MendAttempts.ANSWER_NANOS, out);
+
+    assertAsked(SELF);
+  }
+
   @Test
   void a_log_that_cannot_be_recovered_is_replaced_when_its_leader_lacks_the_records() {
     repairs.failed(ID);
