@@ -66,7 +66,9 @@ final class BackupWatch implements Workload {
   }
 
   BackupSettings settings() {
-    return new BackupSettings(sim.mix.has(Trait.BACKUP), 300, 1_500, 5_000, 40, 50, movedTo);
+    // Parked work ends seconds after the load, and some backup must still be from before.
+    long retentionMs = sim.mix.has(Trait.TRANSFERS) ? 6_000 : 1_500;
+    return new BackupSettings(sim.mix.has(Trait.BACKUP), 300, retentionMs, 5_000, 40, 50, movedTo);
   }
 
   /**

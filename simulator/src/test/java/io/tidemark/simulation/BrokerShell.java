@@ -71,6 +71,7 @@ final class BrokerShell {
     this.sim = node.sim;
     this.standbySet = new StandbySet(node.id);
     standbySet.host(MachineWatch.TOPIC);
+    TransferWatch.TOPICS.forEach(standbySet::host);
     standbySet.host(TopicName.JOURNAL);
     this.repairs = new RepairShell(this);
     long bytes = sim.shape.throttleBytes();

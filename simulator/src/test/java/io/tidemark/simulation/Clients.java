@@ -19,6 +19,7 @@ import io.tidemark.protocol.TopicName;
 import io.tidemark.simulation.Scheduler.Kind;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -208,13 +209,14 @@ final class Clients {
   }
 
   /**
-   * Runs the action once all partitions of the topic have chosen their logs after a forced
+   * Runs the action once all partitions of the topics have chosen their logs after a forced
    * recovery.
    */
-  void whenDecided(String topic, Runnable action) {
-    if (sim.invariants.image().partitionsOf(topic).stream()
+  void whenDecided(List<String> names, Runnable action) {
+    if (names.stream()
+        .flatMap(it -> sim.invariants.image().partitionsOf(it).stream())
         .anyMatch(it -> sim.invariants.partition(it).isUndecided())) {
-      after(50 * MS, "an application waits for its topic", () -> whenDecided(topic, action));
+      after(50 * MS, "an application waits for its topic", () -> whenDecided(names, action));
     } else {
       action.run();
     }

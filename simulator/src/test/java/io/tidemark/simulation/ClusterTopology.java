@@ -188,6 +188,9 @@ record ClusterTopology(
     if (mix.has(Trait.MACHINES)) {
       topics.add(withStandbys(MachineWatch.TOPIC, mix, random));
     }
+    if (mix.has(Trait.TRANSFERS)) {
+      TransferWatch.TOPICS.forEach(it -> topics.add(withStandbys(it, mix, random)));
+    }
     if (mix.has(Trait.JOURNAL)) {
       topics.add(withStandbys(TopicName.JOURNAL, mix, random));
     }

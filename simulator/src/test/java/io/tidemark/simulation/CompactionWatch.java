@@ -158,7 +158,7 @@ final class CompactionWatch implements Workload {
     }
   }
 
-  private static List<RecordBatch> servedBy(SimulatedLog log) {
+  static List<RecordBatch> servedBy(SimulatedLog log) {
     LogState state = log.state();
     return RecordBatches.list(log.read(state.startOffset(), state.endOffset(), Integer.MAX_VALUE));
   }
@@ -269,6 +269,6 @@ final class CompactionWatch implements Workload {
   }
 
   void inherit(CompactionWatch source) {
-    written.putAll(source.written);
+    source.written.forEach((id, batches) -> written.put(id, batches.copy()));
   }
 }

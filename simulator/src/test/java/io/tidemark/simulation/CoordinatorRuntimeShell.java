@@ -14,6 +14,7 @@ import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;
+import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.WriteMarkerRequest;
 import io.tidemark.replica.ReplicaInput;
 import io.tidemark.simulation.Scheduler.Kind;
@@ -171,6 +172,8 @@ final class CoordinatorRuntimeShell {
           ReplicaShell replica = broker.replica(request.partition());
           if (replica == null || replica.isStopped()) {
             later.accept(request.refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, "no replica"));
+          } else if (request instanceof SessionRequest) {
+            replica.asked(request, later);
           } else {
             replica.askedInternally(request, later);
           }

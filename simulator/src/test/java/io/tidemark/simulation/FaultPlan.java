@@ -164,7 +164,7 @@ final class FaultPlan {
     if (mix.has(Trait.UNCLEAN) && random.happens(0.5)) {
       return Kind.LAST_REPLICA_FAILS;
     }
-    if ((mix.has(Trait.MACHINES) || mix.has(Trait.TRANSACTIONS)) && random.happens(0.08)) {
+    if ((mix.hasMachines() || mix.has(Trait.TRANSACTIONS)) && random.happens(0.08)) {
       return Kind.WRONG_CLOCK;
     }
     if (mix.has(Trait.ODD) && random.happens(0.2)) {

@@ -280,7 +280,7 @@ final class JournalWatch implements Workload {
     refused.clear();
     users.clear();
     sim.clients.whenDecided(
-        TopicName.JOURNAL,
+        List.of(TopicName.JOURNAL),
         () -> {
           sim.coverage.count("journal-after-forced-recovery");
           start(sim.random);

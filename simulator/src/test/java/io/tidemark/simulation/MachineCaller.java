@@ -3,13 +3,10 @@ package io.tidemark.simulation;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.client.core.SessionCall;
-import io.tidemark.client.core.SessionCore;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.machine.core.MachineCall;
 import io.tidemark.machine.core.MachineReply;
-import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionRequest.Kind;
-import io.tidemark.protocol.SessionResponse;
 import io.tidemark.standby.Turn;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -19,7 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** A caller of machines with the real client core. It checks each result (invariants 41, 42). */
-final class MachineCaller implements SessionCore.Port {
+final class MachineCaller extends SessionCaller {
   /** A call, and its result once it has one. */
   static final class Call {
     private final Kind kind;
@@ -55,37 +52,21 @@ final class MachineCaller implements SessionCore.Port {
     }
   }
 
-  private final Simulation sim;
   private final MachineWatch watch;
   private final char name;
-  private final SessionCore core;
-  private final SessionAlarm alarm = new SessionAlarm();
   private final List<Call> notRun = new ArrayList<>();
   private final Map<Integer, Long> seen = new HashMap<>();
   private final Map<String, String> watched = new TreeMap<>();
   private int numbers;
-  private int open;
-  private boolean ticking;
   long timeoutNanos = 30_000 * MS;
-
-  /** It does nothing before this time, as in a long pause of its process. */
-  long pausedUntil;
-
-  /** Whether its process has ended. */
-  boolean stopped;
 
   /**
    * @param localBroker its reads go there; −1 for the leader
    */
   MachineCaller(Simulation sim, char name, int localBroker) {
-    this.sim = sim;
+    super(sim, MachineWatch.TOPIC, name, localBroker);
     this.watch = sim.machines;
     this.name = name;
-    this.core =
-        new SessionCore(
-                new SessionCore.Setup(MachineWatch.TOPIC, localBroker, name, watch.sessionNanos),
-                this)
-            .pacedBy(sim.machines.pacing);
   }
 
   /** Makes random calls until the world is healed. */
@@ -185,16 +166,14 @@ final class MachineCaller implements SessionCore.Port {
           }
         };
     ByteBuffer body = new MachineCall(call.id, key, TagMachine.payload(call.text)).encode();
-    core.submit(
+    submit(
         new SessionCall(
             call.kind,
             count -> MachineCall.partitionOf(call.id, count),
             body,
             position,
             timeoutNanos,
-            callback),
-        sim.now);
-    flush();
+            callback));
     return call;
   }
 
@@ -281,58 +260,4 @@ final class MachineCaller implements SessionCore.Port {
     }
     return open == 0 ? null : "caller %s waits for %d results".formatted(name, open);
   }
-
-  private void flush() {
-    if (stopped) {
-      return;
-    }
-    if (sim.now >= pausedUntil) {
-      core.flush(sim.now);
-      alarm.set(sim, core, this::flush);
-    }
-    if (!ticking) {
-      ticking = true;
-      sim.clients.after(
-          (open > 0 ? 20 : 100) * MS,
-          "a caller ticks",
-          () -> {
-            ticking = false;
-            if (sim.now >= pausedUntil) {
-              core.timePassed(sim.now);
-            }
-            flush();
-          });
-    }
-  }
-
-  @Override
-  public void send(int broker, long requestId, SessionRequest request) {
-    sim.askReplica(
-        0,
-        broker,
-        request,
-        response -> {
-          if (!stopped) {
-            core.answered(requestId, (SessionResponse) response, sim.now);
-            flush();
-          }
-        });
-  }
-
-  @Override
-  public void describe() {
-    sim.clients.describe(
-        MachineWatch.TOPIC,
-        it -> {
-          if (sim.now >= pausedUntil) {
-            core.described(
-                new SessionCore.Described(
-                    it.error(), it.topicId(), it.maxBatchBytes(), it.partitions()),
-                sim.now);
-          }
-        });
-  }
-
-  @Override
-  public void seen(int partition, int partitions, long position) {}
 }

@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** Mistakes of the runtime of machines. Each is built in at the borders of the shipped cores. */
 final class MachineMutants {
@@ -83,12 +84,12 @@ final class MachineMutants {
     return request.withBatches(batch.build(RecordBatch.at(request.batches(), 0).baseOffset(), -1));
   }
 
-  private static List<Record> recordsOf(ProduceRequest request) {
+  static List<Record> recordsOf(ProduceRequest request) {
     return RecordBatch.at(request.batches(), 0).records();
   }
 
   /** Writes other records than the leader has applied. */
-  private abstract static class Rewriting extends Rules {
+  abstract static class Rewriting extends Rules {
     abstract Record changed(Record record);
 
     @Override
@@ -158,13 +159,23 @@ final class MachineMutants {
   }
 
   /** A reply is written after its events, in a batch of its own. */
-  static final class SessionInNextBatch extends Rules {
+  static Rules sessionInNextBatch() {
+    return new LastInNextBatch(MachineMutants::isSession);
+  }
+
+  static final class LastInNextBatch extends Rules {
+    private final Predicate<Record> which;
+
+    LastInNextBatch(Predicate<Record> which) {
+      this.which = which;
+    }
+
     @Override
     void standbyAsks(
         StandbyShell standby, ReplicaRequest<?> request, Consumer<Response> answer, Next next) {
       List<Record> records = request instanceof ProduceRequest it ? recordsOf(it) : List.of();
       int last = records.size() - 1;
-      if (last < 1 || !isSession(records.get(last))) {
+      if (last < 1 || !which.test(records.get(last))) {
         next.send(request, answer);
         return;
       }
@@ -325,7 +336,7 @@ final class MachineMutants {
   }
 
   /** Passes all calls on to the state, and knows what is appended but not applied. */
-  private static class Wrapped implements ReplicatedState {
+  static class Wrapped implements ReplicatedState {
     record Appended(Record record, Object attachment) {}
 
     final ReplicatedState state;
@@ -361,7 +372,11 @@ final class MachineMutants {
                     if (method.getName().equals("append")) {
                       Record record =
                           new Record(
-                              (Long) result, 0, (ByteBuffer) it[0], (ByteBuffer) it[1], List.of());
+                              (Long) result,
+                              0,
+                              (ByteBuffer) it[0],
+                              (ByteBuffer) it[1],
+                              ((List<?>) it[2]).stream().map(Header.class::cast).toList());
                       uncommitted.add(new Appended(record, it[3]));
                     }
                     return result;
@@ -410,6 +425,16 @@ final class MachineMutants {
     }
 
     @Override
+    public void delivered(ByteBuffer delivery, Consumer<SessionResponse> answer) {
+      state.delivered(delivery, answer);
+    }
+
+    @Override
+    public boolean isDueSoon() {
+      return state.isDueSoon();
+    }
+
+    @Override
     public Object status() {
       return state.status();
     }
@@ -441,7 +466,13 @@ final class MachineMutants {
     }
   }
 
-  static final class FailedTimerDeleted extends Rules {
+  static final class ParkedDeleted extends Rules {
+    private final Predicate<String> keys;
+
+    ParkedDeleted(Predicate<String> keys) {
+      this.keys = keys;
+    }
+
     @Override
     ReplicatedState state(ReplicatedState right) {
       return new Wrapped(right) {
@@ -449,7 +480,7 @@ final class MachineMutants {
         public void timePassed() {
           super.timePassed();
           Parked it = ((MachinesStatus) status()).oldestParked();
-          if (it != null) {
+          if (it != null && keys.test(it.key())) {
             command(
                 new MachineCall(
                         MachineCall.Operation.DISCARD_TIMER,

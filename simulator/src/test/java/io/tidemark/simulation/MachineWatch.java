@@ -3,6 +3,7 @@ package io.tidemark.simulation;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.machine.core.MachineCall;
+import io.tidemark.machine.core.MachineLogic;
 import io.tidemark.machine.core.MachineReply;
 import io.tidemark.machine.core.MachineSettings;
 import io.tidemark.machine.core.MachinesStatus;
@@ -103,9 +104,11 @@ final class MachineWatch implements Workload {
     return callers.get(callers.size() - 1);
   }
 
-  TagMachine logicOn(Node node) {
-    return new TagMachine(
-        settings.withVersion(versions.getOrDefault(node.id, 1)), () -> work += handlerNanos);
+  MachineLogic<?> logicOn(Node node, String topic) {
+    MachineSettings own = settings.withVersion(versions.getOrDefault(node.id, 1));
+    return topic.equals(TOPIC)
+        ? new TagMachine(own, () -> work += handlerNanos)
+        : new AccountMachine(topic.substring(TopicName.MACHINES.length()), own, node);
   }
 
   void fetchOneBatchAtATime() {
@@ -272,7 +275,7 @@ final class MachineWatch implements Workload {
     callers.forEach(it -> it.stopped = true);
     callers.clear();
     sim.clients.whenDecided(
-        TOPIC,
+        List.of(TOPIC),
         () -> {
           sim.coverage.count("machines-after-forced-recovery");
           start(sim.random);

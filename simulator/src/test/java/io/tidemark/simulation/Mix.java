@@ -12,7 +12,7 @@ import java.util.Set;
  */
 record Mix(int steps, int faults, Rates rates, Set<Trait> traits) {
   private static final List<Trait> CLIENTS =
-      List.of(Trait.RECORDS, Trait.TRANSACTIONS, Trait.MACHINES, Trait.JOURNAL);
+      List.of(Trait.RECORDS, Trait.TRANSACTIONS, Trait.MACHINES, Trait.TRANSFERS, Trait.JOURNAL);
 
   /**
    * @param drop how likely a message is lost
@@ -36,10 +36,10 @@ record Mix(int steps, int faults, Rates rates, Set<Trait> traits) {
       return random.oneOf(List.of(Profile.LINKS, Profile.DISKS, Profile.LEASES)).mix(random);
     }
     Set<Trait> traits = EnumSet.of(random.oneOf(CLIENTS));
-    CLIENTS.forEach(it -> add(traits, random.happens(0.2), it));
+    CLIENTS.forEach(it -> add(traits, random.happens(0.15), it));
     add(traits, random.happens(0.2), Trait.LEASES);
     add(traits, random.happens(0.15), Trait.UPGRADES);
-    add(traits, traits.contains(Trait.MACHINES) && random.happens(0.4), Trait.RELEASES);
+    add(traits, hasMachines(traits) && random.happens(0.4), Trait.RELEASES);
     // Operations have their own node that stays dead, and need short time-outs to replace it.
     add(traits, random.happens(0.4), random.happens(0.6) ? Trait.OPERATIONS : Trait.ENDLESS);
     int steps = 1_500 + 1_200 * traits.size();
@@ -62,13 +62,21 @@ record Mix(int steps, int faults, Rates rates, Set<Trait> traits) {
     }
   }
 
+  private static boolean hasMachines(Set<Trait> traits) {
+    return traits.contains(Trait.MACHINES) || traits.contains(Trait.TRANSFERS);
+  }
+
+  boolean hasMachines() {
+    return hasMachines(traits);
+  }
+
   boolean has(Trait trait) {
     return traits.contains(trait);
   }
 
   /** Whether a log can serve other batches than were written to it, or serve them from a store. */
   boolean rewritesLogs() {
-    return has(Trait.COMPACTION) || has(Trait.ARCHIVE) || has(Trait.MACHINES) || has(Trait.JOURNAL);
+    return has(Trait.COMPACTION) || has(Trait.ARCHIVE) || hasMachines() || has(Trait.JOURNAL);
   }
 
   /**

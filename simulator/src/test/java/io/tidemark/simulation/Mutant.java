@@ -146,7 +146,7 @@ enum Mutant {
   /** The log does not say that a timer has ended. */
   FIRED_TIMER_KEPT(MachineMutants.FiredTimerKept::new, Profile.MACHINES),
   /** A reply is written after its events, in another batch. */
-  SESSION_IN_NEXT_BATCH(MachineMutants.SessionInNextBatch::new, Profile.MACHINES),
+  SESSION_IN_NEXT_BATCH(MachineMutants::sessionInNextBatch, Profile.MACHINES),
   /** A read does not wait for the latest offset. */
   READ_BEFORE_APPLY(MachineMutants.ReadBeforeApply::new, Profile.SCRIPTED_MACHINES),
   /** An append is written although the one before it was refused. */
@@ -174,7 +174,7 @@ enum Mutant {
   /** A new leader lacks the timers. */
   TIMERS_NOT_RESTARTED(MachineMutants.TimersNotRestarted::new, Profile.MACHINES),
   /** A timer whose command fails is deleted. */
-  FAILED_TIMER_DELETED(MachineMutants.FailedTimerDeleted::new, Profile.MACHINES),
+  FAILED_TIMER_DELETED(() -> new MachineMutants.ParkedDeleted(key -> true), Profile.MACHINES),
   /** Each node believes its own wall clock. */
   OWN_CLOCK_BELIEVED(MachineMutants.OwnClockBelieved::new, Profile.MACHINES),
   /** Any command with a used idempotency key gets the first one's reply. */
@@ -183,6 +183,33 @@ enum Mutant {
   KEY_HASH_TRUSTED(MachineMutants.KeyHashTrusted::new, Profile.MACHINES),
   /** Young idempotency keys are removed with the expired ones. */
   YOUNG_KEYS_REMOVED(MachineMutants.YoungKeysRemoved::new, Profile.MACHINES),
+  /** A leader delivers a message before its commit. */
+  SEND_BEFORE_COMMIT(TransferMutants::sendBeforeCommit, Profile.TRANSFERS),
+  /** A leader runs a call before its commit. */
+  CALL_BEFORE_COMMIT(TransferMutants::callBeforeCommit, Profile.TRANSFERS),
+  /** A receiver answers before its mark is committed. */
+  UNCOMMITTED_MARK_ACKNOWLEDGED(
+      TransferMutants.UncommittedMarkAcknowledged::new, Profile.TRANSFERS),
+  /** A replaced leader keeps its uncommitted marks. */
+  UNCOMMITTED_MARK_KEPT(TransferMutants::uncommittedMarkKept, Profile.SCRIPTED_TRANSFERS),
+  /** A mark is written after the effects of its message, in another batch. */
+  MARK_IN_NEXT_GROUP(TransferMutants::markInNextGroup, Profile.SCRIPTED_TRANSFERS),
+  /** A receiver accepts a message although the one before it is missing. */
+  PREDECESSOR_IGNORED(TransferMutants.PredecessorIgnored::new, Profile.TRANSFERS),
+  /** A mark is deleted with the machine that got its message. */
+  MARK_DELETED_WITH_MACHINE(TransferMutants::markDeletedWithMachine, Profile.SCRIPTED_TRANSFERS),
+  /** A message whose handler fails is deleted. */
+  POISON_DROPPED(TransferMutants::poisonDropped, Profile.TRANSFERS),
+  /** A message runs although an earlier one of its sender is parked. */
+  PARKED_MESSAGE_OVERTAKEN(TransferMutants.ParkedMessageOvertaken::new, Profile.TRANSFERS),
+  /** The result of a replaced call counts for the new call with its key. */
+  RESULT_MATCHED_BY_KEY(TransferMutants.ResultMatchedByKey::new, Profile.TRANSFERS),
+  /** A receiver accepts the messages of another cluster. */
+  CLUSTER_ID_IGNORED(TransferMutants.ClusterIdIgnored::new, Profile.TRANSFERS),
+  /** Calls run before the operator has finished a restore. */
+  CALL_DURING_RESTORE(TransferMutants.CallDuringRestore::new, Profile.SCRIPTED_TRANSFER_BACKUPS),
+  /** A deleted machine stays in its lists. */
+  DELETED_MACHINE_LISTED(TransferMutants::deletedMachineListed, Profile.TRANSFERS),
   /** A directory counts because it has the right ID. */
   OLD_COPY_ACCEPTED(HealingMutants.OldCopyAccepted::new, Profile.OPERATIONS),
   /** A node of another cluster counts as a member, because it knows the address. */

@@ -35,6 +35,9 @@ enum Profile {
   MACHINES(7_000, 12, Rates.USUAL, Trait.ODD, Trait.MACHINES),
   /** Machines whose application is deployed and rolled back. */
   RELEASES(9_000, 4, Rates.USUAL, Trait.MACHINES, Trait.RELEASES),
+  TRANSFERS(7_000, 12, Rates.USUAL, Trait.ODD, Trait.TRANSFERS),
+  TRANSFER_RELEASES(9_000, 4, Rates.USUAL, Trait.TRANSFERS, Trait.RELEASES),
+  TRANSFER_BACKUPS(5_000, 6, Rates.USUAL, Trait.TRANSFERS, Trait.ARCHIVE, Trait.BACKUP),
   JOURNAL(7_000, 12, Rates.USUAL, Trait.ODD, Trait.JOURNAL),
   OPERATIONS(7_000, 22, Rates.USUAL, Trait.ODD, Trait.RECORDS, Trait.OPERATIONS),
   SECOND_CLUSTER(
@@ -52,6 +55,9 @@ enum Profile {
       Trait.JOURNAL),
   SCRIPTED(0, 0, Rates.NONE, Trait.SCRIPTED, Trait.TRANSACTIONS),
   SCRIPTED_MACHINES(0, 0, Rates.NONE, Trait.SCRIPTED, Trait.MACHINES),
+  SCRIPTED_TRANSFERS(0, 0, Rates.NONE, Trait.SCRIPTED, Trait.TRANSFERS),
+  SCRIPTED_TRANSFER_BACKUPS(
+      0, 0, Rates.NONE, Trait.SCRIPTED, Trait.TRANSFERS, Trait.ARCHIVE, Trait.BACKUP),
   SCRIPTED_JOURNAL(0, 0, Rates.NONE, Trait.SCRIPTED, Trait.JOURNAL);
 
   /** Null if the seed chooses. */

@@ -2,10 +2,7 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-/**
- * A team that rolls two releases of its {@link TagMachine} forwards and back, and ends with the
- * second.
- */
+/** A team that rolls two releases of its machines forwards and back, and ends with the second. */
 final class Releases implements Workload {
   private final Simulation sim;
 
@@ -47,6 +44,7 @@ final class Releases implements Workload {
     sim.machines.versions.put(node.id, 2);
     if (node.isUp()) {
       node.broker().restartStandbys(MachineWatch.TOPIC);
+      TransferWatch.TOPICS.forEach(node.broker()::restartStandbys);
     }
   }
 

@@ -37,7 +37,10 @@ record RestoredCluster(Simulation source, Cut cut, BackupWatch.Moment moment) {
       return null;
     }
     // The older ones were taken under load.
-    Backup backup = kept.get(source.random.below(1 + kept.size() / 2));
+    return of(source, kept.get(source.random.below(1 + kept.size() / 2)));
+  }
+
+  static RestoredCluster of(Simulation source, Backup backup) {
     Cut cut = source.backups.catalog(false).read(backup);
     // The oracles know only states that the cluster has had.
     return cut.older().isEmpty()
@@ -81,6 +84,7 @@ record RestoredCluster(Simulation source, Cut cut, BackupWatch.Moment moment) {
     // This cluster's clocks are behind. Revisions bear that only after the first loss of a month.
     sim.machines.revisions.putAll(source.machines.revisions);
     sim.machines.revisions.values().removeIf(it -> it > 1_000 * WallClocks.DAY_MS);
+    sim.transfers.inherit(source.transfers);
     sim.journal.nextName = source.journal.nextName;
     sim.compaction.inherit(source.compaction);
     sim.transactions.inherit(source.transactions, moment.committed());
@@ -100,7 +104,13 @@ record RestoredCluster(Simulation source, Cut cut, BackupWatch.Moment moment) {
         && !sim.journal.history(0).writesIn(0, Long.MAX_VALUE).isEmpty()) {
       sim.coverage.count("journal-restored");
     }
-    finish(sim);
+    if (sim.mix.has(Trait.TRANSFERS) && !sim.transfers.history().open().isEmpty()) {
+      sim.coverage.count("transfers-restored");
+      // Meanwhile, the leaders run and must hold their calls back.
+      finishLater(sim);
+    } else {
+      finish(sim);
+    }
     for (PartitionId id : cut.metadata().partitionsOf(TopicName.TRANSACTIONS)) {
       lastStates(id).forEach(it -> commitAsOldProducer(sim, id, it, 5));
     }
@@ -117,13 +127,13 @@ record RestoredCluster(Simulation source, Cut cut, BackupWatch.Moment moment) {
   static void finish(Simulation sim) {
     if (!sim.invariants.image().backups().topics().isEmpty()) {
       sim.clients.askController(new ControllerRequest.FinishRestore(), done -> {});
-      sim.scheduler.add(
-          sim.now + 200 * MS,
-          Scheduler.Kind.FAULT,
-          0,
-          "is the restore finished?",
-          () -> finish(sim));
+      finishLater(sim);
     }
+  }
+
+  private static void finishLater(Simulation sim) {
+    sim.scheduler.add(
+        sim.now + 200 * MS, Scheduler.Kind.FAULT, 0, "is the restore finished?", () -> finish(sim));
   }
 
   private Collection<TransactionRecord.Changed> lastStates(PartitionId id) {

@@ -23,6 +23,7 @@ import io.tidemark.log.LogState;
 import io.tidemark.log.compaction.BatchSource;
 import io.tidemark.log.compaction.Cleaner;
 import io.tidemark.log.compaction.CleanerProgress;
+import io.tidemark.machine.core.Payload;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.NodeIdentity;
@@ -44,8 +45,10 @@ import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Throttle;
 import io.tidemark.standby.ReplicatedState;
+import io.tidemark.standby.StateHost;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -184,6 +187,15 @@ class Rules {
 
   AgreedTime time(AgreedTime agreed, long ownMs) {
     return agreed;
+  }
+
+  StateHost host(StateHost host) {
+    return host;
+  }
+
+  BiConsumer<Payload, Throwable> outcomeOf(
+      Node node, Posting call, BiConsumer<Payload, Throwable> right) {
+    return right;
   }
 
   ReplicatedState state(ReplicatedState state) {

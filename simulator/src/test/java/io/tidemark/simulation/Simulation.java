@@ -73,6 +73,7 @@ final class Simulation {
 
   private final Setup setup;
   final MachineWatch machines = new MachineWatch(this);
+  final TransferWatch transfers = new TransferWatch(this);
   final JournalWatch journal = new JournalWatch(this);
 
   /**
@@ -132,6 +133,7 @@ final class Simulation {
     add(Trait.RECORDS, new RecordClients(this));
     add(Trait.TRANSACTIONS, transactions);
     add(Trait.MACHINES, machines);
+    add(Trait.TRANSFERS, transfers);
     add(Trait.RELEASES, new Releases(this));
     add(Trait.JOURNAL, journal);
     if (mix.rewritesLogs()) {
@@ -281,11 +283,17 @@ final class Simulation {
     return BrokerFixtures.ordering(restoreOrder(), faults.operations.withMode(node));
   }
 
+  /** Another cluster, which restores the backup when it begins. */
+  Simulation restoring(RestoredCluster backup) {
+    Simulation other = new Simulation(setup, coverage, backup);
+    other.upgrades.prepareFor(backup.cut().metadata());
+    return other;
+  }
+
   private void restoreElsewhere() {
     RestoredCluster backup = restored == null ? RestoredCluster.of(this) : null;
     if (backup != null) {
-      Simulation other = new Simulation(setup, coverage, backup);
-      other.upgrades.prepareFor(backup.cut().metadata());
+      Simulation other = restoring(backup);
       try {
         other.run();
       } catch (Violation broken) {
@@ -344,6 +352,7 @@ final class Simulation {
     trace.add(event);
     try {
       event.action().run();
+      workloads.forEach(Workload::stepped);
     } catch (Violation violation) {
       throw violation;
     } catch (RuntimeException | AssertionError e) {

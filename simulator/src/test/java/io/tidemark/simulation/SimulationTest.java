@@ -53,6 +53,11 @@ class SimulationTest {
     isWellAndCovers(Profile.UPGRADES, Upgrades.COVERAGE);
   }
 
+  @Test
+  void transfers_violate_nothing_and_meet_poison_deadlines_and_deletions() {
+    isWellAndCovers(Profile.TRANSFERS, ExpectedCoverage.of(Profile.TRANSFERS));
+  }
+
   private static void isWellAndCovers(Profile profile, List<String> counters) {
     Coverage coverage = new Coverage();
     coverage.expect(counters);
@@ -76,6 +81,7 @@ class SimulationTest {
             Profile.TRANSACTIONS,
             Profile.MACHINES,
             Profile.RELEASES,
+            Profile.TRANSFER_RELEASES,
             Profile.JOURNAL,
             Profile.BACKUP,
             Profile.COMPACTION,

@@ -15,6 +15,7 @@ final class StandbyShell {
   final BrokerShell broker;
   final PartitionId partition;
   final CoordinatorRuntimeShell runtime;
+  final MemoryBudget memory = MemoryBudget.unlimited();
 
   /** Null before the first tick. */
   StandbyStatus status;
@@ -39,7 +40,7 @@ final class StandbyShell {
             sim.machines.sessionNanos,
             () ->
                 sim.journal.diskFull != null ? sim.journal.diskFull : broker.node().space.refusal(),
-            MemoryBudget.unlimited());
+            memory);
     this.runtime =
         new CoordinatorRuntimeShell(
             broker,
@@ -53,12 +54,14 @@ final class StandbyShell {
     if (newer.isReload()) {
       sim.coverage.count("standby-reloaded");
     }
-    host = newer;
+    host = sim.rules.host(newer);
+    String topic = host.image().topicsById().get(partition.topicId()).name();
     state =
         sim.rules.state(
-            partition.topicId().equals(sim.clients.topicId(TopicName.JOURNAL))
+            topic.equals(TopicName.JOURNAL)
                 ? sim.journal.stateOn(broker.node(), host)
-                : new MachineHost<>(sim.machines.logicOn(broker.node()), host, sim.random.uuid()));
+                : new MachineHost<>(
+                    sim.machines.logicOn(broker.node(), topic), host, sim.random.uuid()));
     return state;
   }
 

@@ -8,6 +8,8 @@ enum Trait {
   TRANSACTIONS,
   /** Callers of replicated state machines. */
   MACHINES,
+  /** Machines that send messages, call the outside and are in lists. */
+  TRANSFERS,
   /** Entities on the replicated journal. */
   JOURNAL,
   /** Each process runs entities, and holds a lease. Clocks differ by as much as they may. */

@@ -5,6 +5,9 @@ interface Workload {
   /** It works until the faults end. */
   default void start(SeededRandom random) {}
 
+  /** Checks what a step has changed. */
+  default void stepped() {}
+
   /** What it still waits for after the faults; null for nothing. */
   default String missing() {
     return null;

@@ -12,6 +12,12 @@ final class WrittenBatches {
   /** By leader epoch and base offset. One epoch has only one batch at an offset. */
   private final Map<Integer, TreeMap<Long, RecordBatch>> epochs = new HashMap<>();
 
+  WrittenBatches copy() {
+    WrittenBatches copy = new WrittenBatches();
+    epochs.forEach((epoch, known) -> copy.epochs.put(epoch, new TreeMap<>(known)));
+    return copy;
+  }
+
   /** The first log that writes an offset in an epoch is its leader's. */
   void note(RecordBatch batch) {
     TreeMap<Long, RecordBatch> known =

@@ -1,0 +1,114 @@
+package io.tidemark.simulation;
+
+import io.tidemark.machine.core.Envelope;
+import io.tidemark.machine.core.ListRecord;
+import io.tidemark.machine.core.MachineRecords;
+import io.tidemark.machine.core.Payload;
+import io.tidemark.machine.core.SimMachines;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.record.Record;
+import io.tidemark.record.RecordBatch;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/** The committed balances and lists of one partition. It checks invariant 48 after each batch. */
+final class AccountLog {
+  final PartitionId partition;
+
+  /** The messages that the log has not acknowledged. */
+  final List<Envelope> pending = new ArrayList<>();
+
+  private final LogOracle log;
+  private final Map<String, Long> balances = new TreeMap<>();
+  private final Map<String, Set<String>> entries = new HashMap<>();
+
+  /** The version of the code that has filled each list. */
+  private final Map<String, Integer> filled = new TreeMap<>();
+
+  private long read;
+
+  /** Messages that the events of this batch have sent, and whose records are still missing. */
+  private int unwritten;
+
+  AccountLog(PartitionId partition, LogOracle log) {
+    this.partition = partition;
+    this.log = log;
+  }
+
+  /** Passes the records on that were committed since the last call. */
+  void update(Consumer<Record> reader) {
+    while (read < log.end()) {
+      RecordBatch batch = log.at(read).batch();
+      batch.records().forEach(reader.andThen(this::add));
+      read = batch.nextOffset();
+      if (unwritten != 0) {
+        throw new Violation(
+            "46", "%s lacks %d messages at %d".formatted(partition, unwritten, read));
+      }
+      filled.keySet().forEach(it -> checkList(it, List.copyOf(entriesOf(it)), "the log"));
+    }
+  }
+
+  /** Null for a record that is no event. */
+  static Posting eventOf(Record record) {
+    Payload event = MachineRecords.eventOf(record.value(), record.headers());
+    return event == null ? null : Posting.of(event);
+  }
+
+  private void add(Record record) {
+    Posting event = eventOf(record);
+    ListRecord entry = ListRecord.of(record);
+    if (event != null) {
+      balances.merge(event.account(), (long) event.verb().amount, Long::sum);
+      unwritten += event.verb().messages;
+    } else if (SimMachines.isMessage(record)) {
+      pending.add(Envelope.read(record.value()));
+      unwritten--;
+    } else if (entry != null && entry.id().isEmpty()) {
+      int version = SimMachines.listVersionOf(record);
+      filled.compute(entry.list(), (list, old) -> version > 0 ? version : null);
+    } else if (entry != null && entry.isPresent()) {
+      entriesOf(entry.list()).add(entry.id());
+    } else if (entry != null) {
+      entriesOf(entry.list()).remove(entry.id());
+    }
+  }
+
+  private Set<String> entriesOf(String list) {
+    return entries.computeIfAbsent(list, it -> new TreeSet<>());
+  }
+
+  void checkList(String list, List<String> found, Object holder) {
+    Predicate<? super Long> condition = AccountMachine.listsOf(filled.get(list)).get(list);
+    List<String> expected =
+        balances.keySet().stream()
+            .filter(it -> balanceOf(it) != 0 && condition.test(balanceOf(it)))
+            .toList();
+    if (!expected.equals(found)) {
+      throw new Violation(
+          "48",
+          "%s lists %s as '%s', but %s is committed at %d"
+              .formatted(holder, found, list, balances, read));
+    }
+  }
+
+  boolean hasListsOf(int version) {
+    return filled.keySet().equals(AccountMachine.listsOf(version).keySet())
+        && filled.values().stream().allMatch(it -> it == version);
+  }
+
+  long balanceOf(String id) {
+    return balances.getOrDefault(id, 0L);
+  }
+
+  long end() {
+    return read;
+  }
+}

@@ -1,0 +1,138 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.machine.core.MachineLogic;
+import io.tidemark.machine.core.MachineSettings;
+import io.tidemark.machine.core.Payload;
+import io.tidemark.machine.core.UnreadableException;
+import io.tidemark.simulation.Posting.Verb;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+
+/**
+ * The machine that sends messages and makes calls. Each step writes its {@link Posting} as an
+ * event. The state is a balance. Transfers move one unit, so it often returns to 0, which deletes
+ * it.
+ */
+record AccountMachine(String name, MachineSettings settings, Node node)
+    implements MachineLogic<Long> {
+  static final List<String> TYPES = List.of("cash", "savings");
+  static final List<String> IDS = List.of("c0", "c1", "c2", "s0", "s1");
+
+  static String typeOf(String id) {
+    return TYPES.get(id.startsWith("c") ? 0 : 1);
+  }
+
+  /** Version 2 changes one list, removes one, and adds one. */
+  static Map<String, Predicate<? super Long>> listsOf(int version) {
+    Map<String, Predicate<? super Long>> lists = new TreeMap<>();
+    lists.put("rich", it -> it >= version);
+    lists.put(version == 1 ? "poor" : "overdrawn", it -> it <= 1 - version);
+    return lists;
+  }
+
+  @Override
+  public Map<String, Predicate<? super Long>> lists() {
+    return listsOf(settings.version());
+  }
+
+  @Override
+  public Long empty() {
+    return 0L;
+  }
+
+  @Override
+  public Posting decodeCall(Payload call) {
+    Posting it = Posting.of(call);
+    if (it.bug().verb() == it.verb() && settings.version() < it.bug().version()) {
+      throw new UnreadableException("only a newer version can read " + it);
+    }
+    return it;
+  }
+
+  @Override
+  public Decision<Long> decide(Long state, Payload command, Context context) {
+    node.sim.machines.work += node.sim.machines.handlerNanos;
+    Posting it = decodeCall(command);
+    if (it.bug().verb() == it.verb() && node.sim.now < it.bug().untilMs() * MS) {
+      node.sim.coverage.count("poison-" + it.verb());
+      throw new IllegalStateException("the handler fails for a while");
+    }
+    Payload reply = it.verb().carriesMoney() ? it.atOther(Verb.RECEIPT).payload() : Payload.NONE;
+    return new Decision<>(
+        List.of(it.payload()), timersOf(it), messagesOf(it), callsOf(it), after -> reply);
+  }
+
+  private static List<Message> messagesOf(Posting it) {
+    return switch (it.verb()) {
+      case GIVE, LOAN -> send(it.atOther(Verb.GIFT));
+      case PAY -> send(it.atOther(Verb.CREDIT));
+      case LEND -> send(it.atOther(Verb.LOAN));
+      default -> List.of();
+    };
+  }
+
+  private static List<Message> send(Posting it) {
+    return List.of(
+        new Message(typeOf(it.account()), it.account(), it.payload(), it.verb() != Verb.GIFT));
+  }
+
+  private static List<Timer> timersOf(Posting it) {
+    if (it.verb() == Verb.CHARGE && it.deadlineMs() > 0) {
+      return List.of(new Timer(it.other(), it.then(Verb.ANNUL).payload(), it.deadlineMs(), -1));
+    }
+    return switch (it.verb()) {
+      case CHARGE, CHARGED, CANCEL -> List.of(new Timer(it.other(), null, -1, -1));
+      default -> List.of();
+    };
+  }
+
+  private static List<OutsideCall> callsOf(Posting it) {
+    return switch (it.verb()) {
+      case CHARGE, ANNUL ->
+          List.of(new OutsideCall(it.other(), it.payload(), it.verb() == Verb.CHARGE));
+      case CANCEL -> List.of(new OutsideCall(it.other(), null, false));
+      default -> List.of();
+    };
+  }
+
+  @Override
+  public CallLimit limitOf(Payload request) {
+    return new CallLimit(request.type(), 2);
+  }
+
+  @Override
+  public void attempt(OutsideCall call, BiConsumer<Payload, Throwable> outcome) {
+    Posting it = Posting.of(call.request());
+    node.sim.transfers.attempt(node, it, node.sim.rules.outcomeOf(node, it, outcome));
+  }
+
+  @Override
+  public Long apply(Long state, Payload event) {
+    return state + Verb.valueOf(event.type()).amount;
+  }
+
+  @Override
+  public Payload query(Long state, Payload query) {
+    return snapshot(state);
+  }
+
+  @Override
+  public Payload snapshot(Long state) {
+    return TagMachine.payload(state.toString());
+  }
+
+  @Override
+  public Long restore(Payload snapshot) {
+    return Long.valueOf(TagMachine.text(snapshot));
+  }
+
+  @Override
+  public boolean matches(Long state, Payload snapshot) {
+    return state.equals(restore(snapshot));
+  }
+}
