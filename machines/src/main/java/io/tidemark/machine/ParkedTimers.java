@@ -42,26 +42,48 @@ public final class ParkedTimers {
    * 1,000, and fewer if their reasons are long. Later ones appear when those have ended.
    */
   public CompletionStage<List<ParkedTimer>> list() {
-    return listFrom(0, new ArrayList<>());
+    return callEach(Operation.LIST_PARKED, "", 0, new ArrayList<>())
+        .thenApply(
+            lists ->
+                lists.stream()
+                    .flatMap(it -> Parked.decode(it).stream())
+                    .map(ParkedTimers::timerOf)
+                    .toList());
   }
 
-  private CompletionStage<List<ParkedTimer>> listFrom(int partition, List<ParkedTimer> found) {
+  private static ParkedTimer timerOf(Parked it) {
+    return new ParkedTimer(it.id(), it.key(), it.command(), it.attempts(), it.reason());
+  }
+
+  /**
+   * Removes this type's pending messages and results to a type that was removed, or has never
+   * started. Their senders get no results. It fails if that type exists. After another failure,
+   * some may be gone; repeat it then.
+   *
+   * @param receiver the name of that type
+   * @return their number
+   */
+  public CompletionStage<Long> discardMessagesTo(String receiver) {
+    MachineCall.checked("name of a type", receiver);
+    return callEach(Operation.DISCARD_MESSAGES, receiver, 0, new ArrayList<>())
+        .thenApply(counts -> counts.stream().mapToLong(it -> Long.parseLong(it.type())).sum());
+  }
+
+  private CompletionStage<List<Payload>> callEach(
+      Operation operation, String key, int partition, List<Payload> found) {
     AtomicInteger partitions = new AtomicInteger();
     IntUnaryOperator route =
         count -> {
           partitions.set(count);
           return partition;
         };
-    return call(Operation.LIST_PARKED, "*", "", route)
+    return call(operation, "*", key, route)
         .thenCompose(
-            list -> {
-              for (Parked it : Parked.decode(list)) {
-                found.add(
-                    new ParkedTimer(it.id(), it.key(), it.command(), it.attempts(), it.reason()));
-              }
+            reply -> {
+              found.add(reply);
               return partition + 1 < partitions.get()
-                  ? listFrom(partition + 1, found)
-                  : CompletableFuture.completedFuture(List.copyOf(found));
+                  ? callEach(operation, key, partition + 1, found)
+                  : CompletableFuture.completedFuture(found);
             });
   }
 

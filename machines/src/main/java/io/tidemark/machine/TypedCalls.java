@@ -37,7 +37,7 @@ final class TypedCalls {
     this.needsFunctions = calls != null;
     this.functions = calls instanceof Calls.Chain it ? it.entries : Map.of();
     List<Class<?>> withResults = answered.stream().filter(Call.class::isAssignableFrom).toList();
-    withResults.forEach(it -> replies.put(it, codecs.replies(it, Types.replyOf(it, Call.class))));
+    withResults.forEach(it -> replies.put(it, newReplies(it)));
     this.requests =
         codecs.outsideCalls(
             Stream.concat(functions.keySet().stream(), withResults.stream()).distinct().toList());
@@ -82,8 +82,14 @@ final class TypedCalls {
                     e instanceof CompletionException && e.getCause() != null ? e.getCause() : e));
   }
 
+  /** A call of a release that had a result handler still runs. Only its result is parked. */
   private ValueCodec repliesTo(Object call) {
-    return Handlers.find(name, replies, "Result", call);
+    ValueCodec known = replies.get(Types.classOf(call));
+    return known == null ? newReplies(Types.classOf(call)) : known;
+  }
+
+  private ValueCodec newReplies(Class<?> call) {
+    return codecs.replies(call, Types.replyOf(call, Call.class));
   }
 
   private Calls.Chain.Entry entryOf(Object call) {

@@ -37,6 +37,9 @@ final class ParkedTimers private[scaladsl] (val asJava: machine.ParkedTimers) {
   def list(): Future[Seq[machine.ParkedTimer]] = asJava.list().futureOf(_.asScala.toSeq)
   def retry(machineId: String, key: String): Future[Boolean] = asJava.retry(machineId, key).futureOf(_.booleanValue)
   def discard(machineId: String, key: String): Future[Boolean] = asJava.discard(machineId, key).futureOf(_.booleanValue)
+
+  /** Removes the pending messages and results to a type that does not exist, and returns their number. */
+  def discardMessagesTo(receiver: String): Future[Long] = asJava.discardMessagesTo(receiver).futureOf(_.longValue)
 }
 
 /** All machines of one type. */

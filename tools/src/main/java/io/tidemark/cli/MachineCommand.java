@@ -46,6 +46,12 @@ final class MachineCommand implements Callable<Integer> {
   private String[] discard = {};
 
   @Option(
+      names = "--discard-messages-to",
+      paramLabel = "RECEIVER",
+      description = "Removes the pending messages of all machines to a type that does not exist.")
+  private String receiver = "";
+
+  @Option(
       names = "--from",
       paramLabel = "OFFSET",
       description = "Shows older events, from the offset that the last page named.")
@@ -58,6 +64,9 @@ final class MachineCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
+    if (!receiver.isEmpty()) {
+      return discardMessages();
+    }
     if (retry.length + discard.length > 0) {
       if (id.isEmpty()) {
         throw new CommandLine.ParameterException(
@@ -80,6 +89,16 @@ final class MachineCommand implements Callable<Integer> {
               .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
               .treeToValue(machine, MachineView.class));
     }
+    return 0;
+  }
+
+  private int discardMessages() throws IOException {
+    if (!id.isEmpty() || retry.length + discard.length > 0) {
+      throw new CommandLine.ParameterException(
+          spec.commandLine(), "--discard-messages-to concerns all machines; give no ID and no key");
+    }
+    JsonNode count = api.call("DELETE", path("parked") + "&to=" + encode(receiver), "discarded");
+    System.out.printf("Discarded %d messages to type '%s'%n", count.asLong(), receiver);
     return 0;
   }
 

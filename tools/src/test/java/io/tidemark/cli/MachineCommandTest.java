@@ -121,6 +121,8 @@ class MachineCommandTest {
     run(0, "gone & away", "--discard", "pay");
     run(1, "later", "--discard", "pay");
     run(Main.USAGE, "--discard", "pay");
+    run(Main.USAGE, "ann", "--discard-messages-to", "removed");
+    assertTrue(run(0, "--discard-messages-to", "removed").contains("Discarded 0 messages"));
 
     MachineSet<Long> fixed = deploy(newer(false));
     for (String id : kept) {

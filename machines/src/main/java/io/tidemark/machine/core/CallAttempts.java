@@ -140,8 +140,13 @@ public final class CallAttempts {
    * @throws CallFailure if this code cannot run the call
    */
   Attempt prepare(TimerRecord call) {
-    var limit = CallFailure.guarded(() -> logic.limitOf(CallRecords.callOf(call).request()));
-    return new Attempt(port.locked(() -> poolOf(limit)), call);
+    Payload request = CallRecords.callOf(call).request();
+    try {
+      var limit = CallFailure.guarded(() -> logic.limitOf(request));
+      return new Attempt(port.locked(() -> poolOf(limit)), call);
+    } catch (CallFailure e) {
+      throw new CallFailure(e.error, e.getMessage(), new Need.Attempt(request.copy()), e.thrown);
+    }
   }
 
   private Pool poolOf(MachineLogic.CallLimit limit) {

@@ -45,8 +45,12 @@ final class CallFailure extends RuntimeException {
   }
 
   static boolean canRead(MachineLogic<?> logic, Payload call) {
+    return succeeds(() -> logic.decodeCall(call));
+  }
+
+  static boolean succeeds(Supplier<?> code) {
     try {
-      return guarded(() -> logic.decodeCall(call)) != null;
+      return guarded(code) != null;
     } catch (CallFailure e) {
       return false;
     }

@@ -64,7 +64,7 @@ public final class CallRecords {
   }
 
   static TimerRecord resultOf(TimerRecord call, Payload reply) {
-    Payload result = new Result(Result.OUTSIDE, callOf(call).request(), reply).toCommand();
+    Payload result = new Result(0, Result.OUTSIDE, callOf(call).request(), reply).toCommand();
     return new TimerRecord(
         call.id(), new MachineLogic.Timer(call.timer().key(), result, 0, -1), call.startedMs());
   }

@@ -45,7 +45,7 @@ final class DueCalls {
   private final StateHost host;
   private final DueTimers owner;
   private final MachineTimers timers;
-  private final CallAttempts attempts;
+  private final DueTimers.Runner runner;
   private final TimerReads reads;
   private final List<Window> windows = new ArrayList<>();
 
@@ -55,11 +55,11 @@ final class DueCalls {
   private int lastClass;
   private boolean isClosed;
 
-  DueCalls(StateHost host, DueTimers owner, MachineTimers timers, CallAttempts attempts) {
+  DueCalls(StateHost host, DueTimers owner, MachineTimers timers, DueTimers.Runner runner) {
     this.host = host;
     this.owner = owner;
     this.timers = timers;
-    this.attempts = attempts;
+    this.runner = runner;
     this.reads = new TimerReads(host, it -> owner.fireDue());
   }
 
@@ -125,13 +125,14 @@ final class DueCalls {
       return;
     }
     try {
-      flight.attempt = attempts.prepare(read.timerOrFail());
+      flight.attempt = runner.attempts().prepare(read.timerOrFail());
       host.launch(
           inbox ->
               flight.attempt.start(
                   (reply, failure) -> inbox.accept(() -> ended(flight, read, reply, failure))));
       windowOf(read.due.callClass()).limit = flight.attempt.limit();
     } catch (CallFailure e) {
+      runner.cannotAttempt(e);
       failed(flight, read, e);
     }
   }
@@ -181,7 +182,7 @@ final class DueCalls {
 
   void timePassed() {
     reads.timePassed();
-    attempts.timePassed();
+    runner.attempts().timePassed();
   }
 
   boolean isDueBy(long ms) {

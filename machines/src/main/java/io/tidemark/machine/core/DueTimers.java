@@ -44,6 +44,9 @@ final class DueTimers {
      */
     void fire(TimerRecord timer);
 
+    /** Another replica may have the function of this call (M15). */
+    default void cannotAttempt(CallFailure failure) {}
+
     /** Returns whether the timer is a message that must wait for an earlier one (E6). */
     default boolean isBehind(String id, String key) {
       return false;
@@ -83,7 +86,7 @@ final class DueTimers {
     this.parked = new ParkedList(host);
     this.pace = new TimerPace(host, log, this::fireDue);
     this.reads = new TimerReads(host, this::wasRead);
-    this.calls = new DueCalls(host, this, timers, runner.attempts());
+    this.calls = new DueCalls(host, this, timers, runner);
   }
 
   private boolean exists(ByteBuffer key) {

@@ -107,7 +107,9 @@ final class Lane {
       return;
     }
     if (to == null) {
-      failed("no node has started this type; call Machines.init with it");
+      failed(
+          "no node has started this type; call Machines.init with it. If it is gone for good, use 'tidemark machine %s --discard-messages-to TYPE'"
+              .formatted(sender.type()));
     } else {
       isBusy = true;
       send(nextBatch());

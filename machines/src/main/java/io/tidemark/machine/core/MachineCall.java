@@ -25,7 +25,9 @@ public record MachineCall(Operation operation, String id, String key, Payload me
     DISCARD_TIMER,
     LIST,
     OUTBOX,
-    INSPECT
+    INSPECT,
+    /** Its key is the receiving type. */
+    DISCARD_MESSAGES
   }
 
   public MachineCall(String id, String idempotencyKey, Payload message) {

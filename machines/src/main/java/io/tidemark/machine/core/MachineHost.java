@@ -167,6 +167,8 @@ public final class MachineHost<S> implements ReplicatedState {
       MachineCall call = decode(bytes);
       if (call.operation() == MachineCall.Operation.OUTBOX) {
         return holds.run(call);
+      } else if (call.operation() == MachineCall.Operation.DISCARD_MESSAGES) {
+        return steps.sender.discard(call.key());
       } else if (call.operation() != MachineCall.Operation.HANDLE) {
         return steps.due.change(call);
       }

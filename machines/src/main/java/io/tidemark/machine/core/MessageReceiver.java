@@ -29,7 +29,11 @@ final class MessageReceiver {
     /** Returns false if no load runs, and {@code then} will not either. */
     boolean afterLoad(String id, Runnable then);
 
-    /** Appends the effects of a message, or parks it. */
+    /**
+     * Appends the effects of a message, or parks it.
+     *
+     * @throws CallFailure if it can do neither. The message then stays with its sender
+     */
     void accept(Received message);
   }
 
@@ -41,6 +45,9 @@ final class MessageReceiver {
     private int accepted;
     private boolean hasPrefetched;
     private boolean awaitsLoad;
+
+    /** Null unless the next message was refused. */
+    private CallFailure refusal;
 
     Open(Delivery delivery, Consumer<SessionResponse> answer) {
       this.delivery = delivery;
@@ -54,7 +61,10 @@ final class MessageReceiver {
     }
 
     void acknowledge() {
-      answer.accept(SessionResponse.of(accepted, List.of()));
+      answer.accept(
+          refusal != null && accepted == 0
+              ? SessionResponse.failed(refusal.error, refusal.getMessage())
+              : SessionResponse.of(accepted, List.of()));
     }
   }
 
@@ -146,20 +156,19 @@ final class MessageReceiver {
         log.endGroup();
       }
     }
-    if (it.next() == null) {
+    if (it.next() == null || it.refusal != null) {
       it.acknowledge();
     } else {
       open.put(it.delivery.from(), it);
     }
   }
 
-  /** Returns false if the message must wait for its machine. */
+  /** Returns false if the message must wait for its machine, or is refused. */
   private boolean acceptNext(Open it) {
     Envelope next = it.next();
     if (runner.prepare(next.to())) {
-      turn.run(() -> runner.accept(new Received(it.delivery.type(), next)));
-      it.accepted++;
-      return true;
+      turn.run(() -> accept(it, next));
+      return it.refusal == null;
     }
     it.awaitsLoad = runner.afterLoad(next.to(), () -> loaded(it));
     if (!it.hasPrefetched) {
@@ -167,6 +176,16 @@ final class MessageReceiver {
       it.messages.stream().skip(it.accepted).forEach(later -> runner.prepare(later.to()));
     }
     return false;
+  }
+
+  private void accept(Open it, Envelope next) {
+    try {
+      long asker = Result.askerOf(it.delivery.from().topicId());
+      runner.accept(new Received(it.delivery.type(), asker, next));
+      it.accepted++;
+    } catch (CallFailure e) {
+      it.refusal = e;
+    }
   }
 
   /** The message runs without waiting for a turn, because its machine may soon leave the heap. */

@@ -1,8 +1,10 @@
 package io.tidemark.machine.core;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.machine.core.PendingMessages.Target;
 import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.record.Record;
 import io.tidemark.standby.StateHost;
@@ -11,11 +13,13 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 
@@ -61,6 +65,10 @@ final class MessageSender {
   private final StateLog log;
   private final Map<Target, Route> routes = new LinkedHashMap<>();
   private final Map<String, ByteBuffer> keys = new HashMap<>();
+
+  /** The offsets of the uncommitted ones. */
+  private final Set<Long> discards = new HashSet<>();
+
   private int uncommitted;
   private boolean hasNews;
 
@@ -129,7 +137,34 @@ final class MessageSender {
       route.lanes.get(pending.add(target, record)).offer(record);
       uncommitted--;
       hasNews = true;
+    } else if (discards.remove(record.offset())) {
+      pending.apply(record);
+      renewRoute(pending.targetOf(record.key()));
     }
+  }
+
+  /** Acknowledges all messages to a type that does not exist (E7). The reply has their number. */
+  ByteBuffer discard(String type) {
+    if (host.image().topicsByName().containsKey(TopicName.MACHINES + type)) {
+      throw new CallFailure(
+          ErrorCode.INVALID_REQUEST,
+          "type '%s' exists, so its messages can still run; start it, or remove it first"
+              .formatted(type));
+    }
+    long count = 0;
+    for (Target target : pending.targets()) {
+      if (target.type.equals(type)) {
+        count = target.queues.stream().mapToLong(Queue::size).sum();
+        discards.add(PendingMessages.appendFirsts(target, List.of(host.applied()), log));
+        host.warn("discards %d messages to type '%s' on request".formatted(count, type));
+      }
+    }
+    return MachineReply.of(new Payload(String.valueOf(count), Parts.NONE));
+  }
+
+  private void renewRoute(Target target) {
+    routes.get(target).lanes.forEach(Lane::close);
+    routes.put(target, new Route(target));
   }
 
   void afterApply() {
@@ -152,8 +187,7 @@ final class MessageSender {
         pending.appendAcknowledgement(target, host.applied(), log);
       }
       if (route.isOutdated()) {
-        route.lanes.forEach(Lane::close);
-        routes.put(target, new Route(target));
+        renewRoute(target);
       }
     }
     advance();

@@ -35,6 +35,14 @@ sealed interface Need {
     }
   }
 
+  /** Code that reads a call to the outside, and has its function. */
+  record Attempt(Payload request) implements Need {
+    @Override
+    public ByteBuffer end(FieldWriter out) {
+      return request.end(out.number('a'));
+    }
+  }
+
   default boolean concerns(MachineCall call) {
     return this instanceof State it ? it.id().equals(call.id()) : equals(new Call(call.message()));
   }
@@ -48,6 +56,7 @@ sealed interface Need {
       case 'v' -> new Version((int) in.number());
       case 's' -> new State(in.text(), in.number() != 0);
       case 'c' -> new Call(Payload.read(in).copy());
+      case 'a' -> new Attempt(Payload.read(in).copy());
       default -> throw NewerVersionException.ofKind("question of a replica", kind);
     };
   }

@@ -89,7 +89,7 @@ public final class ParkedMessages {
 
   static Received read(TimerRecord timer) {
     FieldReader in = new FieldReader(timer.timer().command().bytes());
-    return new Received(in.text(), Envelope.read(in.rest()));
+    return new Received(in.text(), in.number(), Envelope.read(in.rest()));
   }
 
   static long bytesOf(Envelope it) {
@@ -162,7 +162,11 @@ public final class ParkedMessages {
     Payload stored =
         new Payload(
             message.envelope().payload().type(),
-            new FieldWriter().text(message.type()).rest(message.envelope().value()).toBuffer());
+            new FieldWriter()
+                .text(message.type())
+                .number(message.asker())
+                .rest(message.envelope().value())
+                .toBuffer());
     MachineLogic.Timer timer =
         new MachineLogic.Timer(pair.prefix() + range.end(), stored, Long.MAX_VALUE, -1);
     due.append(new TimerRecord(pair.id(), timer, stopwatch.read()));

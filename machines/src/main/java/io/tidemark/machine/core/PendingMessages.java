@@ -37,6 +37,11 @@ final class PendingMessages {
   /** With its place in a queue. */
   private static final int ENTRY_BYTES = 64;
 
+  /** A partition with fewer messages is not what fills the memory. */
+  private static final int ASSURED_BACKLOG = 1_000;
+
+  private static final int OVERDRAFT_FRACTION = 3;
+
   /** It has the hashes of both machines' IDs. */
   record Entry(long offset, int from, int to, int bytes, long sentMs) {}
 
@@ -141,12 +146,17 @@ final class PendingMessages {
   void appendAcknowledgement(Target target, long applied, StateLog log) {
     List<Long> firsts =
         target.queues.stream().map(it -> it.isEmpty() ? applied : it.peek().offset()).toList();
-    log.append(
+    appendFirsts(target, firsts, log);
+    log.endGroup();
+  }
+
+  /** Returns the record's offset. */
+  static long appendFirsts(Target target, List<Long> firsts, StateLog log) {
+    return log.append(
         keyOf(target.type),
         new FieldWriter().list(firsts, FieldWriter::number).toBuffer(),
         List.of(KeepFrom.header(Collections.min(firsts))),
         null);
-    log.endGroup();
   }
 
   void requireRoom(long more) {
@@ -154,6 +164,18 @@ final class PendingMessages {
       throw new CallFailure(
           ErrorCode.MEMORY_FULL,
           "its partition has %d pending messages, and %s".formatted(size, memory.refusal()));
+    }
+  }
+
+  /**
+   * Stops a backlog of work that has no client, before it ends the JVM. Such work may exceed the
+   * memory's limit, because it must run to free memory.
+   */
+  void requireOverdraft(long backlog, String what) {
+    if (backlog >= ASSURED_BACKLOG && !memory.hasRoom(-memory.limit() / OVERDRAFT_FRACTION)) {
+      throw new CallFailure(
+          ErrorCode.MEMORY_FULL,
+          "its partition has %d %s messages, and %s".formatted(backlog, what, memory.refusal()));
     }
   }
 

@@ -2,14 +2,16 @@ package io.tidemark.machine.core;
 
 import io.tidemark.stream.FieldReader;
 import io.tidemark.stream.FieldWriter;
+import java.util.UUID;
 
 /**
  * The reply to a message or a call, with its request. It runs as a command, so the rules for
  * versions and failures of commands hold for it. No client can send one.
  *
+ * @param asker see {@link #askerOf}; 0 for a call
  * @param source the type of the machine that has replied; {@link #OUTSIDE} for a call
  */
-public record Result(String source, Payload request, Payload reply) {
+public record Result(long asker, String source, Payload request, Payload reply) {
   public static final String OUTSIDE = "";
 
   /** The name of a class has no space. */
@@ -19,15 +21,28 @@ public record Result(String source, Payload request, Payload reply) {
     return command.type().startsWith(PREFIX);
   }
 
+  /** Tells a type from a removed one with the same name, in fewer bytes than its topic's ID. */
+  static long askerOf(UUID topic) {
+    return topic.getLeastSignificantBits() & Integer.MAX_VALUE;
+  }
+
+  /** Returns whether the command is a result for which another topic has asked. */
+  static boolean isStray(Payload command, UUID topic) {
+    return isOne(command)
+        && CallFailure.parsed(() -> new FieldReader(command.bytes()).number()) != askerOf(topic);
+  }
+
   public Payload toCommand() {
     return new Payload(
-        PREFIX + request.type(), reply.end(new FieldWriter().text(source).bytes(request.bytes())));
+        PREFIX + request.type(),
+        reply.end(new FieldWriter().number(asker).text(source).bytes(request.bytes())));
   }
 
   /** The parts are views of the command. */
   public static Result of(Payload command) {
     FieldReader in = new FieldReader(command.bytes());
     return new Result(
+        in.number(),
         in.text(),
         new Payload(command.type().substring(PREFIX.length()), in.bytes()),
         Payload.read(in));

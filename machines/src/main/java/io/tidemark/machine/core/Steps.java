@@ -85,11 +85,13 @@ final class Steps<S> {
     List<MachineLogic.Message> messages = messagesOf(outcome, received);
     long bytes = bytesOf(tip.id(), outcome, key) + sender.checkedBytesOf(tip.id(), messages);
     CallFailure.requireFits(bytes, host.maxBytes() - RESERVE_BYTES, "its effects and its reply");
-    // Only clients are refused. Otherwise, work that fills the memory would never leave it.
+    // Clients are refused first. Otherwise, work that fills the memory would never leave it.
     boolean isOfClient = fired == null && received == null;
     if (isOfClient && !messages.isEmpty()) {
       requireRoom();
       sender.requireRoom(messages.size());
+    } else if (messages.size() > 1) {
+      machines.outgoing.requireOverdraft(sender.size(), "pending");
     }
     if (isOfClient && !changes.isEmpty() && changes.stream().anyMatch(due::addsCall)) {
       requireRoom();
@@ -131,7 +133,8 @@ final class Steps<S> {
     }
     Envelope request = received.envelope();
     Payload reply = MachineReply.decode(outcome.reply()).value();
-    Payload result = new Result(logic.name(), request.payload(), reply).toCommand();
+    Payload result =
+        new Result(received.asker(), logic.name(), request.payload(), reply).toCommand();
     List<MachineLogic.Message> all = new ArrayList<>(outcome.messages());
     all.add(new MachineLogic.Message(received.type(), request.from(), result, false));
     return all;

@@ -173,6 +173,8 @@ final class Succession {
           : store.find(it.id()).state() != null;
     } else if (need instanceof Need.Call it) {
       return CallFailure.canRead(logic, it.message());
+    } else if (need instanceof Need.Attempt it) {
+      return CallFailure.succeeds(() -> logic.limitOf(it.request()));
     }
     throw new IllegalArgumentException("unexpected " + need);
   }

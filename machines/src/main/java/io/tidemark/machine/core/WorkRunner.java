@@ -70,6 +70,11 @@ final class WorkRunner<S> implements DueTimers.Runner, MessageReceiver.Runner {
   }
 
   @Override
+  public void cannotAttempt(CallFailure failure) {
+    machines.succession.seek(failure);
+  }
+
+  @Override
   public boolean isBehind(String id, String key) {
     return parked.isBehind(id, key);
   }
@@ -83,7 +88,11 @@ final class WorkRunner<S> implements DueTimers.Runner, MessageReceiver.Runner {
 
   @Override
   public void accept(Received message) {
+    if (Result.isStray(message.envelope().payload(), machines.host.partition().topicId())) {
+      return;
+    }
     if (parked.holdsUp(message) || !tryToRun(message)) {
+      machines.outgoing.requireOverdraft(parked.size(), "parked");
       parked.park(message, steps.due, log);
     }
   }

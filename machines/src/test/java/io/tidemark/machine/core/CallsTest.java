@@ -9,6 +9,8 @@ import io.tidemark.machine.Calls;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.Effect;
 import io.tidemark.machine.MachineType;
+import io.tidemark.protocol.Parts;
+import io.tidemark.protocol.SessionResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,6 +111,35 @@ class CallsTest {
 
     assertEquals("paid", orders.state("a"));
     assertEnds("paid", 1);
+  }
+
+  @Test
+  void a_call_runs_under_a_release_without_its_result_handler() {
+    charge("a");
+    orders.update(MachineType.<Noted, String>of("order", ""));
+    leaders.pass(100);
+    answer(1, "paid");
+    assertEquals(1, orders.status().parked());
+    orders.update(type());
+    assertEnds("paid", 2);
+  }
+
+  @Test
+  void a_leader_without_the_function_looks_for_a_replica_that_has_it() {
+    charge("a");
+    Calls newer = leaders.calls;
+    leaders.replicas = List.of(1, 2);
+    leaders.calls = Calls.none();
+    assertEquals(PeerPolls.LACKS, answerToFirstPoll());
+    leaders.calls = newer;
+    assertEquals(PeerPolls.WOULD_LEAD, answerToFirstPoll());
+  }
+
+  private byte answerToFirstPoll() {
+    orders.update(type());
+    leaders.pass(100);
+    SessionResponse response = leaders.deliver(leaders.deliveries.get(0));
+    return Parts.split(response.replies()).get(0).get();
   }
 
   @Test
@@ -337,7 +368,7 @@ class CallsTest {
 
   @Test
   void a_client_cannot_send_a_result() {
-    Payload forged = new Result(Result.OUTSIDE, Payload.NONE, Payload.NONE).toCommand();
+    Payload forged = new Result(0, Result.OUTSIDE, Payload.NONE, Payload.NONE).toCommand();
 
     assertEquals(ErrorCode.INVALID_REQUEST, orders.call(new MachineCall("a", "", forged)).error());
   }

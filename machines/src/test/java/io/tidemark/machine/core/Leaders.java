@@ -10,6 +10,7 @@ import io.tidemark.machine.MachineType;
 import io.tidemark.machine.internal.MachineTypes;
 import io.tidemark.machine.internal.PayloadCodec;
 import io.tidemark.machine.internal.TypeLogic;
+import io.tidemark.memory.MemoryBudget;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
@@ -53,6 +54,8 @@ final class Leaders {
   private MetadataImage image = MetadataImage.EMPTY;
   private long nowMs;
   boolean isCut;
+  List<Integer> replicas = List.of(1);
+  MemoryBudget memory = MemoryBudget.unlimited();
   Calls calls = Calls.none();
 
   /** Returns its first partition. */
@@ -133,7 +136,9 @@ final class Leaders {
               id,
               host -> machines = new MachineHost<>(logic, host, id.topicId()),
               status -> {},
-              SessionRequest.SESSION_TIMEOUT_NANOS);
+              SessionRequest.SESSION_TIMEOUT_NANOS,
+              () -> null,
+              memory);
       core = new Standby(setup, 0);
       elect();
     }
@@ -141,10 +146,9 @@ final class Leaders {
     /** Uncommitted records are lost. */
     void elect() {
       epoch++;
-      List<Integer> one = List.of(1);
       change(
           new MetadataRecord.PartitionChanged(
-              id, new PartitionState(one, one, List.of(), 1, epoch, epoch, false)));
+              id, new PartitionState(replicas, replicas, List.of(), 1, epoch, epoch, false)));
     }
 
     MachineReply command(String machine, Object command) {

@@ -9,6 +9,7 @@ import io.tidemark.machine.Command;
 import io.tidemark.machine.Effect;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.core.Leaders.Partition;
+import io.tidemark.memory.MemoryBudget;
 import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.SessionRequest;
 import java.nio.ByteBuffer;
@@ -278,6 +279,71 @@ class MessagesTest {
     assertFalse(b.compact().contains(Marks.KIND));
     assertEquals(
         ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, leaders.deliver(leaders.deliveries.get(0)).error());
+  }
+
+  private MachineReply discardTo(String type) {
+    return a.call(new MachineCall(MachineCall.Operation.DISCARD_MESSAGES, "*", type, Payload.NONE));
+  }
+
+  @Test
+  void messages_to_a_removed_type_are_discarded_on_request_and_only_by_a_commit() {
+    assertEquals(ErrorCode.INVALID_REQUEST, discardTo("b").error());
+    leaders.remove(b);
+    send("x", "y", "p", "q");
+    leaders.pass(100);
+    discardTo("b");
+    a.elect();
+    leaders.pass(6_000);
+    assertEquals("2", discardTo("b").value().type());
+    leaders.pass(0);
+    assertEquals(MessagesStatus.NONE, a.status().messages());
+
+    send("x", "y", "r");
+    leaders.pass(100);
+    a.restart();
+    Partition again = leaders.start(types.get("b"), 3);
+    leaders.pass(200);
+    assertEquals("r", again.state("y"));
+  }
+
+  @Test
+  void a_new_type_gets_no_result_of_a_removed_one_with_its_name() {
+    poison.add("p");
+    send("x", "y", "p");
+    leaders.pass(100);
+    leaders.remove(a);
+    Partition again = leaders.start(types.get("a"), 1);
+    poison.clear();
+    leaders.pass(3_000);
+    assertEquals("p/", b.state("y") + "/" + again.state("x"));
+    assertEquals(MessagesStatus.NONE, b.status().messages());
+  }
+
+  @Test
+  void messages_that_multiply_stop_at_a_full_memory_and_all_run_after_the_fix() {
+    int[] left = {10_000};
+    leaders.memory = new MemoryBudget(256 << 10);
+    b.update(
+        older("b")
+            .onCommand(
+                Shout.class,
+                (s, it, e) ->
+                    left[0]-- <= 0
+                        ? e.reply(true)
+                        : e.none()
+                            .send(types.get("b"), "y", it)
+                            .send(types.get("b"), "y", it)
+                            .thenReply(now -> true)));
+    a.command("x", new Announce("y"));
+    leaders.pass(8_000);
+    assertTrue(left[0] > 0);
+    assertTrue(b.status().messages().waiting().get("b").contains("no memory"));
+
+    long sent = 1 + 2 * (b.status().commands() - b.status().failedCommands());
+    left[0] = 0;
+    leaders.pass(20_000);
+    assertSettled();
+    assertEquals(sent, b.status().commands() - b.status().failedCommands());
   }
 
   @Test

@@ -52,6 +52,11 @@ final class MachineRoutes {
   }
 
   static CompletionStage<?> discard(ApiRequest request, ActorSystem<?> system) {
+    if (request.has("to")) {
+      return parked(request, Operation.WRITE, system)
+          .discardMessagesTo(name(request, "to"))
+          .thenApply(it -> Map.of("discarded", it));
+    }
     return parked(request, Operation.WRITE, system)
         .discard(name(request, "id"), name(request, "key"))
         .thenApply(it -> Map.of("found", it));
