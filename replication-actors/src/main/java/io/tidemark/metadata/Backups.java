@@ -45,6 +45,13 @@ public record Backups(
     return isClosed() || origin.rehearsal();
   }
 
+  /**
+   * Any unfinished restore may be a copy for practice, and nobody can undo a call to the outside.
+   */
+  public boolean holdsCalls(UUID topicId) {
+    return topics.containsKey(topicId);
+  }
+
   /** Returns whether the topic's replicas still read the backup. It has no leaders until then. */
   public boolean fills(UUID topicId) {
     return topics.getOrDefault(topicId, false);

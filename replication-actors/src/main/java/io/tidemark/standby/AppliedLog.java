@@ -370,6 +370,11 @@ final class AppliedLog implements StateHost {
   }
 
   @Override
+  public boolean holdsCalls() {
+    return calls.image.backups().holdsCalls(partition.topicId());
+  }
+
+  @Override
   public boolean holdsWork() {
     return calls.image.backups().holdsWork();
   }

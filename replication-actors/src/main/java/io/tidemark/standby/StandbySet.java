@@ -87,6 +87,7 @@ public final class StandbySet {
     return !image.partition(id).equals(told.partition(id))
         || !image.brokers().equals(told.brokers())
         || image.backups().holdsWork() != told.backups().holdsWork()
+        || image.backups().holdsCalls(id.topicId()) != told.backups().holdsCalls(id.topicId())
         || !image.hosting(topic).equals(told.hosting(topic))
         || !image.topicsById().get(id.topicId()).equals(told.topicsById().get(id.topicId()));
   }

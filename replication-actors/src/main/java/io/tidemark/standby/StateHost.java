@@ -114,6 +114,9 @@ public interface StateHost {
   /** Returns whether a restore holds timers and jobs. */
   boolean holdsWork();
 
+  /** Returns whether a restore holds calls to the outside, even if other work runs. */
+  boolean holdsCalls();
+
   /** Logs a warning for the operator. The runtime adds the partition and the broker. */
   void warn(String message);
 }

@@ -234,7 +234,7 @@ final class TransferMutants {
               StateHost.class.getClassLoader(),
               new Class<?>[] {StateHost.class},
               (proxy, method, it) ->
-                  method.getName().equals("holdsWork") ? Boolean.FALSE : method.invoke(right, it));
+                  method.getName().startsWith("holds") ? Boolean.FALSE : method.invoke(right, it));
     }
   }
 }

@@ -99,7 +99,7 @@ final class DueCalls {
         window.calls < window.limit
             && (window.bytes < ASSURED_BYTES || timers.hasRoom(window.bytes));
     Due first = hasRoom ? timers.firstCall(callClass) : null;
-    return first != null && first.atMs() <= byMs ? first : null;
+    return first != null && first.atMs() <= byMs && !host.holdsCalls() ? first : null;
   }
 
   private Window windowOf(int callClass) {

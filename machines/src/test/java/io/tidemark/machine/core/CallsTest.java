@@ -9,7 +9,9 @@ import io.tidemark.machine.Calls;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.Effect;
 import io.tidemark.machine.MachineType;
+import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.Parts;
+import io.tidemark.protocol.RestoreState;
 import io.tidemark.protocol.SessionResponse;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -318,6 +320,18 @@ class CallsTest {
     answer(3, "paid");
 
     assertEnds("paid", 4);
+  }
+
+  @Test
+  void calls_also_wait_after_a_restore_that_is_no_rehearsal() {
+    leaders.change(new MetadataRecord.TopicRestored(orders.id.topicId(), false));
+    charge("a");
+    leaders.pass(5_000);
+    assertEquals(0, charges.size());
+
+    leaders.change(new MetadataRecord.RestoreChanged(RestoreState.NONE));
+    leaders.pass(50);
+    assertEquals(1, charges.size());
   }
 
   @Test

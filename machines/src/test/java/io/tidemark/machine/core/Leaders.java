@@ -81,7 +81,7 @@ final class Leaders {
     change(new MetadataRecord.OriginChanged(Origin.NONE.with(Origin.NONE.order(), isOn)));
   }
 
-  private void change(MetadataRecord record) {
+  void change(MetadataRecord record) {
     image = image.apply(image.nextOffset(), record);
     partitions.values().forEach(it -> it.input(core -> core.imageChanged(image)));
   }

@@ -83,7 +83,7 @@ final class Diagnosis {
     } else if (!view.image().backups().topics().isEmpty()) {
       found.add(
           Kind.RESTORE_UNFINISHED.of(
-              "Retention and compaction wait in %s, because a restore is not finished.",
+              "Retention and compaction wait in %s, because a restore is not finished. Restored machines make no calls to the outside.",
               NumberText.count(view.image().backups().topics().size(), "topic")));
     }
   }
