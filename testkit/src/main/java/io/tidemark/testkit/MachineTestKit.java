@@ -210,7 +210,7 @@ public final class MachineTestKit {
           scenario.accept(kit, time.random);
           requireUnused("in a scenario, use the kit that it gets");
           kit.running().finish();
-          kit.checkRules();
+          kit.running().checkAtEnd(kit::checkRules);
         });
   }
 

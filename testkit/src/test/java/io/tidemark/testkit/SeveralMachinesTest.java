@@ -222,6 +222,61 @@ class SeveralMachinesTest {
   }
 
   @Test
+  void a_message_on_a_detour_overtakes_a_direct_one() {
+    record Fork() implements Command<Integer, Integer> {}
+    var type =
+        ACCOUNT
+            .onCommand(
+                Fork.class,
+                (s, it, e) ->
+                    e.none()
+                        .send(ACCOUNT, "c", new Add(2))
+                        .send(ACCOUNT, "b", new Move("c", -1))
+                        .thenReply(n -> n))
+            .withList("fails at -1", it -> 1 / (it + 1) > 0);
+
+    failureOf(
+        () ->
+            MachineTestKit.of(type)
+                .withSeeds(1_000)
+                .simulate((run, random) -> run.tell(type, "a", new Fork())),
+        "fails at -1");
+  }
+
+  @Test
+  void rules_wait_for_the_end_of_a_long_series_of_timers() {
+    record Save() implements Command<Integer, Integer> {}
+    var type =
+        ACCOUNT.onCommand(
+            Save.class,
+            (s, it, e) ->
+                s == 120
+                    ? e.reply(s)
+                    : e.persist(new Added(1))
+                        .startTimer("next", it, Duration.ofDays(30))
+                        .thenReply(n -> n));
+
+    MachineTestKit.of(type)
+        .withSeeds(1)
+        .withRule("saved", it -> it.state(type, "ada") == 120)
+        .simulate((run, random) -> run.tell(type, "ada", new Save()));
+    kit.withRule("never", it -> false);
+    failureOf(
+        () -> kit.simulate((run, random) -> run.tell(ACCOUNT, "ada", new Later(60_000, 0))),
+        "timers remain");
+  }
+
+  @Test
+  void a_condition_that_reads_more_than_the_state_is_found() {
+    var type = ACCOUNT.withList("rich", it -> it > attempts);
+    MachineTestKit own = MachineTestKit.of(type);
+    own.ask(type, "ada", new Add(1));
+    attempts = 5;
+
+    failureOf(() -> own.list(type, "rich"), "'rich' is not deterministic");
+  }
+
+  @Test
   void a_call_that_never_ends_fails_a_simulation() {
     kit.withCalls(Calls.on(Loan.class, it -> new CompletableFuture<>()));
 

@@ -76,8 +76,7 @@ record CheckedLogic<S>(
   @Override
   public Map<String, Predicate<? super S>> lists() {
     Map<String, Predicate<? super S>> checked = new TreeMap<>(logic.lists());
-    checked.replaceAll(
-        (name, it) -> (S state) -> checks.guarded(() -> "The list " + name, () -> it.test(state)));
+    checked.replaceAll((name, it) -> (S state) -> checks.isListed(name, state));
     return checked;
   }
 

@@ -13,6 +13,7 @@ import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -38,6 +39,9 @@ final class HandlerChecks<S> {
 
   /** Some events, each with the last state that it met. */
   private final Map<Payload, S> applied = new LinkedHashMap<>();
+
+  /** Some states that the conditions of lists have met. */
+  private final Map<String, S> tested = new LinkedHashMap<>();
 
   HandlerChecks(VirtualTime time, Release<S> release, HandlerChecks<?> newer) {
     this.time = time;
@@ -152,6 +156,25 @@ final class HandlerChecks<S> {
     return after;
   }
 
+  /** Nodes evaluate a condition only after events, so it must depend on nothing but the state. */
+  boolean isListed(String list, S state) {
+    String name = "The condition of the list '" + list + "'";
+    String before = contentsOf(state);
+    boolean isListed = guarded(() -> name, () -> logic.lists().get(list).test(state));
+    String result = String.valueOf(isListed);
+    if (!result.equals(
+        release.firstResult(before, new Payload(name, Payload.NONE.bytes()), result))) {
+      time.fail(
+          "%s is not deterministic. It may use only the state; let a timer change that.%nState: %s"
+              .formatted(name, before),
+          null);
+    }
+    if (tested.size() < MAX_REPEATED) {
+      tested.putIfAbsent(before, state);
+    }
+    return isListed;
+  }
+
   /** Applies an event to one of these machines, and keeps no empty one. */
   void replay(Map<String, S> states, String id, Payload event) {
     S after = apply(states.getOrDefault(id, logic.empty()), event);
@@ -179,6 +202,9 @@ final class HandlerChecks<S> {
   void repeatOnOtherDates() {
     Map<Payload, S> some = new LinkedHashMap<>(applied);
     OtherZone.onTwoDates(() -> some.forEach((event, state) -> apply(state, event)));
+    for (String list : new TreeSet<>(logic.lists().keySet())) {
+      OtherZone.onTwoDates(() -> tested.values().forEach(it -> isListed(list, it)));
+    }
   }
 
   /** All simulated nodes share one JVM, and real ones do not. */

@@ -35,6 +35,7 @@ public final class ModelApplication {
   private static final int ROUNDS = 64;
 
   private static final int EXACT_ROUNDS = 24;
+  private static final int EXTRA_ROUNDS = 2_000;
   private static final int MAX_STATES_SHOWN = 50;
 
   private final VirtualTime time;
@@ -94,7 +95,7 @@ public final class ModelApplication {
 
   /** Ends a simulation. */
   public void finish() {
-    jumpWhile(() -> hasCalls() || any(it -> it.timers() > 0));
+    jumpWhile(this::hasWork);
     if (hasCalls() && !settle()) {
       throw new AssertionError(
           "A call never ends. Let its stub answer, or end it with a timer. " + parked());
@@ -105,6 +106,33 @@ public final class ModelApplication {
       it.checks.repeatInOtherOrders();
     }
     time.requireNoFailure();
+  }
+
+  /**
+   * A long series of timers outlasts {@link #finish}. Following it costs too much for each seed, so
+   * that happens only when the rules fail.
+   */
+  public void checkAtEnd(Runnable rules) {
+    try {
+      rules.run();
+    } catch (AssertionError | RuntimeException early) {
+      if (!hasWork()) {
+        throw early;
+      }
+      time.endStory("timers remain, and get up to " + EXTRA_ROUNDS + " more rounds");
+      for (int round = 0; round < EXTRA_ROUNDS && hasWork(); round++) {
+        jump(Math.min(msToNextTimer(), YEAR.toMillis()));
+        runUntilIdle();
+      }
+      if (hasWork()) {
+        throw early;
+      }
+      rules.run();
+    }
+  }
+
+  private boolean hasWork() {
+    return hasCalls() || any(it -> it.timers() > 0);
   }
 
   private void jumpWhile(BooleanSupplier waits) {

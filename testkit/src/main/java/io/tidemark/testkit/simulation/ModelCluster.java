@@ -30,11 +30,15 @@ public final class ModelCluster {
   private static final long CALL_NANOS = 30_000 * MS;
   private static final int MAX_BATCH_BYTES = 1 << 20;
 
+  /** A long chain of messages must still end within the time limit of a run. */
+  private static final int MAX_SLOW_DELIVERIES = 3;
+
   final ModelPartition partition;
   private final VirtualTime time;
   private final String topic;
   private final List<ModelNode> nodes = new ArrayList<>();
   private boolean hasFaults;
+  private int slowDeliveries;
 
   /**
    * @param logicOfNode by the node's ID, from 1; asked at each start
@@ -193,7 +197,7 @@ public final class ModelCluster {
     @Override
     public void ask(ModelNode from, int to, ReplicaRequest<?> request, Consumer<Response> answer) {
       ModelNode receiver = partition.topics.clusters.get(request.partition()).node(to);
-      transmit(
+      Runnable arrival =
           () -> {
             if (!from.isHealthy() || !receiver.isHealthy()) {
               return;
@@ -203,7 +207,17 @@ public final class ModelCluster {
             } else {
               receiver.asked((SessionRequest) request, it -> transmit(() -> answer.accept(it)));
             }
-          });
+          };
+      if (request instanceof SessionRequest it
+          && it.kind() == SessionRequest.Kind.DELIVER
+          && slowDeliveries < MAX_SLOW_DELIVERIES
+          && happens(30)) {
+        // So timers and whole chains of other messages overtake it.
+        slowDeliveries++;
+        time.within(1_000, arrival);
+      } else {
+        transmit(arrival);
+      }
     }
   }
 

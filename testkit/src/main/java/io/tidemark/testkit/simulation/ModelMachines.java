@@ -34,8 +34,9 @@ public final class ModelMachines<S> {
     checks = new HandlerChecks<>(time, release, null);
     MachineSettings settings =
         checks.logic.settings().withSnapshots(1 + time.random.nextInt(300), 64 << 10);
-    // Only messages in different lanes overtake each other.
-    int count = time.isCalm ? 1 : 1 + time.random.nextInt(3);
+    // Only messages in different lanes overtake each other. With few partitions, some of a
+    // scenario's IDs would share one in each seed.
+    int count = time.isCalm ? 1 : 1 + time.random.nextInt(time.random.nextBoolean() ? 2 : 7);
     for (ModelPartition it : topics.create(checks.logic.name(), count)) {
       partitions.add(
           new ModelCluster(
@@ -129,6 +130,9 @@ public final class ModelMachines<S> {
           "type '%s' has no list '%s'; it has %s"
               .formatted(checks.logic.name(), name, lists.keySet()));
     }
-    return states().keySet().stream().filter(it -> lists.get(name).test(states.get(it))).toList();
+    var ids =
+        states().keySet().stream().filter(it -> checks.isListed(name, states.get(it))).toList();
+    time.requireNoFailure();
+    return ids;
   }
 }

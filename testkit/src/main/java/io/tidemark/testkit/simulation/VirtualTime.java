@@ -34,6 +34,7 @@ public final class VirtualTime {
   private final Queue<Step> steps = new ArrayDeque<>();
   private long now;
   private long order;
+  private boolean hasStoryEnded;
   private AssertionError failure;
 
   public VirtualTime(long seed) {
@@ -121,8 +122,14 @@ public final class VirtualTime {
     }
   }
 
+  /** Later steps would displace those that explain a failure. */
+  void endStory(String lastStep) {
+    step(() -> lastStep);
+    hasStoryEnded = true;
+  }
+
   public void step(Supplier<String> text) {
-    if (failure == null) {
+    if (failure == null && !hasStoryEnded) {
       steps.add(new Step(now, text));
       if (steps.size() > MAX_STEPS_SHOWN) {
         steps.remove();
