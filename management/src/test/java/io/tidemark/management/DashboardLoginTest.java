@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import akka.http.javadsl.server.Route;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.supervision.BackgroundFailures;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.IOException;
 import java.net.Socket;
@@ -80,6 +81,17 @@ class DashboardLoginTest {
       assertEquals(403, status(port, "GET /tidemark/api/parked?type=show", LOCAL));
       assertEquals(403, status(port, DELETE, LOCAL));
     }
+  }
+
+  @Test
+  void the_status_shows_exceptions_only_to_those_who_may_read_records() throws Exception {
+    BackgroundFailures.get(KIT.node(1)).report("outbox/mail", "card 4711 is invalid");
+    new DashboardClient(serve("127.0.0.1", ""))
+        .await("status", it -> it.toString().contains("card 4711"));
+
+    String shown =
+        new DashboardClient(serve("0.0.0.0", "principal = ada")).get("status").toString();
+    assertTrue(shown.contains("outbox/mail") && !shown.contains("card 4711"), shown);
   }
 
   @Test

@@ -104,13 +104,14 @@ class MachineCommandTest {
   @Test
   void timers_outlast_a_bug_and_older_code_unless_an_operator_discards_them() {
     MachineSet<Long> faulty = deploy(newer(true));
-    List<String> kept = List.of("ann", "ben", "cem", "dora");
+    List<String> kept = List.of("ann", "ben", "cem", "@pom.xml");
     kept.forEach(id -> join(faulty.refFor(id).ask(new Plan(0))));
     join(faulty.refFor("gone & away").ask(new Plan(0)));
     join(faulty.refFor("later").ask(new Plan(3_600_000)));
     awaitParked(5);
     assertShows(
         "ann", "timer 'pay': Charge", "PARKED", "a bug", "  at io.tidemark.cli.MachineCommandTest");
+    assertShows("@pom.xml", "PARKED");
     assertShows("later", "pending, stored ", ", runs ");
 
     deploy(OLDER);

@@ -122,7 +122,8 @@ public final class DashboardRoutes {
 
   private CompletionStage<?> read(String name, ApiRequest apiRequest) {
     return switch (name) {
-      case "status" -> now().thenApply(ClusterWatch.Snapshot::status);
+      case "status" ->
+          now().thenApply(it -> maySeeData(apiRequest) ? it.status() : it.status().withoutData());
       case "topics" -> now().thenApply(it -> Tables.topics(apiRequest, it));
       case "topic" -> now().thenApply(it -> Tables.topic(apiRequest, it));
       case "rights" -> CompletableFuture.completedFuture(changesOf(apiRequest));
@@ -204,6 +205,13 @@ public final class DashboardRoutes {
         mayChange
             && apiRequest.has("group")
             && apiRequest.may(Access.group(Operation.READ, apiRequest.text("group"))));
+  }
+
+  private boolean maySeeData(ApiRequest apiRequest) {
+    return rights != Rights.OVERVIEW
+        && apiRequest.node().broker().image().topicsByName().keySet().stream()
+            .filter(it -> it.startsWith(TopicName.MACHINES) || it.startsWith(TopicName.JOURNAL))
+            .allMatch(it -> apiRequest.may(Access.topic(Operation.READ, it)));
   }
 
   private void requireLogin() {

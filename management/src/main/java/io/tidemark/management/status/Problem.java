@@ -10,6 +10,19 @@ import java.util.Locale;
  * @param advice says what to do
  */
 public record Problem(Kind kind, Severity severity, String text, String advice) {
+
+  /** The same without the application's IDs and exceptions, which may quote its records. */
+  Problem withoutData() {
+    int end =
+        switch (kind) {
+          case WORK_PARKED, MACHINE_FAILED, MACHINE_DIVERGED -> text.indexOf(". ");
+          case WORK_FAILED -> text.indexOf(": ");
+          default -> -1;
+        };
+    String hint = ". The details need a login that may read machines and entities.";
+    return end < 0 ? this : new Problem(kind, severity, text.substring(0, end) + hint, advice);
+  }
+
   /** Causes come before their effects. {@code docs/how-to/operating.md} explains each kind. */
   public enum Kind {
     RESTORE_AWAITED(

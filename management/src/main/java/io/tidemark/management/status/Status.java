@@ -86,6 +86,24 @@ public record Status(
         MachineSummary.of(view));
   }
 
+  /** For visitors who may not read the application's records. */
+  public Status withoutData() {
+    return new Status(
+        healthy,
+        summary,
+        problems.stream().map(Problem::withoutData).toList(),
+        reportedBy,
+        counts,
+        records,
+        featureLevel,
+        commonLevel,
+        nodes,
+        events,
+        backup,
+        failovers,
+        machines);
+  }
+
   private static LastBackup lastBackupOf(ClusterView view) {
     BackupStatus it = view.image().backups().status();
     return it.enabled() ? new LastBackup(it.ageMs(view.wallClockMs()), it.lastCompleteMs()) : null;
