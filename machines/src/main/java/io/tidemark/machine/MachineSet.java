@@ -73,9 +73,9 @@ public final class MachineSet<S> {
    * is linearizable for its partition, but the whole is no snapshot. It emits each ID at most once,
    * and misses none that stays in the list meanwhile.
    *
-   * <p>Each page waits up to {@code tidemark.client.api-timeout} for a leader, or for a running
-   * fill. Then the stream fails with {@link MachineException}. It fails at once if the list is new
-   * and not on all replicas yet, or if its fill fails.
+   * <p>Each page waits up to {@code tidemark.client.api-timeout} for a leader, or for the list's
+   * fill. Then the stream fails with {@link MachineException}. It fails at once if a leader's code
+   * lacks the list, or if its fill fails.
    *
    * @param prefix only IDs that begin with it; null or empty for all
    * @param afterId only IDs above it, such as the last one of an earlier call; null or empty for

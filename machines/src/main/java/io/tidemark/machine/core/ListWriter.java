@@ -2,9 +2,12 @@ package io.tidemark.machine.core;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.Parts;
+import io.tidemark.standby.Turn;
 import io.tidemark.stream.FieldWriter;
 import java.nio.ByteBuffer;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -16,11 +19,14 @@ import java.util.function.Predicate;
  * changed machines. Any other leader replaces the status before its first command.
  */
 final class ListWriter<S> implements ListFill.Target<S> {
+  private static final int CHECKS_PER_TICK = 1_000;
+
   private record Uncommitted(long offset, boolean isPresent) {}
 
   private final String name;
   private final SortedIds ids;
   private final ListFill.Leader<S> leader;
+  private final Turn turn;
   private final int ownVersion;
 
   /** Null if this code lacks the list. */
@@ -34,6 +40,7 @@ final class ListWriter<S> implements ListFill.Target<S> {
   /** Null unless one runs. */
   private ListFill<S> fill;
 
+  private Iterator<String> unchecked = Collections.emptyIterator();
   private boolean hasWrongEntries;
   private boolean hasFilled;
 
@@ -45,12 +52,16 @@ final class ListWriter<S> implements ListFill.Target<S> {
     this.ids = ids;
     this.version = version;
     this.leader = leader;
+    this.turn = leader.log().newTurn(() -> {});
     this.ownVersion = leader.logic().settings().version();
     this.condition = leader.logic().lists().get(name);
     if (condition != null && ids.isEmpty() && leader.store().size() == 0) {
       setStatus(ownVersion);
     } else if (condition == null || needsFill()) {
       startFill();
+    } else if (version > 0) {
+      unchecked = leader.store().idsInMemory().iterator();
+      timePassed();
     }
   }
 
@@ -78,6 +89,9 @@ final class ListWriter<S> implements ListFill.Target<S> {
   }
 
   void timePassed() {
+    for (int i = 0; i < CHECKS_PER_TICK && unchecked.hasNext() && !turn.isPaused(); i++) {
+      turn.run(this::checkNext);
+    }
     if (fill != null) {
       fill.timePassed();
     } else if (!hasFilled && needsFill()) {
@@ -103,18 +117,33 @@ final class ListWriter<S> implements ListFill.Target<S> {
     boolean belongs = belongs(after);
     if (belongs != has(after.id())) {
       changes.add(new ListRecord(name, after.id(), belongs));
-      if (version > 0 && !hasWrongEntries && !gives(before, !belongs)) {
-        hasWrongEntries = true;
-        note(
-            after.id(),
-            "its entry was wrong. A condition may use only the state. If you have changed it, raise the type's version with withVersion");
-      }
+      check(before);
+    }
+  }
+
+  /** Finds a condition that has changed within a version, also if no command meets it. */
+  private void checkNext() {
+    MachineState<S> tip = leader.newest().apply(unchecked.next());
+    if (tip != null && tip.state() != null) {
+      check(tip);
+    }
+    if (hasWrongEntries || !unchecked.hasNext()) {
+      unchecked = Collections.emptyIterator();
+    }
+  }
+
+  private void check(MachineState<S> tip) {
+    if (version > 0 && !hasWrongEntries && !gives(tip, has(tip.id()))) {
+      hasWrongEntries = true;
+      note(
+          tip.id(),
+          "its entry was wrong. A condition may use only the state. If you have changed it, raise the type's version with withVersion");
     }
   }
 
   private boolean gives(MachineState<S> tip, boolean expected) {
     try {
-      return CallFailure.guarded(() -> belongs(tip)) == expected;
+      return leader.store().examine(tip, this::belongs) == expected;
     } catch (CallFailure e) {
       return false;
     }
@@ -160,10 +189,15 @@ final class ListWriter<S> implements ListFill.Target<S> {
     setStatus(isDeclared() ? ownVersion : -1);
   }
 
+  boolean isFilling() {
+    return fill != null;
+  }
+
   CallFailure whyUnfilled() {
     if (version < 0 && !needsFill()) {
+      // Readers wait, because the version rises only a moment after the last node's start.
       return new CallFailure(
-          ErrorCode.MACHINE_UNAVAILABLE,
+          ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
           "it is new, and is filled when all replicas run version " + ownVersion);
     }
     CallFailure failure = fill == null ? null : fill.failure();

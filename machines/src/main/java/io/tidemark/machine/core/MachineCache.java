@@ -4,6 +4,7 @@ import io.tidemark.memory.MemoryAccount;
 import io.tidemark.memory.MemoryUse;
 import io.tidemark.standby.StateHost;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /** The machines of one replica that are in the heap, and which of them must leave it (M12). */
@@ -57,6 +58,11 @@ final class MachineCache<S> {
     return size() > maxCount || size() > kept && memory.isAboveShare()
         ? machines.keySet().iterator().next()
         : null;
+  }
+
+  /** A copy, the least recently used one first. */
+  List<String> ids() {
+    return List.copyOf(machines.keySet());
   }
 
   int size() {

@@ -126,7 +126,8 @@ final class MachineLists<S> {
 
   private boolean isFilled(String list) {
     return logic.lists().containsKey(list)
-        && stored.get(list).version == logic.settings().version();
+        && stored.get(list).version == logic.settings().version()
+        && !(leads && writers.get(list).isFilling());
   }
 
   /** Returns null unless code of this version has filled the list. */

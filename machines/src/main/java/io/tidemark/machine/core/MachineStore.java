@@ -384,6 +384,10 @@ final class MachineStore<S> implements MachineLoads.Receiver {
     return (long) heap.size() + index.size();
   }
 
+  List<String> idsInMemory() {
+    return heap.ids();
+  }
+
   int inMemory() {
     return heap.size();
   }

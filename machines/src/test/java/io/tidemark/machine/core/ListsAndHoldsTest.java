@@ -103,6 +103,7 @@ class ListsAndHoldsTest {
     start(PLAIN, 1, 2);
     start(PLAIN.withVersion(2).withList("l", EVEN), 3, 4);
     assertTrue(page().reason().contains("when all replicas run version 2"));
+    assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, page().error());
 
     partition.versionOfAll = 2;
     partition.settle();
@@ -144,6 +145,15 @@ class ListsAndHoldsTest {
 
     assertListed("m3", "m5");
     assertTrue(partition.host.status().toString().contains("withVersion"));
+  }
+
+  @Test
+  void a_new_leader_notices_a_changed_condition_without_a_command() {
+    start(PLAIN.withList("l", EVEN), 2, 3, 5);
+    partition.lead(PLAIN.withList("l", LARGE));
+    assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, page().error());
+    partition.settle();
+    assertListed("m3", "m5");
   }
 
   @Test
