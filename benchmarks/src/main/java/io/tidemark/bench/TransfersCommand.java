@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "transfers",
     description = {
-      "Measures the rate of plain commands, and then that of transfers between two machines. A"
+      "Measures the rate of transfers between two machines, and that of plain commands before and after. A"
           + " transfer is a command and a message, each with an event. It counts when it has arrived.",
       "Then both run together while nodes are killed and restarted. A stall is the longest time that"
           + " one of them took."
@@ -64,14 +64,14 @@ final class TransfersCommand implements Callable<Integer> {
   private Figures measure(BenchCluster bench) throws Exception {
     Figures ofCommands = new Figures();
     bench.processes().awaitInSync("machines ready", Wallets.TOPIC);
-    MachineCalls commands = startCommands(bench, inFlight);
-    double plain = rateOf(bench, commands.tally);
-    commands.stopAndCheck(ofCommands);
+    double before = plainRate(bench, ofCommands);
 
     Tally tally = new Tally(1);
     Transfers transfers = startTransfers(bench, Transfers.Mode.RATE, inFlight, tally);
     double rate = rateOf(bench, tally);
     Transfers.Faults faults = transfers.stopAndCheck();
+    // The first rate is of colder JVMs, which alone would favour the transfers.
+    double plain = Math.max(before, plainRate(bench, ofCommands));
     Figures figures =
         new Figures()
             .add("transfersPerSecond", "transfers/s", rate, 0)
@@ -79,7 +79,7 @@ final class TransfersCommand implements Callable<Integer> {
             .add("ratio", "transfers for each plain command", rate / plain, 2);
 
     if (kills > 0) {
-      commands = startCommands(bench, CALLERS_AT_KILLS);
+      MachineCalls commands = startCommands(bench, CALLERS_AT_KILLS);
       transfers = startTransfers(bench, Transfers.Mode.LATENCY, CALLERS_AT_KILLS, tally);
       killLeaders(bench, commands, transfers, tally, figures);
       commands.stopAndCheck(ofCommands);
@@ -92,6 +92,13 @@ final class TransfersCommand implements Callable<Integer> {
         .faultIf(faults.lost() > 0, faults.lost() + " transfers were lost")
         .faultIf(faults.duplicates() > 0, faults.duplicates() + " transfers arrived twice")
         .faultIf(tally.failed() > 0, "calls to wallets failed; first: " + tally.firstFailure());
+  }
+
+  private double plainRate(BenchCluster bench, Figures checks) throws Exception {
+    MachineCalls commands = startCommands(bench, inFlight);
+    double rate = rateOf(bench, commands.tally);
+    commands.stopAndCheck(checks);
+    return rate;
   }
 
   private double rateOf(BenchCluster bench, Tally tally) throws Exception {
