@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Consumer;
 
 /**
  * The received messages that have failed, and the later ones between the same two machines (E6).
@@ -154,7 +155,7 @@ public final class ParkedMessages {
     return !key.equals(pair.prefix() + newest(pair).first());
   }
 
-  void park(Received message, DueTimers due, StateLog log) {
+  void park(Received message, Consumer<TimerRecord> appendTimer, StateLog log) {
     Pair pair = Pair.of(message);
     Range range = newest(pair);
     // No number returns, so a repeated request to discard cannot meet another message.
@@ -169,7 +170,7 @@ public final class ParkedMessages {
                 .toBuffer());
     MachineLogic.Timer timer =
         new MachineLogic.Timer(pair.prefix() + range.end(), stored, Long.MAX_VALUE, -1);
-    due.append(new TimerRecord(pair.id(), timer, stopwatch.read()));
+    appendTimer.accept(new TimerRecord(pair.id(), timer, stopwatch.read()));
     append(pair, new Range(range.first(), range.end() + 1), log);
   }
 

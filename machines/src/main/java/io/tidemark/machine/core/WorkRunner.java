@@ -93,7 +93,7 @@ final class WorkRunner<S> implements DueTimers.Runner, MessageReceiver.Runner {
     }
     if (parked.holdsUp(message) || !tryToRun(message)) {
       machines.outgoing.requireOverdraft(parked.size(), "parked");
-      parked.park(message, steps.due, log);
+      parked.park(message, steps.due::append, log);
     }
   }
 
