@@ -75,7 +75,6 @@ final class ExpectedCoverage {
           "fault-wrong-clock",
           "machines-restored",
           "journal-restored",
-          "transfers-restored",
           "transfers-after-forced-recovery",
           "machines-after-forced-recovery",
           "journal-after-forced-recovery");
@@ -91,6 +90,7 @@ final class ExpectedCoverage {
       case RELEASES -> List.of("release-deployed", "release-rolled-back", "machine-unreadable");
       case MACHINES -> List.of(MACHINES.split(" "));
       case TRANSFERS -> List.of(TransferWatch.COVERAGE.split(" "));
+      case TRANSFER_BACKUPS -> List.of("transfers-restored");
       case SECOND_CLUSTER -> SecondCluster.COVERAGE;
       case UPGRADES -> Upgrades.COVERAGE;
       case OPERATIONS -> OperationFaults.COVERAGE;

@@ -36,7 +36,8 @@ record Mix(int steps, int faults, Rates rates, Set<Trait> traits) {
       return random.oneOf(List.of(Profile.LINKS, Profile.DISKS, Profile.LEASES)).mix(random);
     }
     Set<Trait> traits = EnumSet.of(random.oneOf(CLIENTS));
-    CLIENTS.forEach(it -> add(traits, random.happens(0.15), it));
+    // Transfers need two topics, which costs too much for a further workload.
+    CLIENTS.forEach(it -> add(traits, random.happens(0.15) && it != Trait.TRANSFERS, it));
     add(traits, random.happens(0.2), Trait.LEASES);
     add(traits, random.happens(0.15), Trait.UPGRADES);
     add(traits, hasMachines(traits) && random.happens(0.4), Trait.RELEASES);
