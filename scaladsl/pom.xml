@@ -43,6 +43,17 @@
       <groupId>com.fasterxml.jackson.module</groupId>
       <artifactId>jackson-module-scala_${scala.binary}</artifactId>
     </dependency>
+    <!-- Only Outbox needs it. -->
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-entities</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

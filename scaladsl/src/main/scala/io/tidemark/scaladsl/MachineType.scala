@@ -3,6 +3,7 @@ package io.tidemark.scaladsl
 import io.tidemark.machine
 import io.tidemark.scaladsl.internal.ScalaTypes
 import scala.concurrent.duration.FiniteDuration
+import scala.language.implicitConversions
 import scala.reflect.ClassTag
 
 /**
@@ -23,12 +24,19 @@ final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
   /** Adds the handler of a command. Its reply must fit the type in `Command[S, R]`. */
   def onCommand[C]: OnCommand[C] = new OnCommand[C]
 
+  /** Adds the handler for the results of a message or a call: `(state, request, result, effect) => ...`. */
+  def onResult[C]: MachineType.OnResult[E, S, C] = new MachineType.OnResult(this)
+
   /** Adds the handler of a query. Its answer must fit the type in `Query[S, R]`. */
   def onQuery[Q]: OnQuery[Q] = new OnQuery[Q]
 
   /** Adds the handler of an event. It must be deterministic, because it runs on each replica. */
   def onEvent[T <: E: ClassTag](handler: (S, T) => S): MachineType[E, S] =
     forEachCase[T, T](_.onEvent[T](_, (state: S, event: T) => handler(state, event)))
+
+  /** Declares a list of the IDs of the machines whose state meets the condition. */
+  def withList(name: String)(condition: S => Boolean): MachineType[E, S] =
+    new MachineType(asJava.withList(name, (state: S) => condition(state)))
 
   def withPartitions(partitions: Int): MachineType[E, S] = new MachineType(asJava.withPartitions(partitions))
   def withEventRetention(retention: FiniteDuration): MachineType[E, S] = new MachineType(asJava.withEventRetention(retention))
@@ -70,4 +78,18 @@ object MachineType {
 
   /** A type without handlers. Each machine has the state `empty` before its first event. */
   def apply[E, S](name: String, empty: S): MachineType[E, S] = new MachineType(machine.MachineType.of[E, S](name, empty))
+
+  /** Lets `send` and the test kit take it. */
+  implicit def toJava[E, S](machineType: MachineType[E, S]): machine.MachineType[E, S] = machineType.asJava
+
+  final class OnResult[E, S, C] private[MachineType] (private[MachineType] val before: MachineType[E, S])
+
+  /** A conversion, so that the compiler knows the result's type before it reads the handler. */
+  implicit final class OnTypedResult[E, S, C, R](on: OnResult[E, S, C])(implicit isRequest: C <:< machine.Request[R]) {
+    def apply(handler: (S, C, R, Effects[E, S]) => EffectBuilder[E, S])(implicit tag: ClassTag[C]): MachineType[E, S] = {
+      val any: machine.ResultHandler[E, S, machine.Request[R], R] =
+        (state, request, result, effect) => handler(state, request.asInstanceOf[C], result, effect)
+      on.before.forEachCase[C, machine.Request[R]](_.onResult[R, machine.Request[R]](_, any))
+    }
+  }
 }

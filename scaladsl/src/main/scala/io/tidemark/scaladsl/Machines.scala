@@ -16,7 +16,8 @@ import scala.jdk.OptionConverters._
 final class Machines private (val asJava: machine.Machines) {
 
   /** Starts a type on this node. Call it on each node at each start. */
-  def init[S](machineType: MachineType[_, S]): MachineSet[S] = new MachineSet(asJava.init(machineType.asJava))
+  def init[S](machineType: MachineType[_, S], calls: Calls = Calls.none): MachineSet[S] =
+    new MachineSet(asJava.init(machineType.asJava, calls.asJava))
 
   /** Lists, retries and discards the failing timers of the type with this name. */
   def parkedTimers(machineType: String): ParkedTimers = new ParkedTimers(asJava.parkedTimers(machineType))
@@ -45,6 +46,10 @@ final class ParkedTimers private[scaladsl] (val asJava: machine.ParkedTimers) {
 /** All machines of one type. */
 final class MachineSet[S] private[scaladsl] (val asJava: machine.MachineSet[S]) {
   def refFor(id: String): MachineRef[S] = new MachineRef(asJava.refFor(id))
+
+  /** The sorted IDs in a list that begin with `prefix` and follow `afterId`. It is no snapshot. */
+  def list(name: String, prefix: String = "", afterId: String = ""): Source[String, NotUsed] =
+    asJava.list(name, prefix, afterId).asScala
 
   /** The event in a record of the type's topic. Throws `MachineException` if the reader may have missed events. */
   def eventOf(record: ConsumerRecord[_, ByteBuffer]): Option[Any] = asJava.eventOf(record.value, record.headers).toScala

@@ -21,6 +21,9 @@ final class ReplicatedMap[V] private (val asJava: recipes.ReplicatedMap[V]) {
   def remove(key: String): Future[Boolean] = asJava.remove(key).futureOf(_.booleanValue)
   def remove(key: String, revision: Long): Future[Boolean] = asJava.remove(key, revision).futureOf(_.booleanValue)
   def watch(key: String): Source[Option[Versioned[V]], NotUsed] = asJava.watch(key).asScala.map(_.toScala)
+
+  /** The sorted keys that begin with `prefix`. It is no snapshot. */
+  def keys(prefix: String = ""): Source[String, NotUsed] = asJava.keys(prefix).asScala
 }
 
 object ReplicatedMap {

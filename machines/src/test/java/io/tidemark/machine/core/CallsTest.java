@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The rules E8 to E11. A machine's state is the text of its results. */
@@ -385,5 +386,21 @@ class CallsTest {
     Payload forged = new Result(0, Result.OUTSIDE, Payload.NONE, Payload.NONE).toCommand();
 
     assertEquals(ErrorCode.INVALID_REQUEST, orders.call(new MachineCall("a", "", forged)).error());
+  }
+
+  @Test
+  @Tag("long")
+  void a_full_partition_refuses_only_commands_that_add_calls() {
+    for (int i = 0; i < 100_000; i++) {
+      act("m" + i, it -> it.call("card", new Charge("visa")));
+      if (i % 1_000 == 999) {
+        leaders.pass(50);
+      }
+    }
+
+    assertEquals(ErrorCode.OVERLOADED, act("a", it -> it.call("card", new Mail())).error());
+    assertEquals(ErrorCode.NONE, act("m7", it -> it.call("card", new Mail())).error());
+    leaders.pass(100);
+    assertEquals(ErrorCode.NONE, act("a", it -> it.call("card", new Mail())).error());
   }
 }

@@ -1,0 +1,36 @@
+package io.tidemark.machine;
+
+import static io.tidemark.machine.Release.assertUnreadable;
+import static io.tidemark.machine.Release.payload;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.machine.core.Payload;
+import io.tidemark.machine.core.Result;
+import io.tidemark.machine.internal.MachineTypes;
+import io.tidemark.machine.internal.PayloadCodec;
+import io.tidemark.machine.internal.TypeLogic;
+import org.junit.jupiter.api.Test;
+
+class ResultsTest {
+  record Debit(long cents) implements Command<Long, Long> {}
+
+  private static final MachineType<Object, Long> WALLET =
+      MachineType.of("wallet", 0L)
+          .onCommand(Debit.class, (sum, it, e) -> e.reply(sum))
+          .withMigration(Migration.toVersion(2).renameField(Debit.class, "amount", "cents"));
+  private static final MachineType<Object, String> ORDER =
+      MachineType.of("order", "").onResult(Debit.class, (order, sent, left, e) -> e.none());
+
+  @Test
+  void a_result_is_read_only_with_the_migrations_of_the_type_that_has_replied() {
+    PayloadCodec node = new PayloadCodec(getClass().getClassLoader());
+    TypeLogic<String> order = MachineTypes.logicOf(ORDER, node);
+    Payload stored =
+        new Result(0, "wallet", payload("Debit", "{\"amount\":5}"), payload("", "7")).toCommand();
+    assertUnreadable(() -> order.decodeCall(stored), "'wallet'", "Machines.init");
+
+    MachineTypes.logicOf(WALLET, node);
+
+    assertEquals(new TypeLogic.Answered(new Debit(5), 7L), order.decodeCall(stored));
+  }
+}

@@ -1,0 +1,82 @@
+package io.tidemark.scaladsl
+
+import akka.Done
+import akka.actor.typed.ActorSystem
+import akka.stream.scaladsl.Sink
+import io.tidemark.testkit.{MachineTestKit, TidemarkTestKit}
+import org.junit.jupiter.api.Assertions._
+import org.junit.jupiter.api.{Tag, Test}
+import scala.concurrent.duration._
+import scala.concurrent.{Await, Future}
+import scala.jdk.CollectionConverters._
+import scala.util.Using
+
+object MessagesAndCallsTest {
+  final case class Give(to: String, card: String) extends Command[Long, Done]
+  final case class Credit(cents: Long) extends Command[Long, Long]
+  final case class Charge(to: String, card: String) extends Call[Option[Long]]
+  case object Thank extends Call[Done]
+  final case class Added(cents: Long)
+
+  /** The receiver gets the charged amount, and the giver a hundredth of it. */
+  val Wallet: MachineType[Added, Long] = MachineType[Added, Long]("wallet", 0)
+    .onCommand[Give] { (_, it, effect) => effect.none.call("card", Charge(it.to, it.card)).thenReply(_ => Done) }
+    .onResult[Charge] { (_, it, charged, effect) =>
+      charged.fold(effect.none)(cents => effect.none.send(Wallet, it.to, Credit(cents)))
+    }
+    .onCommand[Credit] { (_, it, effect) => effect.persist(Added(it.cents)).thenReply(_ => it.cents / 100) }
+    .onResult[Credit] { (_, _, bonus, effect) => effect.persist(Added(bonus)).call("mail", Thank) }
+    .onEvent[Added] { (sum, added) => sum + added.cents }
+    .withList("rich")(_ >= 100)
+
+  val Bank: Calls = Calls
+    .on[Charge](it => Future.successful(Option.when(it.card == "good")(500L)))
+    .on[Thank.type](_ => Future.successful(Done), maxRunning = 1)
+}
+
+class MessagesAndCallsTest {
+  import MessagesAndCallsTest._
+
+  private def await[T](future: Future[T]): T = Await.result(future, 1.minute)
+
+  @Test def results_keep_their_scala_types(): Unit = {
+    val kit = MachineTestKit.of(Wallet).withCalls(Bank)
+
+    assertEquals(Done, kit.ask(Wallet, "ann", Give("bob", "good")))
+    kit.tell(Wallet, "eve", Give("bob", "stolen"))
+
+    assertTrue(kit.settle())
+    assertEquals(Map("ann" -> 5L, "bob" -> 500L), kit.states(Wallet).asScala.filter(_._2 > 0))
+    assertEquals(Seq("bob"), kit.list(Wallet, "rich").asScala)
+  }
+
+  @Test def the_kit_simulates_scala_types(): Unit =
+    MachineTestKit
+      .of(Wallet)
+      .withCalls(Bank)
+      .withSeeds(3)
+      .withRule("each gift has its bonus", kit => kit.state(Wallet, "bob") == 100 * kit.state(Wallet, "ann"))
+      .simulate((kit, _) => kit.tell(Wallet, "ann", Give("bob", "good")))
+
+  @Tag("long")
+  @Test def a_node_publishes_and_lists_machines(): Unit = Using.resource(TidemarkTestKit.singleNode().start()) { kit =>
+    implicit val system: ActorSystem[_] = kit.node(1)
+    val client = Tidemark(system).client
+    await(client.ensureTopic(NewTopic("added", partitions = 1, replicationFactor = 1)))
+    val wallets = Machines(system).init(Wallet, Bank)
+    val names = ReplicatedMap[String](Machines(system), "names")
+    Outbox.start(wallets, "added", ProducerSettings(client, Serializer.string, Serializer.string)) { (id, event: Added) =>
+      Seq(ProducerRecord("added", id, s"$id ${event.cents}"))
+    }
+
+    await(wallets.refFor("ann").ask(Give("bob", "good")))
+    Seq("ab", "b", "aa").foreach(key => await(names.put(key, key)))
+
+    val published = Consumer.plainSource(
+      ConsumerSettings(client, Deserializer.string, Deserializer.string),
+      Subscriptions.assignmentFromEarliest(TopicPartition("added", 0)))
+    assertEquals(Seq("ann 5", "bob 500"), await(published.map(_.value).take(2).runWith(Sink.seq)).sorted)
+    assertEquals(Seq("bob"), await(wallets.list("rich").runWith(Sink.seq)))
+    assertEquals(Seq("aa", "ab"), await(names.keys("a").runWith(Sink.seq)))
+  }
+}
