@@ -2,6 +2,7 @@ package io.tidemark.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tidemark.management.http.LongParameters;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -12,6 +13,8 @@ import java.net.URLEncoder;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine;
@@ -88,7 +91,11 @@ final class DashboardApi {
 
   private static JsonNode fetch(
       String method, URI uri, ObjectMapper mapper, String field, int timeoutMs) throws IOException {
-    HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
+    Map<String, String> headers = new HashMap<>();
+    HttpURLConnection connection =
+        (HttpURLConnection)
+            LongParameters.moveToHeaders(uri, headers::put).toURL().openConnection();
+    headers.forEach(connection::setRequestProperty);
     connection.setRequestMethod(method);
     connection.setConnectTimeout(TIMEOUT_MS);
     connection.setReadTimeout(timeoutMs);

@@ -40,6 +40,9 @@ class MachineCommandTest {
           .onQuery(Get.class, (count, get) -> count)
           .onEvent(Charged.class, (count, it) -> count + 1);
 
+  /** Too long for a URI. */
+  private static final String GONE = "gone & a=b+" + "語".repeat(989);
+
   private String at;
 
   private static MachineType<Charged, Long> newer(boolean hasBug) {
@@ -104,13 +107,14 @@ class MachineCommandTest {
   @Test
   void timers_outlast_a_bug_and_older_code_unless_an_operator_discards_them() {
     MachineSet<Long> faulty = deploy(newer(true));
-    List<String> kept = List.of("ann", "ben", "cem", "@pom.xml");
+    List<String> kept = List.of("ann", "ben", "cem & co", "@pom.xml");
     kept.forEach(id -> join(faulty.refFor(id).ask(new Plan(0))));
-    join(faulty.refFor("gone & away").ask(new Plan(0)));
+    join(faulty.refFor(GONE).ask(new Plan(0)));
     join(faulty.refFor("later").ask(new Plan(3_600_000)));
     awaitParked(5);
     assertShows(
         "ann", "timer 'pay': Charge", "PARKED", "a bug", "  at io.tidemark.cli.MachineCommandTest");
+    assertShows(GONE, "PARKED");
     assertShows("@pom.xml", "PARKED");
     assertShows("later", "pending, stored ", ", runs ");
 
@@ -119,7 +123,7 @@ class MachineCommandTest {
     String listed = run(0);
     kept.forEach(id -> assertTrue(listed.contains(id + "  pay  Charge  attempt "), listed));
     run(0, "ann", "--retry", "pay");
-    run(0, "gone & away", "--discard", "pay");
+    run(0, GONE, "--discard", "pay");
     run(1, "later", "--discard", "pay");
     run(Main.USAGE, "--discard", "pay");
     run(Main.USAGE, "ann", "--discard-messages-to", "removed");
@@ -132,6 +136,6 @@ class MachineCommandTest {
     awaitParked(0);
     assertShows("ann", "messages: none", "Charged {}");
     assertTrue(run(0, "ann", "--json").contains("\"state\":\"1\""));
-    assertEquals(0, join(fixed.refFor("gone & away").ask(new Get())));
+    assertEquals(0, join(fixed.refFor(GONE).ask(new Get())));
   }
 }

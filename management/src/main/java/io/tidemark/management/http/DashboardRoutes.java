@@ -93,10 +93,9 @@ public final class DashboardRoutes {
 
   private CompletionStage<HttpResponse> answer(String name, HttpRequest request) {
     String method = request.method().value();
-    ApiRequest apiRequest =
-        new ApiRequest(
-            Node.of(Tidemark.get(system).system()), caller, request.getUri().query().toMap());
-    return CompletableFuture.completedFuture(apiRequest)
+    Node node = Node.of(Tidemark.get(system).system());
+    return CompletableFuture.completedFuture(request)
+        .thenApply(it -> new ApiRequest(node, caller, LongParameters.queryOf(it).toMap()))
         .thenCompose(
             it -> {
               it.require(Access.cluster(Operation.DESCRIBE));
@@ -114,7 +113,7 @@ public final class DashboardRoutes {
                     "{} at the dashboard: {} {}: done",
                     caller.user(),
                     method,
-                    request.getUri().toRelative());
+                    request.getUri().query(LongParameters.queryOf(request)).toRelative());
               }
               return response;
             });

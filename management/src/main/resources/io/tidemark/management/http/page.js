@@ -6,6 +6,7 @@ const STATUS_TIMEOUT_MS = 5000;
 const SEARCH_TIMEOUT_MS = 15000;
 const SEARCH_REQUESTS = 30;
 const SEARCH_RECORDS = 50;
+const MAX_IN_URI = 500;
 const RATE_SAMPLES = 60;
 const TITLES = {partitions: 'Partitions', topics: 'Topics', topic: 'Topic', groups: 'Consumer groups', group: 'Group', records: 'Records', machine: 'Machine', entity: 'History', logging: 'Log levels of this node'};
 
@@ -14,9 +15,16 @@ let place;
 let samples = [];
 
 async function api(name, query = {}, method = 'GET') {
-  const url = `${location.origin}${location.pathname.replace(/\/$/, '')}/api/${name}?${new URLSearchParams(query)}`;
+  const short = new URLSearchParams();
+  const headers = {};
+  // See LongParameters.java.
+  [...new URLSearchParams(query)].forEach(([key, value], index) => {
+    if (`${new URLSearchParams({[key]: value})}`.length <= MAX_IN_URI) short.append(key, value);
+    else headers[`tidemark-parameter-${index}`] = btoa(String.fromCharCode(...new TextEncoder().encode(`${key}=${value}`)));
+  });
+  const url = `${location.origin}${location.pathname.replace(/\/$/, '')}/api/${name}?${short}`;
   const signal = AbortSignal.timeout(method !== 'GET' || ['records', 'entity', 'machine', 'parked'].includes(name) ? SEARCH_TIMEOUT_MS : STATUS_TIMEOUT_MS);
-  const response = await fetch(url, {method, signal});
+  const response = await fetch(url, {method, headers, signal});
   const body = await response.json().catch(() => ({error: `The server answers with status ${response.status}`}));
   if (body.error) throw Object.assign(new Error(body.error), {refused: true, status: response.status});
   return body;
