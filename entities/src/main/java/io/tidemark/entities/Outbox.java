@@ -88,6 +88,7 @@ public final class Outbox {
    * @param <E> type of events
    * @param <K> type of the messages' keys
    * @param <V> type of the messages' values
+   * @throws IllegalStateException if this node has started it, and not stopped it
    */
   public static <E, K, V> Outbox start(
       ActorSystem<?> system,
@@ -132,6 +133,7 @@ public final class Outbox {
    * @param <E> type of all events of these machines
    * @param <K> type of the messages' keys
    * @param <V> type of the messages' values
+   * @throws IllegalStateException if this node has started it, and not stopped it
    * @throws IllegalArgumentException for an invalid name, or a set from {@code Machines.connect}
    */
   @SuppressWarnings("unchecked") // An event of another class fails like any other bad event.
@@ -157,6 +159,7 @@ public final class Outbox {
   }
 
   private Outbox keepRunning(ProducerSettings<?, ?> producer) {
+    RunningOutboxes.get(log.system()).add(log.name(), running);
     Restarts.forEver("Outbox " + log.name(), () -> run(producer.forBytes()))
         .via(running.flow())
         .run(log.system())
@@ -172,6 +175,7 @@ public final class Outbox {
   /** Stops this node's part. The other nodes take it over. */
   public void stop() {
     running.shutdown();
+    RunningOutboxes.get(log.system()).remove(log.name(), running);
   }
 
   /**

@@ -7,6 +7,7 @@ import static io.tidemark.entities.SharedNode.result;
 import static io.tidemark.entities.SharedNode.system;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import akka.actor.typed.ActorSystem;
 import io.tidemark.client.ProducerRecord;
@@ -129,5 +130,17 @@ class MachineOutboxTest {
           List.of("a=1", "a=2", "a=", "a=3", "a=4", "a=5"),
           SharedNode.awaitMessages(nodes, "notes", 6));
     }
+  }
+
+  @Test
+  void a_node_starts_an_outbox_again_only_after_a_stop() {
+    var type = type("twice");
+    Outbox first = publish(system, type);
+    assertThrows(IllegalStateException.class, () -> publish(system, type));
+    first.stop();
+    Outbox second = publish(system, type);
+    first.stop();
+    assertThrows(IllegalStateException.class, () -> publish(system, type));
+    second.stop();
   }
 }
