@@ -22,7 +22,7 @@ public final class Effect<E, S, R> {
   /** All that an effect has besides its events and its reply. */
   sealed interface Action {}
 
-  record Send(MachineType<?, ?> type, String id, Command<?, ?> command) implements Action {}
+  record Send(ReceiverType<?> type, String id, Command<?, ?> command) implements Action {}
 
   /** Without a call, it cancels. */
   record Outside(String key, @Nullable Call<?> call) implements Action {}
@@ -108,8 +108,7 @@ public final class Effect<E, S, R> {
      * @param id 1 to 1,000 characters
      * @param <T> type of the receiver's state
      */
-    public <T> Builder<E, S> send(
-        MachineType<?, T> type, String id, Command<? super T, ?> command) {
+    public <T> Builder<E, S> send(ReceiverType<T> type, String id, Command<? super T, ?> command) {
       Objects.requireNonNull(
           type,
           "the receiver's type is null; read its constant in the handler, not before it is set");

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param <E> type of the events
  * @param <S> type of the state
  */
-public final class MachineType<E, S> {
+public final class MachineType<E, S> extends ReceiverType<S> {
   private static final int MAX_NAME_LENGTH = 200;
 
   static {
@@ -216,6 +216,7 @@ public final class MachineType<E, S> {
   }
 
   /** The name that was given to {@link #of}. */
+  @Override
   public String name() {
     return name;
   }
@@ -229,6 +230,7 @@ public final class MachineType<E, S> {
     return storage;
   }
 
+  @Override
   TypedLogic<E, S> logic(PayloadCodec codec) {
     return logic(null, codec);
   }

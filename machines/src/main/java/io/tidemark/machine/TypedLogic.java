@@ -119,7 +119,7 @@ final class TypedLogic<E, S> implements TypeLogic<S> {
     return Result.isOne(call) ? decode(Result.of(call)) : calls.decode(call);
   }
 
-  /** Code without the handler cannot read the result, so a replica that has it may lead (M15). */
+  /** Code without the handler cannot read the result, so a replica that has it may lead. */
   private Answered decode(Result result) {
     Answered it =
         result.source().equals(Result.OUTSIDE) ? outside.decode(result) : messages.decode(result);

@@ -24,7 +24,7 @@ final class TypedMessages {
   }
 
   Message encode(Effect.Send send, boolean wantsResult) {
-    MachineType<?, ?> type = send.type();
+    ReceiverType<?> type = send.type();
     TypeLogic<?> to = codec.started().get(type.name());
     if (to == null) {
       to = unstarted.computeIfAbsent(type.name(), it -> type.logic(codec));

@@ -164,4 +164,14 @@ class RequestGateTest {
       assertEquals(Access.CLUSTER_ACTION, write.access("__journal.second"));
     }
   }
+
+  @Test
+  void all_rights_on_a_topic_do_not_allow_a_delivery_of_messages() {
+    var delivery = new SessionRequest(ORDERS, SessionRequest.Kind.DELIVER, 0, 0, 0, 0, Parts.NONE);
+    new RequestGate(
+            (caller, access) -> !access.equals(Access.CLUSTER_ACTION), it -> "__machines.orders")
+        .pass(CLIENT, delivery, answers::add, this::neverCalled);
+
+    assertEquals(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, answers.get(0).error());
+  }
 }

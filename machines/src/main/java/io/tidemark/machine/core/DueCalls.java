@@ -20,6 +20,25 @@ final class DueCalls {
 
   private static final int FLIGHT_BYTES = 600;
 
+  /** Runs the functions of calls. */
+  interface Runner {
+    CallAttempts attempts();
+
+    /** Another replica may have the function of this call (M15). */
+    default void cannotAttempt(CallFailure failure) {}
+  }
+
+  /** Keeps the calls' records, and takes their outcomes. */
+  interface Owner {
+    boolean isCurrent(Read read);
+
+    void answered(Due due, TimerRecord call, Payload reply);
+
+    void park(Read read, CallFailure failure);
+
+    void fireDue();
+  }
+
   /** The calls of one class that wait for their records, their attempts or their results' turns. */
   private static final class Window {
     /** The first readable call tells the real one. */
@@ -43,9 +62,9 @@ final class DueCalls {
   }
 
   private final StateHost host;
-  private final DueTimers owner;
+  private final Owner owner;
   private final MachineTimers timers;
-  private final DueTimers.Runner runner;
+  private final Runner runner;
   private final TimerReads reads;
   private final List<Window> windows = new ArrayList<>();
 
@@ -55,7 +74,7 @@ final class DueCalls {
   private int lastClass;
   private boolean isClosed;
 
-  DueCalls(StateHost host, DueTimers owner, MachineTimers timers, DueTimers.Runner runner) {
+  DueCalls(StateHost host, Owner owner, MachineTimers timers, Runner runner) {
     this.host = host;
     this.owner = owner;
     this.timers = timers;

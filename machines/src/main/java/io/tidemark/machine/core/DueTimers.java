@@ -18,7 +18,7 @@ import java.util.Map;
  *
  * <p>Invariant: a timer fires only while its record is the last appended one of its key.
  */
-final class DueTimers {
+final class DueTimers implements DueCalls.Owner {
   /** So that a mass of parked timers does not keep the node busy. */
   private static final int RETRIES_PER_TICK = 100;
 
@@ -26,9 +26,7 @@ final class DueTimers {
   private static final List<Due.Kind> KINDS = List.of(Due.Kind.values());
 
   /** Runs the commands of timers. */
-  interface Runner {
-    CallAttempts attempts();
-
+  interface Runner extends DueCalls.Runner {
     boolean mayFire();
 
     /** Returns whether the timer can fire now. Otherwise its machine starts to load. */
@@ -43,9 +41,6 @@ final class DueTimers {
      * @throws CallFailure when nothing was changed
      */
     void fire(TimerRecord timer);
-
-    /** Another replica may have the function of this call (M15). */
-    default void cannotAttempt(CallFailure failure) {}
 
     /** Returns whether the timer is a message that must wait for an earlier one (E6). */
     default boolean isBehind(String id, String key) {
@@ -155,7 +150,8 @@ final class DueTimers {
     return kind == Due.Kind.TIME ? log.timestamp() : stopwatch.read();
   }
 
-  void fireDue() {
+  @Override
+  public void fireDue() {
     if (isClosed || !runner.mayFire()) {
       return;
     }
@@ -193,13 +189,15 @@ final class DueTimers {
     fireDue();
   }
 
-  boolean isCurrent(Read read) {
+  @Override
+  public boolean isCurrent(Read read) {
     return timers.isTaken(read.due)
         && (read.timer == null || !uncommitted.containsKey(read.timer.key()));
   }
 
   /** The result of a taken call fires like a timer, in the place of that call (E9). */
-  void answered(Due due, TimerRecord call, Payload reply) {
+  @Override
+  public void answered(Due due, TimerRecord call, Payload reply) {
     if (CallRecords.callOf(call).wantsResult()) {
       reads.start(due, CallRecords.resultOf(call, reply));
       runner.prepare(call);
@@ -252,7 +250,9 @@ final class DueTimers {
     } catch (CallFailure e) {
       TimerRecord result = new TimerRecord(read.timer.id(), read.timer.timer(), stopwatch.read());
       CallFailure.requireFits(
-          (long) Steps.RECORD_BYTES + result.key().remaining() + result.value().remaining(),
+          (long) MachineRecords.RECORD_BYTES
+              + result.key().remaining()
+              + result.value().remaining(),
           host.maxBytes(),
           e.getMessage() + ". The call runs again, because its result is too large to park");
       append(result);
@@ -272,7 +272,8 @@ final class DueTimers {
     runner.fire(read.timer);
   }
 
-  void park(Read read, CallFailure failure) {
+  @Override
+  public void park(Read read, CallFailure failure) {
     Due due = read.due;
     ByteBuffer key = read.timer == null ? null : read.timer.key();
     timers.move(key, due, due.failedAt(stopwatch.read()));

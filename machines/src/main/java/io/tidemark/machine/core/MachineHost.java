@@ -1,7 +1,6 @@
 package io.tidemark.machine.core;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.memory.MemoryUse;
 import io.tidemark.protocol.SessionResponse;
 import io.tidemark.record.NewerVersionException;
 import io.tidemark.record.Record;
@@ -26,30 +25,15 @@ public final class MachineHost<S> implements ReplicatedState {
   /** The type of scheduled jobs. Their nodes ask it before each run. */
   public static final String JOBS = "tidemark.jobs";
 
-  // These outlast a leadership. A leader's Steps and WorkRunner use them.
-  final MachineLogic<S> logic;
-  final StateHost host;
-  final MachineProblems problems;
-  final MachineStore<S> store;
-  final Succession succession;
-  final Stopwatch stopwatch;
-  final FullestMachines fullest;
-  final MachineTimers timers;
-  final TimerGuard guard;
-  final CallAttempts attempts;
-  final IdempotencyKeys keys;
-  final MachineLists<S> lists;
+  final MachineParts<S> parts;
+  private final MachineLogic<S> logic;
+  private final StateHost host;
+  private final MachineStore<S> store;
   private final OutboxHolds holds;
-  final PendingMessages outgoing;
-  final Marks marks = new Marks();
-  final ParkedMessages parkedMessages;
-  final Lane.Sender sender;
 
   /** Null unless it leads. */
   private Steps<S> steps;
 
-  long commands;
-  long failedCommands;
   private long earlierSnapshots;
 
   /**
@@ -60,23 +44,11 @@ public final class MachineHost<S> implements ReplicatedState {
   }
 
   public MachineHost(MachineLogic<S> logic, StateHost host, UUID salt, CallAttempts attempts) {
-    this.attempts = attempts;
-    this.guard = attempts.guard;
+    this.parts = new MachineParts<>(logic, host, salt, attempts);
     this.logic = logic;
     this.host = host;
-    this.problems = new MachineProblems(host);
-    this.store = new MachineStore<>(logic, host, problems, salt);
-    this.succession = new Succession(logic, host, store, problems);
-    this.lists = new MachineLists<>(logic, host, store, problems);
+    this.store = parts.store;
     this.holds = new OutboxHolds(host);
-    this.stopwatch = new Stopwatch(host);
-    this.fullest = new FullestMachines(host.memory(MemoryUse.INDEXES));
-    this.timers = new MachineTimers(stopwatch, host.memory(MemoryUse.TIMERS), salt);
-    this.keys = new IdempotencyKeys(logic, host, stopwatch, salt);
-    this.outgoing = new PendingMessages(host.memory(MemoryUse.TIMERS));
-    this.parkedMessages =
-        new ParkedMessages(timers, stopwatch, host.memory(MemoryUse.TIMERS), salt);
-    this.sender = new Lane.Sender(logic.name(), host, outgoing, host.memory(MemoryUse.WRITES));
   }
 
   @Override
@@ -94,26 +66,26 @@ public final class MachineHost<S> implements ReplicatedState {
     } else if (kind == 0) {
       store.apply(record);
     } else if (kind == TimerRecord.KIND) {
-      Due ended = timers.apply(record);
+      Due ended = parts.timers.apply(record);
       if (steps != null) {
         steps.due.committed(record, ended);
       }
     } else if (kind == PendingMessages.KIND && steps != null) {
       steps.sender.committed(record);
     } else if (kind == PendingMessages.KIND) {
-      outgoing.apply(record);
+      parts.outgoing.apply(record);
     } else if (kind == Marks.KIND) {
-      marks.apply(record);
+      parts.marks.apply(record);
     } else if (kind == ParkedMessages.KIND) {
-      parkedMessages.apply(record);
+      parts.parkedMessages.apply(record);
     } else if (kind == ListRecord.KIND) {
-      lists.apply(record);
+      parts.lists.apply(record);
     } else if (kind == OutboxHolds.KIND) {
       holds.apply(record);
     } else if (kind == KeyRecord.KIND) {
-      keys.apply(record);
+      parts.keys.apply(record);
     } else if (kind == Stopwatch.KIND) {
-      stopwatch.apply(record);
+      parts.stopwatch.apply(record);
     } else {
       throw NewerVersionException.ofKind("record of a machine", kind);
     }
@@ -131,25 +103,26 @@ public final class MachineHost<S> implements ReplicatedState {
   public void lead(StateLog log) {
     store.setLeading(true);
     store.empty.lead(log, host.maxBytes() - Steps.RESERVE_BYTES);
-    stopwatch.setLeading(true);
-    steps = new Steps<>(this, log);
-    succession.lead(id -> Optional.ofNullable(steps.newest(id)).ifPresent(steps.writer::repair));
-    lists.lead(log, steps::newest);
+    parts.stopwatch.setLeading(true);
+    steps = new Steps<>(parts, log);
+    parts.succession.lead(
+        id -> Optional.ofNullable(steps.newest(id)).ifPresent(steps.writer::repair));
+    parts.lists.lead(log, steps::newest);
     holds.lead(log);
   }
 
   @Override
   public void stepDown() {
-    fullest.stepDown();
+    parts.fullest.stepDown();
     earlierSnapshots += steps.writer.snapshots();
     steps.close();
     steps = null;
-    parkedMessages.stepDown();
+    parts.parkedMessages.stepDown();
     store.setLeading(false);
-    succession.stepDown();
-    stopwatch.setLeading(false);
-    keys.stepDown();
-    lists.stepDown();
+    parts.succession.stepDown();
+    parts.stopwatch.setLeading(false);
+    parts.keys.stepDown();
+    parts.lists.stepDown();
     holds.stepDown();
   }
 
@@ -173,8 +146,8 @@ public final class MachineHost<S> implements ReplicatedState {
         return steps.due.change(call);
       }
       ByteBuffer key = KeyRecord.nameOf(call);
-      if (key != null && keys.mayBeUsed(key)) {
-        return keys.replyTo(call, key);
+      if (key != null && parts.keys.mayBeUsed(key)) {
+        return parts.keys.replyTo(call, key);
       }
       if (host.holdsWork() && logic.name().equals(JOBS)) {
         throw new CallFailure(ErrorCode.RESTORING, "jobs wait until the restore is finished");
@@ -183,14 +156,14 @@ public final class MachineHost<S> implements ReplicatedState {
       if (full != null) {
         throw new CallFailure(ErrorCode.DISK_FULL, full);
       }
-      MachineState<S> tip = succession.holds(call) ? null : steps.newest(call.id());
+      MachineState<S> tip = parts.succession.holds(call) ? null : steps.newest(call.id());
       return tip == null ? null : steps.run(tip, call.message(), null, null, key);
     } catch (CallFailure e) {
-      if (succession.seek(e)) {
+      if (parts.succession.seek(e)) {
         return null;
       }
-      commands++;
-      failedCommands++;
+      parts.commands++;
+      parts.failedCommands++;
       return e.reply();
     }
   }
@@ -205,7 +178,7 @@ public final class MachineHost<S> implements ReplicatedState {
     try {
       MachineCall call = decode(command);
       ByteBuffer key = KeyRecord.nameOf(call);
-      if (key == null || !keys.mayBeUsed(key)) {
+      if (key == null || !parts.keys.mayBeUsed(key)) {
         steps.newest(call.id());
       }
     } catch (CallFailure e) {
@@ -220,7 +193,7 @@ public final class MachineHost<S> implements ReplicatedState {
       MachineCall call = decode(bytes);
       boolean inspects = call.operation() == MachineCall.Operation.INSPECT && steps != null;
       if (call.operation() == MachineCall.Operation.LIST) {
-        answer.accept(lists.page(call));
+        answer.accept(parts.lists.page(call));
         return;
       } else if (call.operation() != MachineCall.Operation.HANDLE && !inspects) {
         answer.accept(steps == null ? null : steps.due.list(call));
@@ -239,7 +212,7 @@ public final class MachineHost<S> implements ReplicatedState {
       reply = answer(tip, call.message());
     } catch (CallFailure e) {
       // A follower may have older code than the leader, or lack the machine's state.
-      reply = steps == null || succession.seek(e) ? null : e.reply();
+      reply = steps == null || parts.succession.seek(e) ? null : e.reply();
     }
     answer.accept(reply);
   }
@@ -258,7 +231,7 @@ public final class MachineHost<S> implements ReplicatedState {
 
   @Override
   public void askedByPeer(ByteBuffer question, Consumer<ByteBuffer> answer) {
-    succession.asked(question, answer);
+    parts.succession.asked(question, answer);
   }
 
   @Override
@@ -273,10 +246,10 @@ public final class MachineHost<S> implements ReplicatedState {
   @Override
   public void timePassed() {
     store.timePassed();
-    keys.timePassed();
-    problems.timePassed();
-    succession.timePassed();
-    lists.timePassed();
+    parts.keys.timePassed();
+    parts.problems.timePassed();
+    parts.succession.timePassed();
+    parts.lists.timePassed();
     if (steps != null) {
       steps.timePassed();
     }
@@ -299,7 +272,7 @@ public final class MachineHost<S> implements ReplicatedState {
 
   /** The committed IDs of a list, for simulations; null unless it is filled. */
   public List<String> listed(String list) {
-    return lists.all(list);
+    return parts.lists.all(list);
   }
 
   /** Virtual time may jump this far. It is −1 unless this replica leads. */
@@ -309,7 +282,7 @@ public final class MachineHost<S> implements ReplicatedState {
 
   @Override
   public boolean isHealthy() {
-    return succession.isFitToLead();
+    return parts.succession.isFitToLead();
   }
 
   @Override
@@ -323,18 +296,18 @@ public final class MachineHost<S> implements ReplicatedState {
         logic.name(),
         store.size(),
         store.inMemory(),
-        timers.size() - timers.calls.size() - (int) parkedMessages.size(),
-        timers.parked(),
+        parts.timers.size() - parts.timers.calls.size() - (int) parts.parkedMessages.size(),
+        parts.timers.parked(),
         steps == null ? null : steps.due.parked.oldest(),
-        commands,
-        failedCommands,
+        parts.commands,
+        parts.failedCommands,
         earlierSnapshots + (steps == null ? 0 : steps.writer.snapshots()),
         store.divergences(),
-        host.isCaughtUp() ? problems.unavailable() : 0,
-        problems.shown(),
+        host.isCaughtUp() ? parts.problems.unavailable() : 0,
+        parts.problems.shown(),
         steps == null
-            ? new MessagesStatus(outgoing.size(), parkedMessages.size(), 0, Map.of())
-            : steps.sender.status(parkedMessages.size()),
-        timers.calls.status(stopwatch.read()));
+            ? new MessagesStatus(parts.outgoing.size(), parts.parkedMessages.size(), 0, Map.of())
+            : steps.sender.status(parts.parkedMessages.size()),
+        parts.timers.calls.status(parts.stopwatch.read()));
   }
 }

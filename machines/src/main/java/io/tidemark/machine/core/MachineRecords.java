@@ -17,6 +17,9 @@ public final class MachineRecords {
   /** The header of an event, with its type in UTF-8. */
   public static final String TYPE = "type";
 
+  /** At least what the log adds to an event, besides its key and type. */
+  static final int RECORD_BYTES = 100;
+
   private static final String SNAPSHOT = "tidemark.snapshot";
 
   /** For a timer: a stream of one record, which a replica can read back by its offset. */

@@ -104,7 +104,7 @@ final class MessageSender {
         CallFailure.requireFits(parked, most, what.formatted(command.type(), it.id(), it.type()));
       }
       int texts = from.length() + it.id().length() + it.type().length() + command.type().length();
-      bytes += Steps.RECORD_BYTES + 3L * texts + command.bytes().remaining();
+      bytes += MachineRecords.RECORD_BYTES + 3L * texts + command.bytes().remaining();
     }
     return bytes;
   }

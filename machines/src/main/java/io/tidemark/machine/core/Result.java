@@ -26,10 +26,9 @@ public record Result(long asker, String source, Payload request, Payload reply) 
     return topic.getLeastSignificantBits() & Integer.MAX_VALUE;
   }
 
-  /** Returns whether the command is a result for which another topic has asked. */
-  static boolean isStray(Payload command, UUID topic) {
-    return isOne(command)
-        && CallFailure.parsed(() -> new FieldReader(command.bytes()).number()) != askerOf(topic);
+  /** Reads only this field of a result. */
+  static long askerIn(Payload command) {
+    return new FieldReader(command.bytes()).number();
   }
 
   public Payload toCommand() {

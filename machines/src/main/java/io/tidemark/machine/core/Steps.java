@@ -14,10 +14,7 @@ import java.util.List;
  * <p>Invariant: all of the application's code for a command runs before its first record is
  * appended. So a command that fails has changed nothing (M14).
  */
-final class Steps<S> {
-  /** At least what the log adds to an event, besides its key and type. */
-  static final int RECORD_BYTES = 100;
-
+final class Steps<S> implements WorkRunner.Leader<S> {
   /** For a tombstone, a mark or the beginning of a snapshot, which follow a command's events. */
   static final int RESERVE_BYTES = 4 << 10;
 
@@ -32,7 +29,7 @@ final class Steps<S> {
   final MessageSender sender;
   final MessageReceiver receiver;
   final Inspections<S> inspections;
-  private final MachineHost<S> machines;
+  private final MachineParts<S> parts;
   private final MachineLogic<S> logic;
   private final StateHost host;
   private final MachineStore<S> store;
@@ -40,24 +37,24 @@ final class Steps<S> {
   private final WorkRunner<S> runner;
   private final long firstRevision;
 
-  Steps(MachineHost<S> machines, StateLog log) {
-    this.machines = machines;
-    this.logic = machines.logic;
-    this.host = machines.host;
-    this.store = machines.store;
+  Steps(MachineParts<S> parts, StateLog log) {
+    this.parts = parts;
+    this.logic = parts.logic;
+    this.host = parts.host;
+    this.store = parts.store;
     this.log = log;
     this.firstRevision = host.hosting().firstRevision();
-    this.writer = new MachineWriter<>(logic, host, log, machines.problems);
-    this.runner = new WorkRunner<>(machines, this, log);
-    this.due = new DueTimers(host, log, machines.stopwatch, machines.timers, runner);
-    this.sender = new MessageSender(machines.sender, log);
-    WorkSearch search = new WorkSearch(machines.timers, due, machines.outgoing, sender, log);
+    this.writer = new MachineWriter<>(logic, host, log, parts.problems);
+    this.runner = new WorkRunner<>(parts, this, log);
+    this.due = new DueTimers(host, log, parts.stopwatch, parts.timers, runner);
+    this.sender = new MessageSender(parts.sender, log);
+    WorkSearch search = new WorkSearch(parts.timers, due, parts.outgoing, sender, log);
     this.inspections = new Inspections<>(host, logic, store, search);
-    this.receiver = new MessageReceiver(host, log, machines.marks, runner);
+    this.receiver = new MessageReceiver(host, log, parts.marks, runner);
   }
 
-  /** Starts to load the machine, and returns null, if it is not in the heap. */
-  MachineState<S> newest(String id) {
+  @Override
+  public MachineState<S> newest(String id) {
     MachineState<S> tip = writer.find(id);
     if (tip != null && store.isSpoiled(tip)) {
       // It can be loaded when its records are committed.
@@ -70,12 +67,8 @@ final class Steps<S> {
     return tip;
   }
 
-  /**
-   * @param fired the cancellation of the timer that has sent the command; or null
-   * @param received the message that has the command; or null
-   * @param key of the command's idempotency key; or null
-   */
-  ByteBuffer run(
+  @Override
+  public ByteBuffer run(
       MachineState<S> tip, Payload command, TimerRecord fired, Received received, ByteBuffer key) {
     Outcome<S> outcome = store.handle(tip, command, it -> decide(it, command));
     List<TimerRecord> changes = outcome.timers();
@@ -91,7 +84,7 @@ final class Steps<S> {
       requireRoom();
       sender.requireRoom(messages.size());
     } else if (messages.size() > 1) {
-      machines.outgoing.requireOverdraft(sender.size(), "pending");
+      parts.outgoing.requireOverdraft(sender.size(), "pending");
     }
     if (isOfClient && !changes.isEmpty() && changes.stream().anyMatch(due::addsCall)) {
       requireRoom();
@@ -100,21 +93,21 @@ final class Steps<S> {
       store.requireRoom();
     }
     if (isOfClient) {
-      machines.lists.requireRoom(outcome.entries());
+      parts.lists.requireRoom(outcome.entries());
     }
     // A deletion frees more than its key takes.
     if (key != null && !(outcome.isEmpty() && tip.offset() >= 0)) {
-      machines.keys.requireRoom();
+      parts.keys.requireRoom();
     }
     if (!changes.isEmpty()) {
       due.requireRoom(changes);
     }
     MachineState<S> after = append(tip, outcome);
     sender.append(tip.id(), messages);
-    machines.fullest.ran(tip.id(), after.state());
+    parts.fullest.ran(tip.id(), after.state());
     long room = host.maxBytes() - RESERVE_BYTES - bytes;
     if (key != null) {
-      room = machines.keys.append(key, command, outcome.reply(), room, log);
+      room = parts.keys.append(key, command, outcome.reply(), room, log);
     }
     if (outcome.isEmpty()) {
       store.empty.noteDeletion(log);
@@ -122,7 +115,7 @@ final class Steps<S> {
     } else if (!outcome.events().isEmpty()) {
       writer.snapshotIfDue(after, room);
     }
-    machines.commands++;
+    parts.commands++;
     return outcome.reply();
   }
 
@@ -141,8 +134,7 @@ final class Steps<S> {
   }
 
   private void requireRoom() {
-    long pending =
-        sender.size() + machines.parkedMessages.size() + machines.timers.callsAndResults();
+    long pending = sender.size() + parts.parkedMessages.size() + parts.timers.callsAndResults();
     if (pending >= MAX_PENDING) {
       throw new CallFailure(
           ErrorCode.OVERLOADED,
@@ -171,7 +163,7 @@ final class Steps<S> {
             tip.id(),
             firstRevision + log.nextRevision(),
             log.timestamp(),
-            Math.min(log.version(), machines.version()));
+            Math.min(log.version(), logic.settings().version()));
     MachineLogic.Decision<S> decision = logic.decide(tip.state(), command, context);
     List<MachineState<S>> states = new ArrayList<>(decision.events().size());
     MachineState<S> after = tip;
@@ -187,16 +179,16 @@ final class Steps<S> {
         throw new IllegalArgumentException(
             "the key '%.50s' of a timer must not begin with '%s'".formatted(timer.key(), RESERVED));
       }
-      changes.add(new TimerRecord(tip.id(), timer, machines.stopwatch.read()));
+      changes.add(new TimerRecord(tip.id(), timer, parts.stopwatch.read()));
     }
     for (int i = 0; i < decision.calls().size(); i++) {
-      changes.add(CallRecords.of(tip.id(), decision.calls().get(i), machines.stopwatch.read()));
+      changes.add(CallRecords.of(tip.id(), decision.calls().get(i), parts.stopwatch.read()));
     }
     boolean isEmpty = !states.isEmpty() && store.empty.mayDelete(after.state(), context.version());
     ByteBuffer reply = MachineReply.of(decision.reply().apply(after.state()));
     List<ListRecord> entries = List.of();
     if (!states.isEmpty()) {
-      entries = machines.lists.changes(tip, after);
+      entries = parts.lists.changes(tip, after);
       store.requireIntact(after);
     }
     return new Outcome<>(
@@ -205,7 +197,7 @@ final class Steps<S> {
 
   /** A character takes at most 3 bytes. */
   private long bytesOf(String id, Outcome<S> outcome, ByteBuffer key) {
-    long perRecord = RECORD_BYTES + 3L * id.length();
+    long perRecord = MachineRecords.RECORD_BYTES + 3L * id.length();
     long bytes = outcome.reply().remaining();
     bytes += key == null ? 0 : perRecord + key.remaining() + outcome.reply().remaining();
     for (Payload event : outcome.events()) {
@@ -213,7 +205,10 @@ final class Steps<S> {
     }
     for (TimerRecord timer : outcome.timers()) {
       ByteBuffer value = timer.value();
-      bytes += RECORD_BYTES + timer.key().remaining() + (value == null ? 0 : value.remaining());
+      bytes +=
+          MachineRecords.RECORD_BYTES
+              + timer.key().remaining()
+              + (value == null ? 0 : value.remaining());
     }
     for (int i = 0; i < outcome.entries().size(); i++) {
       bytes += perRecord + 3L * outcome.entries().get(i).list().length();
@@ -227,14 +222,19 @@ final class Steps<S> {
       tip = writer.appendEvent(tip, outcome.events().get(i), outcome.states().get(i));
     }
     outcome.timers().forEach(due::append);
-    machines.lists.append(outcome.entries());
+    parts.lists.append(outcome.entries());
     return tip;
+  }
+
+  @Override
+  public void appendTimer(TimerRecord change) {
+    due.append(change);
   }
 
   void afterApply() {
     sender.afterApply();
     due.afterApply();
-    if (machines.parkedMessages.size() > 0) {
+    if (parts.parkedMessages.size() > 0) {
       // If a queue waited for the tick, a busy sender would never let it end.
       due.fireDue();
     }
@@ -246,12 +246,12 @@ final class Steps<S> {
     if (log.isBusy()) {
       return;
     }
-    machines.keys.removeExpired(log);
+    parts.keys.removeExpired(log);
     receiver.timePassed();
     if (runner.mayFire()) {
       due.timePassed();
-      long dueMs = Math.min(due.nextDelayEnd(), machines.keys.nextExpiry());
-      machines.stopwatch.checkpointIfDue(dueMs, log);
+      long dueMs = Math.min(due.nextDelayEnd(), parts.keys.nextExpiry());
+      parts.stopwatch.checkpointIfDue(dueMs, log);
     }
   }
 

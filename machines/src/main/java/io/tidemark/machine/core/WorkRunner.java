@@ -3,32 +3,49 @@ package io.tidemark.machine.core;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.standby.StateHost;
 import io.tidemark.standby.StateLog;
+import java.nio.ByteBuffer;
 
 /** Runs a leader's commands that have no caller: those of timers and messages. */
 final class WorkRunner<S> implements DueTimers.Runner, MessageReceiver.Runner {
-  private final MachineHost<S> machines;
-  private final Steps<S> steps;
+  /** Decides and appends. */
+  interface Leader<S> {
+    /** Starts to load the machine, and returns null, if it is not in the heap. */
+    MachineState<S> newest(String id);
+
+    /**
+     * @param fired the cancellation of the timer that has sent the command; or null
+     * @param received the message that has the command; or null
+     * @param key of the command's idempotency key; or null
+     */
+    ByteBuffer run(
+        MachineState<S> tip, Payload command, TimerRecord fired, Received received, ByteBuffer key);
+
+    void appendTimer(TimerRecord change);
+  }
+
+  private final MachineParts<S> parts;
+  private final Leader<S> leader;
   private final StateLog log;
   private final ParkedMessages parked;
 
-  WorkRunner(MachineHost<S> machines, Steps<S> steps, StateLog log) {
-    this.machines = machines;
-    this.steps = steps;
+  WorkRunner(MachineParts<S> parts, Leader<S> leader, StateLog log) {
+    this.parts = parts;
+    this.leader = leader;
     this.log = log;
-    this.parked = machines.parkedMessages;
+    this.parked = parts.parkedMessages;
   }
 
   @Override
   public CallAttempts attempts() {
-    return machines.attempts;
+    return parts.attempts;
   }
 
   @Override
   public boolean mayFire() {
-    StateHost host = machines.host;
+    StateHost host = parts.host;
     // The locks of the lost cluster must expire in a rehearsal, too.
     boolean isHeld =
-        host.holdsWork() && !TopicName.LOCKS.equals(TopicName.MACHINES + machines.logic.name());
+        host.holdsWork() && !TopicName.LOCKS.equals(TopicName.MACHINES + parts.logic.name());
     return host.diskFull() == null && !isHeld && !log.isBusy();
   }
 
@@ -43,7 +60,7 @@ final class WorkRunner<S> implements DueTimers.Runner, MessageReceiver.Runner {
   }
 
   private boolean prepare(String id, String key) {
-    return machines.guard.holds(nameOf(id, key)) || steps.newest(id) != null;
+    return parts.guard.holds(nameOf(id, key)) || leader.newest(id) != null;
   }
 
   @Override
@@ -53,7 +70,7 @@ final class WorkRunner<S> implements DueTimers.Runner, MessageReceiver.Runner {
 
   @Override
   public boolean afterLoad(String id, Runnable then) {
-    return machines.store.load(id, then);
+    return parts.store.load(id, then);
   }
 
   /** The timer is removed in the group of the events that it causes, so it fires once. */
@@ -71,7 +88,7 @@ final class WorkRunner<S> implements DueTimers.Runner, MessageReceiver.Runner {
 
   @Override
   public void cannotAttempt(CallFailure failure) {
-    machines.succession.seek(failure);
+    parts.succession.seek(failure);
   }
 
   @Override
@@ -88,12 +105,12 @@ final class WorkRunner<S> implements DueTimers.Runner, MessageReceiver.Runner {
 
   @Override
   public void accept(Received message) {
-    if (Result.isStray(message.envelope().payload(), machines.host.partition().topicId())) {
+    if (message.isStray(parts.host.partition().topicId())) {
       return;
     }
     if (parked.holdsUp(message) || !tryToRun(message)) {
-      machines.outgoing.requireOverdraft(parked.size(), "parked");
-      parked.park(message, steps.due::append, log);
+      parts.outgoing.requireOverdraft(parked.size(), "parked");
+      parked.park(message, leader::appendTimer, log);
     }
   }
 
@@ -110,19 +127,19 @@ final class WorkRunner<S> implements DueTimers.Runner, MessageReceiver.Runner {
 
   private void run(String id, String key, Payload command, TimerRecord fired, Received message) {
     String name = nameOf(id, key);
-    machines.guard.requireAllowed(name);
+    parts.guard.requireAllowed(name);
     try {
-      machines.guard.run(name, () -> steps.run(steps.newest(id), command, fired, message, null));
+      parts.guard.run(name, () -> leader.run(leader.newest(id), command, fired, message, null));
     } catch (CallFailure e) {
-      machines.commands++;
-      machines.failedCommands++;
-      machines.succession.seek(e);
+      parts.commands++;
+      parts.failedCommands++;
+      parts.succession.seek(e);
       throw e;
     }
   }
 
   private String nameOf(String id, String key) {
     String shown = ParkedMessages.isKey(key) ? ParkedMessages.NAME : key;
-    return TimerGuard.nameOf(machines.logic.name(), id, shown);
+    return TimerGuard.nameOf(parts.logic.name(), id, shown);
   }
 }

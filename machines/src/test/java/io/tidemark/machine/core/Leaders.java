@@ -54,6 +54,7 @@ final class Leaders {
   private MetadataImage image = MetadataImage.EMPTY;
   private long nowMs;
   boolean isCut;
+  String diskFull;
   List<Integer> replicas = List.of(1);
   MemoryBudget memory = MemoryBudget.unlimited();
   Calls calls = Calls.none();
@@ -137,7 +138,7 @@ final class Leaders {
               host -> machines = new MachineHost<>(logic, host, id.topicId()),
               status -> {},
               SessionRequest.SESSION_TIMEOUT_NANOS,
-              () -> null,
+              () -> diskFull,
               memory);
       core = new Standby(setup, 0);
       elect();
@@ -173,14 +174,14 @@ final class Leaders {
       int count = image.topicsById().get(id.topicId()).partitions();
       Partition own =
           partitions.get(new PartitionId(id.topicId(), MachineCall.partitionOf(machine, count)));
-      if (own.machines.store.load(machine, null)) {
+      if (own.machines.parts.store.load(machine, null)) {
         pass(50);
       }
-      return own.machines.store.find(machine).state();
+      return own.machines.parts.store.find(machine).state();
     }
 
     long keptBytes() {
-      return machines.sender.memory().bytes();
+      return machines.parts.sender.memory().bytes();
     }
 
     MachinesStatus status() {

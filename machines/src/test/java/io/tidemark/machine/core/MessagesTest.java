@@ -408,4 +408,19 @@ class MessagesTest {
     assertEquals(1, Collections.frequency(a.compact(), PendingMessages.KIND));
     assertEquals(0, a.keptBytes());
   }
+
+  @Test
+  void a_receiver_with_a_full_disk_leaves_messages_with_their_sender() {
+    send("x", "y", "m");
+    leaders.diskFull = "the disk is full";
+    leaders.pass(1_000);
+    assertEquals(ErrorCode.DISK_FULL, leaders.deliver(leaders.deliveries.get(0)).error());
+    assertEquals("", b.state("y"));
+    assertEquals(1, a.status().messages().pending());
+
+    leaders.diskFull = null;
+    leaders.pass(60_000);
+    assertEquals("m", b.state("y"));
+    assertSettled();
+  }
 }

@@ -8,6 +8,7 @@ import io.tidemark.machine.MachineType;
 import io.tidemark.machine.core.MachinesStatus;
 import io.tidemark.machine.core.MessagesStatus;
 import io.tidemark.machine.internal.PayloadCodec;
+import io.tidemark.protocol.PartitionId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -47,8 +48,10 @@ public final class ModelApplication {
     this.time = time;
     stubs = new CallStubs(time, calls);
     ModelTopics topics = new ModelTopics(time);
-    releases.forEach(it -> types.put(it.logic.name(), new ModelMachines<>(topics, it, stubs)));
-    partitions = topics.clusters.values();
+    Map<PartitionId, ModelCluster> clusters = new LinkedHashMap<>();
+    releases.forEach(
+        it -> types.put(it.logic.name(), new ModelMachines<>(topics, clusters, it, stubs)));
+    partitions = clusters.values();
     types.forEach((name, it) -> time.runUntil(name + " has started", it::hasStarted));
     if (!time.isCalm) {
       partitions.forEach(it -> it.startFaults(400 * partitions.size()));

@@ -9,6 +9,7 @@ import io.tidemark.machine.core.MachineCall;
 import io.tidemark.machine.core.MachineLogic;
 import io.tidemark.machine.core.MachineReply;
 import io.tidemark.protocol.ListOffsetsRequest;
+import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.Response;
@@ -17,7 +18,9 @@ import io.tidemark.protocol.SessionResponse;
 import io.tidemark.protocol.TopicName;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.ObjLongConsumer;
@@ -36,6 +39,10 @@ public final class ModelCluster {
   final ModelPartition partition;
   private final VirtualTime time;
   private final String topic;
+
+  /** All of this run, with this one. */
+  private final Map<PartitionId, ModelCluster> clusters;
+
   private final List<ModelNode> nodes = new ArrayList<>();
   private boolean hasFaults;
   private int slowDeliveries;
@@ -44,15 +51,22 @@ public final class ModelCluster {
    * @param logicOfNode by the node's ID, from 1; asked at each start
    */
   public ModelCluster(VirtualTime time, IntFunction<MachineLogic<?>> logicOfNode) {
-    this(new ModelTopics(time).create(logicOfNode.apply(1).name(), 1).get(0), logicOfNode);
+    this(
+        ModelPartition.create(new ModelTopics(time), logicOfNode.apply(1).name(), 1).get(0),
+        new HashMap<>(),
+        logicOfNode);
     startFaults(500);
   }
 
-  ModelCluster(ModelPartition partition, IntFunction<MachineLogic<?>> logicOfNode) {
+  ModelCluster(
+      ModelPartition partition,
+      Map<PartitionId, ModelCluster> clusters,
+      IntFunction<MachineLogic<?>> logicOfNode) {
     this.time = partition.topics.time;
     this.topic = partition.topics.image.topicsById().get(partition.id.topicId()).name();
     this.partition = partition;
-    partition.topics.clusters.put(partition.id, this);
+    this.clusters = clusters;
+    clusters.put(partition.id, this);
     for (int id : ModelPartition.NODES) {
       nodes.add(new ModelNode(id, partition, new Links(), () -> logicOfNode.apply(id)));
     }
@@ -67,7 +81,7 @@ public final class ModelCluster {
 
   private void step(String text) {
     String name = topic.substring(TopicName.MACHINES.length()) + "-" + partition.id.partition();
-    time.step(() -> partition.topics.clusters.size() == 1 ? text : name + ": " + text);
+    time.step(() -> clusters.size() == 1 ? text : name + ": " + text);
   }
 
   /** Starts no further fault. The current ones end by themselves. */
@@ -148,7 +162,7 @@ public final class ModelCluster {
     step("node " + leader + " becomes the leader");
     partition.elect(leader, time.random.nextBoolean());
     nodes.forEach(it -> time.within(it.id == leader ? 5 : 100, it::learn));
-    partition.topics.clusters.values().stream()
+    clusters.values().stream()
         .filter(it -> it != this)
         .forEach(it -> time.within(100, it.leader()::learn));
   }
@@ -196,7 +210,7 @@ public final class ModelCluster {
 
     @Override
     public void ask(ModelNode from, int to, ReplicaRequest<?> request, Consumer<Response> answer) {
-      ModelNode receiver = partition.topics.clusters.get(request.partition()).node(to);
+      ModelNode receiver = clusters.get(request.partition()).node(to);
       Runnable arrival =
           () -> {
             if (!from.isHealthy() || !receiver.isHealthy()) {

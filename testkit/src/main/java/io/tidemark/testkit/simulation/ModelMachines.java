@@ -4,6 +4,7 @@ import io.tidemark.machine.Command;
 import io.tidemark.machine.core.MachineCall;
 import io.tidemark.machine.core.MachineReply;
 import io.tidemark.machine.core.MachineSettings;
+import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.SessionRequest.Kind;
 import io.tidemark.security.Caller;
 import java.util.ArrayList;
@@ -29,7 +30,11 @@ public final class ModelMachines<S> {
   private final Map<ModelCluster, Long> replayed = new HashMap<>();
   private int waiting;
 
-  ModelMachines(ModelTopics topics, Release<S> release, CallStubs stubs) {
+  ModelMachines(
+      ModelTopics topics,
+      Map<PartitionId, ModelCluster> clusters,
+      Release<S> release,
+      CallStubs stubs) {
     time = topics.time;
     checks = new HandlerChecks<>(time, release, null);
     MachineSettings settings =
@@ -37,10 +42,12 @@ public final class ModelMachines<S> {
     // Only messages in different lanes overtake each other. With few partitions, some of a
     // scenario's IDs would share one in each seed.
     int count = time.isCalm ? 1 : 1 + time.random.nextInt(time.random.nextBoolean() ? 2 : 7);
-    for (ModelPartition it : topics.create(checks.logic.name(), count)) {
+    for (ModelPartition it : ModelPartition.create(topics, checks.logic.name(), count)) {
       partitions.add(
           new ModelCluster(
-              it, node -> new CheckedLogic<>(node, checks.logic, settings, checks, stubs)));
+              it,
+              clusters,
+              node -> new CheckedLogic<>(node, checks.logic, settings, checks, stubs)));
     }
   }
 

@@ -43,6 +43,10 @@ final class ModelPartition {
     this.id = id;
   }
 
+  static List<ModelPartition> create(ModelTopics topics, String type, int count) {
+    return topics.create(type, count).stream().map(it -> new ModelPartition(topics, it)).toList();
+  }
+
   PartitionState state() {
     return topics.image.partition(id);
   }

@@ -4,28 +4,24 @@ import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/** The metadata of one run, and the replicas of each of its partitions. */
+/** The metadata of one run. */
 final class ModelTopics {
   final VirtualTime time;
-  final Map<PartitionId, ModelCluster> clusters = new LinkedHashMap<>();
   MetadataImage image = MetadataImage.EMPTY;
 
   ModelTopics(VirtualTime time) {
     this.time = time;
   }
 
-  List<ModelPartition> create(String type, int partitions) {
+  List<PartitionId> create(String type, int partitions) {
     UUID id = new UUID(1, image.nextOffset() + 1);
     apply(new MetadataRecord.TopicCreated(TopicName.MACHINES + type, id, Map.of()));
-    return IntStream.range(0, partitions)
-        .mapToObj(it -> new ModelPartition(this, new PartitionId(id, it)))
-        .toList();
+    return IntStream.range(0, partitions).mapToObj(it -> new PartitionId(id, it)).toList();
   }
 
   void apply(MetadataRecord record) {

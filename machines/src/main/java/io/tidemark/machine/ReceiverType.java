@@ -1,0 +1,19 @@
+package io.tidemark.machine;
+
+import io.tidemark.machine.internal.PayloadCodec;
+import io.tidemark.machine.internal.TypeLogic;
+
+/**
+ * A {@link MachineType} as the target of {@link Effect.Builder#send}. Its state decides which
+ * commands it takes.
+ *
+ * @param <S> type of the state
+ */
+public abstract sealed class ReceiverType<S> permits MachineType {
+  ReceiverType() {}
+
+  /** The name of the machine type. */
+  public abstract String name();
+
+  abstract TypeLogic<S> logic(PayloadCodec codec);
+}
