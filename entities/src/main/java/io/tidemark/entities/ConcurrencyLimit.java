@@ -19,7 +19,7 @@ final class ConcurrencyLimit {
   private long base;
 
   /**
-   * A sixth of the calls' time-out. Load also adds latency that is no queue, such as larger
+   * An eighth of the calls' time-out. Load also adds latency that is no queue, such as larger
    * commits. With too little room for that, the limit would sink until the entities are idle.
    */
   private long allowedWait = MIN_WAIT;
@@ -63,7 +63,7 @@ final class ConcurrencyLimit {
     double meanInFlight = (double) inFlights / answers;
     // With so few calls, a higher latency is no queue: the entities or their disks are slower.
     base = base == 0 || meanInFlight <= MIN ? mean : Math.min(base, mean);
-    allowedWait = Math.max(MIN_WAIT, Math.min(MAX_WAIT, shortestTimeout / 6));
+    allowedWait = Math.max(MIN_WAIT, Math.min(MAX_WAIT, shortestTimeout / 8));
     double factor = Math.min(2, (double) targetLatency() / mean);
     limit = Math.max(factor < 1 ? MIN : limit, Math.min(MAX, (int) (meanInFlight * factor)));
     endInterval();
