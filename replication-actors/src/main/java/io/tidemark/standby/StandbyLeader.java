@@ -239,15 +239,16 @@ final class StandbyLeader {
 
     @Override
     public void on(SessionRequest request, Consumer<SessionResponse> answer, long now) {
+      // An answer waits only for ended groups, but it may speak of all appended records.
+      Consumer<SessionResponse> afterCommit =
+          response -> {
+            log.endGroup();
+            answer.accept(response);
+          };
       if (request.kind() == SessionRequest.Kind.DELIVER) {
-        applied.state.delivered(
-            Parts.split(request.calls()).get(0),
-            response -> {
-              log.endGroup();
-              answer.accept(response);
-            });
+        applied.state.delivered(Parts.split(request.calls()).get(0), afterCommit);
       } else {
-        sessions.on(request, answer);
+        sessions.on(request, afterCommit);
       }
     }
 

@@ -56,6 +56,10 @@ class GuardedCallsTest {
 
     @Override
     public ByteBuffer command(ByteBuffer word) {
+      if (text(word).equals("wait")) {
+        log.append(word.slice(), Parts.NONE, List.of(), null);
+        return null;
+      }
       log.append(
           word.slice(),
           ByteBuffer.allocate(text(word).equals("huge") ? 2 << 20 : 0),
@@ -165,6 +169,19 @@ class GuardedCallsTest {
   @Test
   void a_query_that_throws_fails_alone() {
     assertEquals(List.of("a", "refused", "b"), replies(Kind.READ_LOCAL, "a", "bug", "b"));
+  }
+
+  @Test
+  void an_early_answer_names_only_a_committed_position() {
+    List<Long> uncommitted = new ArrayList<>();
+    ByteBuffer calls = Parts.join(List.of(UTF_8.encode("a"), UTF_8.encode("wait")));
+    effects.addAll(
+        standby.asked(
+            new SessionRequest(PARTITION, Kind.COMMANDS, session, 0, 0, 0, calls),
+            it -> uncommitted.add(((SessionResponse) it).position() - host.applied())));
+    passSeconds(3);
+
+    assertEquals(List.of(0L), uncommitted);
   }
 
   private void passSeconds(int seconds) {
