@@ -22,6 +22,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Messages on three simulated nodes. Invariants 45 to 48 are checked after each step. */
 class TransferScenariosTest {
@@ -52,7 +54,11 @@ class TransferScenariosTest {
   }
 
   private Node receiver() {
-    return sim.node(sim.invariants.image().partition(sim.transfers.partitionOf(TO)).leader());
+    return leaderOf(TO);
+  }
+
+  private Node leaderOf(String id) {
+    return sim.node(sim.invariants.image().partition(sim.transfers.partitionOf(id)).leader());
   }
 
   private static boolean isDelivery(Object message) {
@@ -87,6 +93,21 @@ class TransferScenariosTest {
   @Test
   void a_message_runs_once_when_its_receiver_dies_right_after_the_commit() {
     assertCaught(Mutant.MARK_IN_NEXT_GROUP, "45", this::receiverDiesBeforeItsAnswer);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {FROM, TO})
+  void a_kill_delays_a_result_at_most_a_second_longer_than_a_command(String victim) {
+    start(1, Profile.SCRIPTED_TRANSFERS, Mutant.NONE);
+    Posting payment = client.post(Verb.PAY, FROM, TO);
+    sim.transfers.await(payment);
+
+    leaderOf(victim).crash();
+    sim.transfers.await(client.post(Verb.CHARGE, victim, "card"));
+    long commandAt = sim.now;
+    sim.transfers.await(payment.then(Verb.RECEIPT));
+
+    assertTrue(sim.now - commandAt <= 1_000 * MS, (sim.now - commandAt) / MS + " ms longer");
   }
 
   @Test
