@@ -13,7 +13,7 @@ import java.util.Map;
 
 /**
  * An operator who upgrades nodes, rolls them back, raises the level and uses a new feature, all in
- * any order. Also invariants 60 to 62.
+ * any order. Also invariants 57 to 59.
  */
 final class Upgrades implements Workload {
   static final Build OLD = new Build("old", 1, 1);
@@ -130,7 +130,7 @@ final class Upgrades implements Workload {
   void end(Node node, String counter) {
     int level = sim.invariants.image().versions().level().number();
     if (node.build.supports(level)) {
-      throw new Violation("62", "%s is refused, but supports level %d".formatted(node, level));
+      throw new Violation("59", "%s is refused, but supports level %d".formatted(node, level));
     }
     sim.coverage.count(counter);
     installed.put(node.id, NEW);
@@ -150,7 +150,7 @@ final class Upgrades implements Workload {
       sim.coverage.count("new-record-written");
       if (level < NEW.maxLevel()) {
         throw new Violation(
-            "60", "a record that the old build cannot read is committed at level " + level);
+            "57", "a record that the old build cannot read is committed at level " + level);
       }
     }
     if (level == 0) {
@@ -163,7 +163,7 @@ final class Upgrades implements Workload {
       Build build = processes.get(broker.incarnation().getLeastSignificantBits());
       if (build != null && !build.supports(level)) {
         throw new Violation(
-            "61",
+            "58",
             "broker %d is registered with %s at level %d".formatted(broker.id(), build, level));
       }
     }
