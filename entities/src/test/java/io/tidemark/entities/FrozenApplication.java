@@ -1,0 +1,302 @@
+package io.tidemark.entities;
+
+import static io.tidemark.common.IsolationLevel.READ_COMMITTED;
+import static io.tidemark.common.IsolationLevel.READ_UNCOMMITTED;
+import static io.tidemark.entities.SharedNode.awaitMessages;
+import static io.tidemark.entities.SharedNode.result;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.typed.ActorSystem;
+import akka.persistence.journal.Tagged;
+import akka.persistence.query.Offset;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.TidemarkAdmin;
+import io.tidemark.client.TopicPartition;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.common.Acl;
+import io.tidemark.common.Compression;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.machine.Call;
+import io.tidemark.machine.Calls;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineSet;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Machines;
+import io.tidemark.machine.Query;
+import io.tidemark.recipes.Locks;
+import io.tidemark.recipes.ReplicatedMap;
+import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.TidemarkTestKit;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.time.ZonedDateTime;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Stores one of each kind of data, and checks it in another cluster. The samples have the names of
+ * these classes, and the check must hold on any later day.
+ */
+final class FrozenApplication {
+  private static final Duration LONG = Duration.ofSeconds(90);
+  private static final Acl ACL =
+      Acl.allow("User:ann", Acl.Operation.READ, Acl.Resource.TOPIC, "log");
+  private static final TopicPartition LOG = new TopicPartition("log", 0);
+
+  /** Two of these are larger than a chunk of a snapshot. */
+  private static final String LARGE = "large".repeat(80_000);
+
+  private static final Values VALUES =
+      new Values(
+          new BigDecimal("1.50"),
+          ZonedDateTime.parse("2026-03-29T03:00+02:00[Europe/Berlin]"),
+          Optional.of(7L),
+          new TreeSet<>(Set.of("b", "a")),
+          Map.of(List.of(1), Compression.LZ4));
+
+  record Values(
+      BigDecimal sum,
+      ZonedDateTime time,
+      Optional<Object> any,
+      Set<String> sorted,
+      Map<List<Integer>, Compression> keys) {}
+
+  record Append(String text) implements Command<String, Integer> {}
+
+  /** Fails in the cluster that writes the samples, so that its work is still pending in them. */
+  record Finish() implements Command<String, String> {}
+
+  record Begin() implements Command<String, Integer> {}
+
+  record Fetch() implements Call<String> {}
+
+  record Read() implements Query<String, String> {}
+
+  private final TidemarkTestKit kit;
+  private final ActorSystem<Void> node;
+  private final boolean isWriter;
+  private final TidemarkAdmin admin;
+  private final ProducerSettings<String, String> producing;
+  private final AnyJournal journal;
+  private final MachineSet<String> texts;
+  private final ReplicatedMap<Values> values;
+  private final ReplicatedMap<Long> tokens;
+
+  FrozenApplication(TidemarkTestKit kit, boolean isWriter) {
+    this.kit = kit;
+    this.node = kit.node(1);
+    this.isWriter = isWriter;
+    admin = kit.client().admin();
+    producing =
+        ProducerSettings.create(
+            Tidemark.get(node).client(), Serializer.string(), Serializer.string());
+    journal = AnyJournal.tidemark(() -> node, "tidemark.entities");
+    Machines machines = Machines.get(node);
+    texts =
+        machines.init(
+            type("texts"),
+            Calls.on(
+                Fetch.class,
+                it -> isWriter ? new CompletableFuture<String>() : completedFuture("fetched")));
+    values = ReplicatedMap.of(machines, "values", Values.class);
+    tokens = ReplicatedMap.of(machines, "tokens", Long.class);
+  }
+
+  private MachineType<Append, String> type(String name) {
+    return MachineType.<Append, String>of(name, "")
+        .withPartitions(2)
+        .onCommand(Append.class, (text, it, e) -> e.persist(it).thenReply(String::length))
+        .onCommand(
+            Finish.class,
+            (text, it, e) -> {
+              if (isWriter) {
+                throw new IllegalStateException("not yet");
+              }
+              return e.persist(new Append("finished")).thenReply(now -> "answered");
+            })
+        .onCommand(
+            Begin.class,
+            (text, it, e) ->
+                (switch (e.machineId()) {
+                      case "timer" -> e.none().startTimer("now", new Finish(), Duration.ZERO);
+                      case "call" -> e.none().call("outside", new Fetch());
+                      case "parked" ->
+                          e.none()
+                              .send(type("texts"), "receiver", new Finish())
+                              .send(type("texts"), "delivered", new Append("once"));
+                      default -> e.none().send(type("late"), "receiver", new Finish());
+                    })
+                    .thenReply(String::length))
+        .onResult(Finish.class, (text, sent, reply, e) -> e.persist(new Append(reply)))
+        .onResult(Fetch.class, (text, sent, reply, e) -> e.persist(new Append(reply)))
+        .onQuery(Read.class, (text, it) -> text)
+        .onEvent(Append.class, (text, it) -> text + it.text())
+        .withList("large", text -> text.length() > LARGE.length());
+  }
+
+  void write() {
+    writeLog();
+    writeMachines();
+    writeEntities();
+  }
+
+  void check() {
+    checkLog();
+    checkMachines();
+    checkEntities();
+  }
+
+  private void writeLog() {
+    List.of("log", "of-machines", "of-entities").forEach(it -> kit.createTopic(it, 1));
+    for (Compression it : Compression.values()) {
+      result(
+          Producer.create(producing.withCompression(it))
+              .send(new ProducerRecord<>("log", it.name())));
+    }
+    var bank = Producer.create(producing.withTransactionalId("bank"));
+    result(
+        bank.transactAsync(
+            tx ->
+                tx.send(new ProducerRecord<>("log", "aborted"))
+                    .thenCompose(
+                        sent ->
+                            CompletableFuture.failedFuture(new IllegalStateException("abort")))));
+    result(bank.transact(tx -> tx.send(new ProducerRecord<>("log", "committed"))));
+    result(admin.setGroupOffsets("readers", Map.of(LOG, 3L)));
+    result(admin.acls().create(List.of(ACL)));
+
+    kit.createTopic("table", 1, Map.of("cleanup-policy", "compact"));
+    var producer = Producer.create(producing);
+    List.of("old", "new")
+        .forEach(it -> result(producer.send(new ProducerRecord<>("table", "key", it))));
+    compact("table");
+  }
+
+  private void checkLog() {
+    result(
+        Producer.create(producing.withTransactionalId("bank"))
+            .transact(tx -> tx.send(new ProducerRecord<>("log", "next"))));
+    assertEquals(
+        List.of("NONE", "GZIP", "SNAPPY", "LZ4", "ZSTD", "committed", "next"),
+        awaitMessages(kit, "log", 7));
+    assertEquals("aborted", read("log", READ_UNCOMMITTED).get(5));
+    assertEquals(3, result(admin.describeGroup("readers")).partitions().get(LOG).committed());
+    assertEquals(List.of(ACL), result(admin.acls().list()));
+    assertEquals("compact", result(admin.describeTopicConfigs("table")).get("cleanup-policy"));
+    result(admin.compact("table"));
+    assertEquals(List.of("new"), read("table", READ_COMMITTED));
+  }
+
+  private void writeMachines() {
+    publishMachines();
+    for (int i = 0; i < 4; i++) {
+      result(texts.refFor("large").ask(new Append(LARGE)));
+    }
+    result(texts.refFor("keyed").ask(new Append("first"), "key"));
+    List.of("timer", "call", "parked", "unsent")
+        .forEach(it -> result(texts.refFor(it).ask(new Begin())));
+    awaitText(texts, "delivered", "once");
+    awaitMessages(kit, "of-machines", 1);
+    compact(type("texts").topic());
+
+    result(values.put("kept", VALUES));
+    result(values.put("removed", VALUES));
+    result(values.remove("removed"));
+    result(tokens.put("lock", acquire()));
+  }
+
+  private void checkMachines() {
+    assertEquals(4 * LARGE.length(), result(texts.refFor("large").ask(new Append(""))));
+    assertEquals(List.of("large"), journal.all(texts.list("large")));
+    assertEquals(5, result(texts.refFor("keyed").ask(new Append("first"), "key")));
+    result(texts.refFor("keyed").ask(new Append("second")));
+    publishMachines();
+    assertEquals(List.of("first", "second"), awaitMessages(kit, "of-machines", 2));
+
+    awaitText(
+        Machines.get(node).init(type("late"), Calls.on(Fetch.class, it -> completedFuture(""))),
+        "receiver",
+        "finished");
+    awaitText(texts, "unsent", "answered");
+    awaitText(texts, "parked", "answered");
+    awaitText(texts, "receiver", "finished");
+    awaitText(texts, "timer", "finished");
+    awaitText(texts, "call", "fetched");
+    awaitText(texts, "delivered", "once");
+
+    assertEquals(List.of("kept"), journal.all(values.keys("")));
+    assertEquals(VALUES, result(values.get("kept")).orElseThrow().value());
+    assertTrue(acquire() > result(tokens.get("lock")).orElseThrow().value());
+  }
+
+  private void writeEntities() {
+    publishEntities();
+    journal.notebook("Note|a").write("1", new Tagged("2", Set.of("tag")));
+    journal.notebook("Other|b").write("1", "2").save(LARGE.repeat(4)).delete(2).write("3");
+    result(journal.states().upsertObject("State|c", 1, "value", ""));
+    awaitMessages(kit, "of-entities", 2);
+    compact("__journal");
+  }
+
+  private void checkEntities() {
+    assertEquals(List.of("1", "2"), journal.notebook("Note|a").write("3").recovered());
+    assertTrue(List.of(LARGE.repeat(4), "3").equals(journal.notebook("Other|b").recovered()));
+    assertEquals(Optional.of("value"), result(journal.states().getObject("State|c")).value());
+    assertEquals(
+        List.of("2"),
+        journal.all(
+            JournalQueries.get(node)
+                .currentEventsByTag("tag", Offset.noOffset())
+                .map(it -> it.event())));
+    publishEntities();
+    assertEquals(List.of("1", "2", "3"), awaitMessages(kit, "of-entities", 3));
+  }
+
+  private void publishMachines() {
+    Outbox.start(
+        texts,
+        "texts",
+        producing,
+        (String id, Append it) ->
+            id.equals("keyed")
+                ? List.of(new ProducerRecord<>("of-machines", it.text()))
+                : List.of());
+  }
+
+  private void publishEntities() {
+    Outbox.<String, String, String>start(
+        node,
+        "notes",
+        "Note",
+        producing,
+        it -> List.of(new ProducerRecord<>("of-entities", it.event())));
+  }
+
+  private long acquire() {
+    return result(Locks.get(node).acquire("lock", Duration.ofSeconds(3)).granted());
+  }
+
+  /** The cleaner waits for the upload. */
+  private void compact(String topic) {
+    result(admin.backups().take(progress -> {}));
+    result(admin.compact(topic));
+  }
+
+  private List<String> read(String topic, IsolationLevel level) {
+    return kit.read(topic, Deserializer.string(), level);
+  }
+
+  private static void awaitText(MachineSet<String> set, String id, String text) {
+    await(id).atMost(LONG).until(() -> result(set.refFor(id).ask(new Read())), text::equals);
+  }
+}

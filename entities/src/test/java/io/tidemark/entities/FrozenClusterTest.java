@@ -1,0 +1,84 @@
+package io.tidemark.entities;
+
+import static io.tidemark.entities.SharedNode.result;
+
+import com.typesafe.config.ConfigUtil;
+import io.tidemark.testkit.TidemarkTestKit;
+import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.apache.commons.io.file.PathUtils;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The directory and the backup of an application on 0.1.0, which all later builds continue from.
+ * {@code -Dtidemark.formats=write} writes them again. That is right only before that release.
+ */
+@Tag("long")
+class FrozenClusterTest {
+  private static final Path FILE = Path.of("src/test/resources/formats/0.1.0.zip");
+
+  /** The samples grow old, and their group offsets must not expire. */
+  private static final String SETTINGS =
+      """
+      include required(classpath("tidemark-journal.conf"))
+      tidemark.replication.flush = each-commit
+      tidemark.groups.offsets-retention = 36500 d
+      """;
+
+  @TempDir Path samples;
+
+  @BeforeAll
+  static void write(@TempDir Path fresh) throws IOException {
+    if (!"write".equals(System.getProperty("tidemark.formats"))) {
+      return;
+    }
+    String directory = setting("storage.directory", fresh.resolve("node"));
+    Path store = Files.createDirectory(fresh.resolve("store"));
+    try (TidemarkTestKit kit = start(directory + setting("backup.url", store))) {
+      new FrozenApplication(kit, true).write();
+      result(kit.client().admin().backups().take(progress -> {}));
+    }
+    Files.createDirectories(FILE.getParent());
+    Files.deleteIfExists(FILE);
+    try (FileSystem zip = FileSystems.newFileSystem(FILE, Map.of("create", "true"))) {
+      PathUtils.copyDirectory(fresh, zip.getPath("/"));
+    }
+  }
+
+  @BeforeEach
+  void unpack() throws IOException {
+    try (FileSystem zip = FileSystems.newFileSystem(FILE)) {
+      PathUtils.copyDirectory(zip.getPath("/"), samples);
+    }
+  }
+
+  @Test
+  void a_node_continues_from_the_directory() {
+    try (TidemarkTestKit kit = start(setting("storage.directory", samples.resolve("node")))) {
+      new FrozenApplication(kit, false).check();
+    }
+  }
+
+  @Test
+  void a_new_cluster_continues_from_the_backup() {
+    try (TidemarkTestKit kit = start(setting("restore.from", samples.resolve("store")))) {
+      new FrozenApplication(kit, false).check();
+    }
+  }
+
+  private static String setting(String name, Path path) {
+    return "tidemark." + name + " = " + ConfigUtil.quoteString(path.toString()) + "\n";
+  }
+
+  private static TidemarkTestKit start(String settings) {
+    return TidemarkTestKit.singleNode().withSettings(SETTINGS).withSettings(id -> settings).start();
+  }
+}
