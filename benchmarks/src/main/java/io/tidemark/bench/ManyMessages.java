@@ -9,15 +9,15 @@ import io.tidemark.client.PartitionReader;
 
 /** Messages between the same machines. They must leave nothing in the heap or the compacted log. */
 final class ManyMessages implements Part {
-  private static final int CALLERS = 256;
   private static final int MAX_MORE_HEAP_MIB = 8;
 
   /** Two wallets for each caller, with a snapshot and the events that do not outweigh it yet. */
-  private static final int MAX_RECORDS = 2 * CALLERS * 64;
+  private static final int RECORDS_PER_CALLER = 2 * 64;
 
   private final BenchCluster bench;
   private final Figures figures;
   private final int messages;
+  private final int callers;
   private final Tally tally = new Tally(1);
   private Transfers transfers;
 
@@ -25,11 +25,13 @@ final class ManyMessages implements Part {
     this.bench = bench;
     this.figures = figures;
     this.messages = messages;
+    // Many callers fill the rounds. But each must send far more than its wallets may keep.
+    this.callers = Math.max(256, Math.min(2_000, messages / 5_000));
   }
 
   @Override
   public void fill() throws Exception {
-    transfers = TransfersCommand.startTransfers(bench, Transfers.Mode.RATE, CALLERS, tally);
+    transfers = TransfersCommand.startTransfers(bench, Transfers.Mode.RATE, callers, tally);
     long early = heapAfter(messages / 10);
     transfers.start();
     long more = heapAfter(messages) - early;
@@ -65,9 +67,10 @@ final class ManyMessages implements Part {
   @Override
   public void finish() throws Exception {
     long records = recordsAfterPass();
+    int allowed = callers * RECORDS_PER_CALLER;
     figures
         .add("compactedRecords", "records in the compacted log", records, 0)
-        .faultIf(records > MAX_RECORDS, "the log keeps over %d records".formatted(MAX_RECORDS));
+        .faultIf(records > allowed, "the log keeps over %d records".formatted(allowed));
   }
 
   private long recordsAfterPass() throws Exception {
