@@ -37,7 +37,7 @@ final class FolderOwner {
   private static final int FAILURES = 3;
 
   /** An older copy is fenced even while its original is down. */
-  private static final long MARK_INTERVAL_MS = 60_000;
+  static final long MARK_INTERVAL_MS = 60_000;
 
   /** A recovered directory that has missed more is an old copy, and no survivor. */
   private static final long MAX_LOST_MS = 900_000;

@@ -2,6 +2,7 @@ package io.tidemark.backup;
 
 import io.tidemark.archive.ObjectStoreException;
 import io.tidemark.catalog.Cut;
+import io.tidemark.common.Backup;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.controller.BackupChanges;
@@ -10,9 +11,11 @@ import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.BackupTask;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.Origin;
+import io.tidemark.protocol.RestoreOrder;
 import io.tidemark.protocol.RestoreState;
 import io.tidemark.protocol.RestoreState.Phase;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +23,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Drives a restore through its phases, one step at a time. All progress is in the metadata and in
@@ -58,6 +62,9 @@ final class Restores {
 
   /** The call whose restore has not begun yet; null for none. */
   private Call wanted;
+
+  /** Null unless a cluster that restores itself asks, or has just asked, its original. */
+  private OriginalCheck original;
 
   private Refused refused;
   private Cut cut;
@@ -183,7 +190,7 @@ final class Restores {
     if (!busy && !cancels.isEmpty()) {
       cancelNow();
     }
-    if (!pin.step(state.running() ? !state.cancelled() : busy)
+    if (!pin.step(state.running() ? !state.cancelled() : busy || original != null)
         || !hasWork()
         || busy
         || port.nowMs() < stepAt
@@ -219,6 +226,11 @@ final class Restores {
   }
 
   private void begin(Call call) {
+    if (original != null && !original.hasEnded()) {
+      original.step(
+          () -> pause("asking whether the original still runs", settings.leaseMs()), this::refuse);
+      return;
+    }
     UUID own = port.image().clusterId();
     filling = null;
     lost = null;
@@ -249,12 +261,27 @@ final class Restores {
       decide(BackupChanges.copy(cut, choice.restore(), call.id(), port.voters()));
       return;
     }
+    Collection<RestoreOrder> orders = port.image().backups().orders().values();
+    if (original == null
+        && !orders.isEmpty()
+        && orders.stream().noneMatch(RestoreOrder::rehearsal)) {
+      List<UUID> replaced =
+          Stream.concat(Stream.of(cut.backup()), chosen.origin().replaced().stream())
+              .map(Backup::clusterId)
+              .distinct()
+              .toList();
+      original = new OriginalCheck(port, settings, call.task().url(), replaced);
+      pause(step, 0);
+      return;
+    }
+    Origin origin = chosen.origin().with(RestoreOrder.NONE, original != null && original.runs());
+    original = null;
     // This first check keeps a mistaken call from stopping the writes of a cluster in use.
     check(
         false,
         data -> {
           if (data == null) {
-            decide(BackupChanges.seal(cut, choice.restore(), chosen.origin()));
+            decide(BackupChanges.seal(cut, choice.restore(), origin));
           } else {
             refuse(BackupChanges.notEmpty(data));
           }
@@ -292,6 +319,7 @@ final class Restores {
   private void refuse(ControllerResponse response) {
     refused = new Refused(wanted.id(), response);
     wanted = null;
+    original = null;
     cut = null;
     busy = false;
   }

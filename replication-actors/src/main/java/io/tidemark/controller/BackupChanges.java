@@ -112,7 +112,7 @@ public final class BackupChanges {
           new MetadataRecord.OriginChanged(
               origin.with(
                   orders.stream().findFirst().orElse(RestoreOrder.NONE),
-                  orders.stream().anyMatch(RestoreOrder::rehearsal))));
+                  origin.rehearsal() || orders.stream().anyMatch(RestoreOrder::rehearsal))));
       return enter(restore, Phase.CHECKING, changes);
     };
   }

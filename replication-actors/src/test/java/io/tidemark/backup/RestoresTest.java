@@ -7,12 +7,19 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.archive.MemoryStore;
+import io.tidemark.archive.ObjectStoreException;
 import io.tidemark.common.Backup;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.BackupTask;
+import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.RestoreOrder;
+import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class RestoresTest {
   private static final BackupTask CANCEL = new BackupTask(BackupTask.Kind.CANCEL_RESTORE, "");
@@ -97,5 +104,34 @@ class RestoresTest {
     assertEquals(Set.of("orders"), production.image.topicsByName().keySet());
     production.await(restore("orders", LATEST));
     assertEquals(Set.of("orders", "copy"), production.image.topicsByName().keySet());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+  void a_cluster_that_restores_itself_is_a_rehearsal_if_its_original_runs(
+      boolean runs, boolean mayWrite) {
+    ScriptedCluster copy =
+        new ScriptedCluster(
+            new MemoryStore(store) {
+              @Override
+              public void put(String name, List<ByteBuffer> content) {
+                if (!mayWrite) {
+                  throw new ObjectStoreException("access denied", null);
+                }
+                super.put(name, content);
+              }
+            });
+    copy.apply(
+        new MetadataRecord.RestoreOrdered(
+            1, new RestoreOrder("shared", RestoreOrder.NO_CLUSTER, LATEST, false)));
+    // Each backup would move the mark.
+    production.settings = new BackupSettings(true, 3_600_000, 7_200_000, 7_200_000, 200, 1_000, "");
+    production.newController();
+    run(5_000, production);
+
+    run(mayWrite ? 15_000 : 80_000, copy, runs ? production : other);
+
+    assertTrue(copy.image.backups().restore().running());
+    assertEquals(runs, copy.image.backups().origin().rehearsal());
   }
 }

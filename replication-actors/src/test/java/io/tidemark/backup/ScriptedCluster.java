@@ -48,6 +48,7 @@ final class ScriptedCluster extends QuietPort {
   final Map<PartitionId, Long> ends = new HashMap<>();
   final Map<Integer, Long> delays = new HashMap<>();
   final Map<Integer, Long> longestHold = new HashMap<>();
+  BackupSettings settings = SETTINGS;
   long localStart;
   long clockAheadMs;
   FencedStore fenced;
@@ -81,7 +82,7 @@ final class ScriptedCluster extends QuietPort {
 
   void newController() {
     events.clear();
-    core = new BackupCore(SETTINGS, this);
+    core = new BackupCore(settings, this);
   }
 
   void apply(MetadataRecord record) {

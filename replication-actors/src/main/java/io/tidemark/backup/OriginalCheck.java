@@ -1,0 +1,82 @@
+package io.tidemark.backup;
+
+import io.tidemark.archive.ObjectStore;
+import io.tidemark.archive.ObjectStoreException;
+import io.tidemark.catalog.WriterFolder;
+import io.tidemark.protocol.StoreWriter.Mark;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * Finds out whether a cluster that a restore would replace still runs. Both would then make the
+ * same calls and run the same jobs. A running {@link FolderOwner} answers a claim with a new mark.
+ */
+final class OriginalCheck {
+  /** An owner looks every two leases. The rest is for an election, or a slow store. */
+  private static final int CLAIMS = 10;
+
+  private record Look(Map<UUID, Mark> marks, boolean hasClaimed) {}
+
+  private final BackupPort port;
+  private final String url;
+  private final List<UUID> clusters;
+
+  /** Without the right to write a claim, only the owner's regular mark shows that it runs. */
+  private final long endsAt;
+
+  private Map<UUID, Mark> first;
+  private int claims;
+  private boolean runs;
+  private boolean hasEnded;
+
+  OriginalCheck(BackupPort port, BackupSettings settings, String url, List<UUID> clusters) {
+    this.port = port;
+    this.url = url;
+    this.clusters = clusters;
+    this.endsAt = port.nowMs() + FolderOwner.MARK_INTERVAL_MS + CLAIMS * settings.leaseMs();
+  }
+
+  boolean hasEnded() {
+    return hasEnded;
+  }
+
+  boolean runs() {
+    return runs;
+  }
+
+  /** Call it once in each lease, until it has ended. */
+  void step(Runnable done, Consumer<RuntimeException> failed) {
+    port.offload(
+        it -> look(it.at(url).store()),
+        look -> {
+          first = first == null ? look.marks() : first;
+          claims += look.hasClaimed() ? 1 : 0;
+          runs = !first.equals(look.marks());
+          hasEnded = runs || first.isEmpty() || claims >= CLAIMS || port.nowMs() >= endsAt;
+          if (runs) {
+            port.report(
+                true,
+                "The original cluster still writes to the store, so this restore is a rehearsal. To replace the original, stop it, and run 'tidemark restore --finish' here");
+          }
+          done.run();
+        },
+        failed);
+  }
+
+  private Look look(ObjectStore store) {
+    Map<UUID, Mark> marks = new HashMap<>();
+    clusters.forEach(
+        id -> marks.computeIfAbsent(id, it -> new WriterFolder(store, it).list().top()));
+    try {
+      clusters.stream()
+          .filter(marks::containsKey)
+          .forEach(it -> new WriterFolder(store, it).claim());
+      return new Look(marks, true);
+    } catch (ObjectStoreException readOnly) {
+      return new Look(marks, false);
+    }
+  }
+}
