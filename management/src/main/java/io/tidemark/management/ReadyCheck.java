@@ -14,20 +14,16 @@ import java.util.function.Supplier;
  * reference.conf} of this module registers it.
  *
  * <p>A node is ready while the controller has accepted it and works, and it is not waiting for its
- * vote. Once since its start, all its replicas must have run. Unless {@code
- * tidemark.management.ready-in-sync = off}, they must also have been in sync. Those in sync must
+ * vote. Once since its start, all its replicas must have run, and been in sync. Those in sync must
  * have loaded their machines and the journal. So a rollout that waits for this check never takes
  * the last copies or the last majority.
  */
 public final class ReadyCheck implements Supplier<CompletionStage<Boolean>> {
   private final Node node;
-  private final boolean waitsForReplicas;
   private volatile boolean hasStarted;
 
   public ReadyCheck(ActorSystem system) {
     this.node = Node.of(Tidemark.get(Adapter.toTyped(system)).system());
-    this.waitsForReplicas =
-        system.settings().config().getBoolean("tidemark.management.ready-in-sync");
   }
 
   @Override
@@ -37,8 +33,7 @@ public final class ReadyCheck implements Supplier<CompletionStage<Boolean>> {
       hasStarted =
           node.runsAllReplicas()
               && node.findsTieredRecords()
-              && (!waitsForReplicas
-                  || ClusterHealth.isInSync(node.brokerId(), node.broker().image()))
+              && ClusterHealth.isInSync(node.brokerId(), node.broker().image())
               && node.standbys().haveLoaded();
     }
     return CompletableFuture.completedFuture(isReady && hasStarted);
