@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  */
 public final class Consumer {
   /** More partitions than a cluster can have. */
-  private static final int MAX_PARTITIONS = 16_384;
+  static final int MAX_PARTITIONS = 16_384;
 
   private Consumer() {}
 
@@ -90,12 +90,7 @@ public final class Consumer {
    */
   public static <K, V> Source<CommittableMessage<K, V>, Control> committableSource(
       ConsumerSettings<K, V> settings, Subscription subscription) {
-    return committableSource(settings, subscription, Commits.BY_APPLICATION);
-  }
-
-  static <K, V> Source<CommittableMessage<K, V>, Control> committableSource(
-      ConsumerSettings<K, V> settings, Subscription subscription, Commits commits) {
-    return feeds(settings, subscription, commits)
+    return feeds(settings, subscription, Commits.BY_APPLICATION)
         .flatMapMerge(MAX_PARTITIONS, PartitionFeed::source)
         .via(committable(settings));
   }

@@ -54,8 +54,6 @@ public final class OwnedPartition {
             null,
             null,
             List.of());
-    return feed.mayEmit(last)
-        ? Optional.of(new PartitionOffset(feed.committable(last)))
-        : Optional.empty();
+    return feed.mayEmit(last) ? Optional.of(feed.forTransaction(last)) : Optional.empty();
   }
 }

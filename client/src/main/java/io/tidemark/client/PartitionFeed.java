@@ -69,6 +69,7 @@ final class PartitionFeed {
   private final int fetchMaxBytes;
   private final FetchMemory memory;
   private final SharedKillSwitch kill;
+  private final PartitionOffset.Counts counts = new PartitionOffset.Counts();
 
   /** The partition with its topic's ID; null until the ID is known. */
   private volatile @Nullable PartitionId id;
@@ -156,6 +157,10 @@ final class PartitionFeed {
         record.offset(),
         new CommittedOffset(id, record.nextOffset(), record.leaderEpoch()),
         consumer);
+  }
+
+  PartitionOffset forTransaction(ConsumerRecord<?, ?> record) {
+    return new PartitionOffset(committable(record), counts);
   }
 
   Source<Fetched, NotUsed> source() {

@@ -1,11 +1,25 @@
 package io.tidemark.client;
 
+import java.util.concurrent.atomic.AtomicLong;
+
 /** The offset of a consumed record. Only a transaction can commit it. */
 public final class PartitionOffset {
-  final CommittableOffset read;
+  /** Counts the offsets of one feed. Those in the log cannot show a gap: they have their own. */
+  static final class Counts {
+    private final AtomicLong emitted = new AtomicLong();
+    volatile long committed;
+  }
 
-  PartitionOffset(CommittableOffset read) {
+  final CommittableOffset read;
+  final Counts counts;
+
+  /** From 1, among the offsets of its feed. */
+  final long number;
+
+  PartitionOffset(CommittableOffset read, Counts counts) {
     this.read = read;
+    this.counts = counts;
+    this.number = counts.emitted.incrementAndGet();
   }
 
   public TopicPartition partition() {

@@ -35,6 +35,7 @@ public final class Transaction<K, V> {
   private final Set<RecordSender.Topic> topics = Collections.newSetFromMap(new IdentityHashMap<>());
   private final IdentityHashMap<ConsumerHandle, Map<PartitionId, CommittedOffset>> offsets =
       new IdentityHashMap<>();
+  private final Map<PartitionOffset.Counts, OffsetRun> runs = new HashMap<>();
   private final AtomicReference<Throwable> failure = new AtomicReference<>();
   private final AtomicLong acknowledged = new AtomicLong();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
@@ -80,13 +81,14 @@ public final class Transaction<K, V> {
    * Commits the offset of a consumed record with this transaction. If the transaction is not
    * committed, the record's source fails, so that its restart reads the record again.
    *
-   * <p>Call it first in the body. If the body throws before this call, the source continues, and a
-   * later commit skips the record.
+   * <p>The transaction is aborted unless the offsets of each partition come in order, without a
+   * gap.
    *
    * @throws IllegalStateException when the transaction's body has ended
    */
   public synchronized void sendOffset(PartitionOffset offset) {
     requireOpen();
+    runs.computeIfAbsent(offset.counts, it -> new OffsetRun(offset)).add(offset);
     CommittedOffset next = offset.read.next();
     offsets
         .computeIfAbsent(offset.read.consumer(), it -> new HashMap<>())
@@ -186,6 +188,7 @@ public final class Transaction<K, V> {
           new IllegalStateException(
               "an earlier transaction with offsets of the same source was not committed"));
     }
+    runs.values().forEach(it -> fail(it.failure()));
     return failure.get();
   }
 
@@ -201,6 +204,9 @@ public final class Transaction<K, V> {
 
   /** Tells the sources of its offsets how it ended. */
   TransactionResult ended(TransactionResult result) {
+    if (result instanceof TransactionResult.Committed) {
+      runs.values().forEach(OffsetRun::committed);
+    }
     offsets.forEach(
         (consumer, read) -> consumer.transactionEnded(List.copyOf(read.values()), result));
     return result;

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Streams that consume, transform and produce exactly once, as in Alpakka Kafka. Each transaction
  * contains the written records and the offsets of the records that they were made from (KIP-447).
  *
- * <p>Between source and flow, keep the order of each partition and drop no message. When a
+ * <p>A message that is dropped or overtaken between source and flow aborts the transaction. When a
  * transaction is not committed, the stream fails. Restart all of it: it continues after the last
  * committed transaction.
  */
@@ -67,11 +67,14 @@ public final class Transactional {
       throw new IllegalArgumentException(
           "a transactional source must start at its group's offsets; use Subscriptions.topics");
     }
-    return Consumer.committableSource(
+    return Consumer.feeds(
             settings.withIsolationLevel(IsolationLevel.READ_COMMITTED),
             subscription,
             ConsumerActor.Commits.BY_TRANSACTIONS)
-        .map(it -> new Message<>(it.record(), new PartitionOffset(it.committableOffset())));
+        .flatMapMerge(Consumer.MAX_PARTITIONS, PartitionFeed::source)
+        .via(
+            new DeserializeStage<>(
+                settings, (feed, record) -> new Message<>(record, feed.forTransaction(record))));
   }
 
   /**

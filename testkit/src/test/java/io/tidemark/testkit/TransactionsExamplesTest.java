@@ -270,4 +270,44 @@ class TransactionsExamplesTest {
         SerializationException.class,
         assertThrows(CompletionException.class, () -> await(ended)).getCause());
   }
+
+  @Test
+  void a_message_that_overtakes_another_fails_the_stream() {
+    TIDEMARK.createTopic("overtaken", 1);
+    write("overtaken", 3);
+
+    var ended = Transactional.source(consumerSettings.withGroupId("overtaken"), Subscriptions.topics("overtaken"))
+        .grouped(3)
+        .mapConcat(all -> List.of(all.get(0), all.get(2)))
+        .map(it -> it.<String, String>produce(List.of()))
+        .via(Transactional.flow(producerSettings, "overtaken"))
+        .take(2)
+        .run(system);
+
+    String message = assertThrows(CompletionException.class, () -> await(ended)).getMessage();
+    assertTrue(message.contains("@2 does not follow"), message);
+  }
+
+  @Test
+  void a_record_whose_transaction_fails_before_it_has_the_offset_is_read_again() {
+    TIDEMARK.createTopic("early", 1);
+    TIDEMARK.createTopic("early-copies", 1);
+    write("early", 3);
+    var producer = Producer.create(producerSettings.withTransactionalId("early"));
+
+    await(Consumer.restartOnFailures(
+        RestartSettings.create(Duration.ofMillis(10), Duration.ofMillis(10), 0),
+        () -> Transactional.source(consumerSettings.withGroupId("early"), Subscriptions.topics("early"))
+            .mapAsync(1, it -> producer.transact(tx -> {
+                  if (seen.incrementAndGet() == 2) {
+                    throw new IllegalStateException("meant to fail");
+                  }
+                  tx.send(new ProducerRecord<>("early-copies", it.record().value()));
+                  tx.sendOffset(it.partitionOffset());
+                }).thenApply(result -> result instanceof TransactionResult.Committed && it.record().offset() == 2)))
+        .takeWhile(isAtEnd -> !isAtEnd)
+        .run(system));
+
+    assertEquals(List.of("1", "2", "3"), committed("early-copies"));
+  }
 }
