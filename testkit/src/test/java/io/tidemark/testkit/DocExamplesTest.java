@@ -28,7 +28,7 @@ class DocExamplesTest {
     "how-to/compaction.md, CompactionExamplesTest, 6",
     "how-to/operating.md, OperatingExamplesTest, 7",
     "how-to/producing.md, ProducingExamplesTest, 8",
-    "how-to/transactions.md, TransactionsExamplesTest, 3",
+    "how-to/transactions.md, TransactionsExamplesTest, 2",
     "how-to/state-machines.md, ../recipes/StateMachinesExamplesTest ChangeExamplesTest, 10",
     "how-to/testing.md, TestingExampleTest ApplicationInOneJvmTest ApplicationProcessesTest, 3"
   })

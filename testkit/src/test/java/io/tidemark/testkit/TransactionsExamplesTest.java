@@ -102,8 +102,7 @@ class TransactionsExamplesTest {
             .contains("+5"));
     var bookings =
         Consumer.plainSource(
-            consumerSettings.withGroupId("audit").withIsolationLevel(IsolationLevel.READ_COMMITTED),
-            Subscriptions.topics("accounts"));
+            consumerSettings.withGroupId("audit"), Subscriptions.topics("accounts"));
     assertEquals(
         Set.of("+100", "+7", "-100"),
         Set.copyOf(await(bookings.take(3).map(ConsumerRecord::value).runWith(Sink.seq(), system))));
@@ -276,13 +275,15 @@ class TransactionsExamplesTest {
     TIDEMARK.createTopic("overtaken", 1);
     write("overtaken", 3);
 
-    var ended = Transactional.source(consumerSettings.withGroupId("overtaken"), Subscriptions.topics("overtaken"))
-        .grouped(3)
-        .mapConcat(all -> List.of(all.get(0), all.get(2)))
-        .map(it -> it.<String, String>produce(List.of()))
-        .via(Transactional.flow(producerSettings, "overtaken"))
-        .take(2)
-        .run(system);
+    var ended =
+        Transactional.source(
+                consumerSettings.withGroupId("overtaken"), Subscriptions.topics("overtaken"))
+            .grouped(3)
+            .mapConcat(all -> List.of(all.get(0), all.get(2)))
+            .map(it -> it.<String, String>produce(List.of()))
+            .via(Transactional.flow(producerSettings, "overtaken"))
+            .take(2)
+            .run(system);
 
     String message = assertThrows(CompletionException.class, () -> await(ended)).getMessage();
     assertTrue(message.contains("@2 does not follow"), message);
@@ -295,18 +296,32 @@ class TransactionsExamplesTest {
     write("early", 3);
     var producer = Producer.create(producerSettings.withTransactionalId("early"));
 
-    await(Consumer.restartOnFailures(
-        RestartSettings.create(Duration.ofMillis(10), Duration.ofMillis(10), 0),
-        () -> Transactional.source(consumerSettings.withGroupId("early"), Subscriptions.topics("early"))
-            .mapAsync(1, it -> producer.transact(tx -> {
-                  if (seen.incrementAndGet() == 2) {
-                    throw new IllegalStateException("meant to fail");
-                  }
-                  tx.send(new ProducerRecord<>("early-copies", it.record().value()));
-                  tx.sendOffset(it.partitionOffset());
-                }).thenApply(result -> result instanceof TransactionResult.Committed && it.record().offset() == 2)))
-        .takeWhile(isAtEnd -> !isAtEnd)
-        .run(system));
+    await(
+        Consumer.restartOnFailures(
+                RestartSettings.create(Duration.ofMillis(10), Duration.ofMillis(10), 0),
+                () ->
+                    Transactional.source(
+                            consumerSettings.withGroupId("early"), Subscriptions.topics("early"))
+                        .mapAsync(
+                            1,
+                            it ->
+                                producer
+                                    .transact(
+                                        tx -> {
+                                          if (seen.incrementAndGet() == 2) {
+                                            throw new IllegalStateException("meant to fail");
+                                          }
+                                          tx.send(
+                                              new ProducerRecord<>(
+                                                  "early-copies", it.record().value()));
+                                          tx.sendOffset(it.partitionOffset());
+                                        })
+                                    .thenApply(
+                                        result ->
+                                            result instanceof TransactionResult.Committed
+                                                && it.record().offset() == 2)))
+            .takeWhile(isAtEnd -> !isAtEnd)
+            .run(system));
 
     assertEquals(List.of("1", "2", "3"), committed("early-copies"));
   }
