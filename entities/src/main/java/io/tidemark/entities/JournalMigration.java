@@ -27,8 +27,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Copies the events, latest snapshots and durable states of one journal to another, and proves that
- * both are equal. It never changes the source. After an interruption, a new instance copies what is
- * missing. {@link MigrationCommand} is its command line; see docs/how-to/journal-migration.md.
+ * both are equal. It changes no data of the source. After an interruption, a new instance copies
+ * what is missing. {@link MigrationCommand} is its command line; see
+ * docs/how-to/journal-migration.md.
  *
  * <p>Its stages fail with a {@link JournalException}. Thread-safe: each call waits for earlier
  * ones.
@@ -59,15 +60,35 @@ public final class JournalMigration {
    * @param ids the entities to copy; empty for all. Another source than Tidemark, JDBC and R2DBC
    *     needs them
    * @param tags such a source keeps only these, because Akka cannot list them
-   * @param unorderedTags whether a tag of JDBC may lose its order across entities
+   * @param projections the old names of those that keep their read model. The source must have
+   *     their offsets
    * @param ignoredProjections the names of those that need not have handled all events
    */
   public record Options(
       Optional<Set<String>> ids,
       Set<String> tags,
-      boolean unorderedTags,
-      Set<String> ignoredProjections) {
-    public static final Options DEFAULT = new Options(Optional.empty(), Set.of(), false, Set.of());
+      Set<String> projections,
+      Set<String> ignoredProjections,
+      Set<Risk> accepted) {
+    /** All entities, with all checks. */
+    public static Options of(Set<String> projections) {
+      return new Options(Optional.empty(), Set.of(), projections, Set.of(), Set.of());
+    }
+
+    /** The same with these as the accepted risks. */
+    public Options accepting(Risk... risks) {
+      return new Options(ids, tags, projections, ignoredProjections, Set.of(risks));
+    }
+  }
+
+  /** A migration takes none of these unless it is accepted. Each is an option of the command. */
+  public enum Risk {
+    /** A tag of JDBC loses its order across entities. */
+    UNORDERED_TAGS,
+    /** No snapshot covers the deleted events of an entity. */
+    DELETED_WITHOUT_SNAPSHOT,
+    /** The source still accepts writes afterwards, as a trial needs. The target lacks them. */
+    LEAVE_SOURCE_OPEN
   }
 
   /**
@@ -108,16 +129,6 @@ public final class JournalMigration {
       Plugins to,
       Options options,
       Consumer<Progress> progress) {
-    return of(system, from, to, options, Expectations.NONE, progress);
-  }
-
-  static JournalMigration of(
-      ActorSystem<?> system,
-      Plugins from,
-      Plugins to,
-      Options options,
-      Expectations expected,
-      Consumer<Progress> progress) {
     if (from.journal().equals(to.journal())) {
       throw new IllegalArgumentException("source and target are the same journal: " + to.journal());
     }
@@ -128,9 +139,12 @@ public final class JournalMigration {
             to.side(),
             options.ids(),
             options.tags(),
-            options.unorderedTags(),
+            options.accepted().contains(Risk.UNORDERED_TAGS),
             options.ignoredProjections(),
-            expected),
+            new Expectations(
+                options.projections(),
+                !options.accepted().contains(Risk.DELETED_WITHOUT_SNAPSHOT),
+                options.ids().isEmpty() && !options.accepted().contains(Risk.LEAVE_SOURCE_OPEN))),
         progress);
   }
 
@@ -145,7 +159,8 @@ public final class JournalMigration {
       Set<String> tags,
       Consumer<Progress> progress) {
     return ids.runWith(Sink.seq(), system)
-        .thenApply(all -> new Options(Optional.of(new HashSet<>(all)), tags, false, Set.of()))
+        .thenApply(
+            all -> new Options(Optional.of(new HashSet<>(all)), tags, Set.of(), Set.of(), Set.of()))
         .thenCompose(options -> of(system, from, to, options, progress).finish());
   }
 
@@ -174,7 +189,8 @@ public final class JournalMigration {
   /**
    * Copies the rest, and completes only if both journals are equal. No entity may write meanwhile.
    * It fails with {@link ErrorCode#INVALID_UPDATE_VERSION} if one has, or if a projection with
-   * offsets in the source's database is behind. Then call it again later.
+   * offsets in the source, or an outbox, is behind. Then call it again later. After a copy of all
+   * entities, the source refuses writes.
    */
   public CompletionStage<Progress> finish() {
     return finish(Duration.ZERO);
@@ -200,7 +216,12 @@ public final class JournalMigration {
 
   private Migration rounds() {
     if (rounds == null) {
-      rounds = new Migration(system, plan, it -> listener.accept(progressOf(it, List.of())));
+      rounds =
+          new Migration(
+              system,
+              plan,
+              it -> JournalOffset.of(it)::isAfter,
+              it -> listener.accept(progressOf(it, List.of())));
     }
     return rounds;
   }

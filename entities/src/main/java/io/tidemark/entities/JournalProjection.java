@@ -16,6 +16,7 @@ import io.tidemark.cluster.journal.Payload;
 import io.tidemark.cluster.journal.StreamId;
 import io.tidemark.common.JournalException;
 import io.tidemark.entities.journal.Stores;
+import io.tidemark.entities.migration.ReaderOffsets;
 import io.tidemark.entities.query.EventHandling;
 import io.tidemark.entities.query.Restarts;
 import io.tidemark.supervision.OnFailure;
@@ -43,10 +44,15 @@ public final class JournalProjection {
   private final ReplicatedJournal journal;
   private final Stores stores;
   private final String name;
+
+  /** Shows a migration which events the projection needs. */
+  private final String tag;
+
   private final EventHandling<?, Done> handling;
 
   private JournalProjection(
-      ReplicatedJournal journal, String name, EventHandling<?, Done> handling) {
+      ReplicatedJournal journal, String name, String entityType, EventHandling<?, Done> handling) {
+    this.tag = ReaderOffsets.PROJECTION + entityType;
     this.journal = journal;
     this.stores = journal.stores();
     this.name = name;
@@ -91,7 +97,7 @@ public final class JournalProjection {
             entityType,
             JournalQueries.isAfterMigration(block),
             it -> handler.apply(it).thenApply(done -> Done.getInstance()));
-    JournalProjection projection = new JournalProjection(journal, name, handling);
+    JournalProjection projection = new JournalProjection(journal, name, entityType, handling);
     Behavior<Object> running =
         Restarts.inActor(Restarts.forEver("Projection " + unique, projection::run));
     ClusterSingleton.get(system)
@@ -165,8 +171,7 @@ public final class JournalProjection {
             codec.identifier(), codec.manifest(offset), ByteBuffer.wrap(codec.toBinary(offset)));
     long now = System.currentTimeMillis();
     return stores
-        .call(
-            it -> it.states().put(ENTITY_TYPE + "|" + name, revision + 1, now, ENTITY_TYPE, bytes))
+        .call(it -> it.states().put(ENTITY_TYPE + "|" + name, revision + 1, now, tag, bytes))
         .thenApply(done -> new Saved(revision + 1, offset));
   }
 

@@ -11,7 +11,7 @@ import io.tidemark.common.JournalException;
 import io.tidemark.entities.JournalMigration.Options;
 import io.tidemark.entities.JournalMigration.Plugins;
 import io.tidemark.entities.JournalMigration.Progress;
-import io.tidemark.entities.migration.Expectations;
+import io.tidemark.entities.JournalMigration.Risk;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -26,6 +27,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,16 +40,17 @@ public final class MigrationCommand {
       usage: MigrationCommand FROM TO [OPTION...]   copies a journal, checks it, and ends
              MigrationCommand serve                 on each other node, until you stop it
       FROM and TO: tidemark, jdbc, r2dbc, or the IDs of plugins as JOURNAL,QUERY,SNAPSHOT-STORE
-        --projections=NAME,...     required, except from tidemark: those that keep their read model, or none
+        --projections=NAME,...     required: those that keep their read model, or none
         --until=FILE               copies while the old application works; finishes when FILE appears
         --unordered-tags           accepts that a tag of JDBC loses its order across entities
         --ignore-projection=NAME   accepts that this projection is behind
         --deleted-without-snapshot accepts deleted events that no snapshot covers
+        --leave-source-open        for a trial: the source still accepts writes afterwards
         --tag=TAG                  keeps this tag of another source than tidemark, jdbc and r2dbc
         @FILE                      copies only these persistence IDs, one in each line""";
 
   private static final String OPTION =
-      "--unordered-tags|--deleted-without-snapshot|(--projections=|--until=|--ignore-projection=|--tag=|@).+";
+      "--unordered-tags|--leave-source-open|--deleted-without-snapshot|(--projections=|--until=|--ignore-projection=|--tag=|@).+";
   private static final Map<String, Plugins> NAMES =
       Map.of("tidemark", Plugins.TIDEMARK, "jdbc", Plugins.JDBC, "r2dbc", Plugins.R2DBC);
 
@@ -85,8 +88,7 @@ public final class MigrationCommand {
       out.println(USAGE);
       return 2;
     }
-    if (!from.equals(Plugins.TIDEMARK)
-        && args.stream().noneMatch(it -> it.startsWith("--projections="))) {
+    if (args.stream().noneMatch(it -> it.startsWith("--projections="))) {
       out.println(
           "A projection that is behind would skip events. Add --projections=NAME,... with the old names of all that keep their read model, or --projections=none");
       return 2;
@@ -129,19 +131,22 @@ public final class MigrationCommand {
           ErrorCode.INVALID_CONFIG,
           "%s exists already. Remove it, or leave out --until".formatted(signal.get()));
     }
+    Set<String> projections = new HashSet<>();
+    valuesOf("--projections=").forEach(it -> projections.addAll(List.of(it.split(",", -1))));
+    projections.remove("none");
     Options chosen =
         new Options(
             valuesOf("@").isEmpty() ? Optional.empty() : Optional.of(ids),
             valuesOf("--tag="),
-            options.contains("--unordered-tags"),
-            valuesOf("--ignore-projection="));
-    Set<String> projections = new HashSet<>();
-    valuesOf("--projections=").forEach(it -> projections.addAll(List.of(it.split(",", -1))));
-    projections.remove("none");
-    Expectations expected =
-        new Expectations(projections, !options.contains("--deleted-without-snapshot"));
-    JournalMigration migration =
-        JournalMigration.of(system, from, to, chosen, expected, this::show);
+            projections,
+            valuesOf("--ignore-projection="),
+            Stream.of(Risk.values())
+                .filter(
+                    it ->
+                        options.contains(
+                            "--" + it.name().toLowerCase(Locale.ROOT).replace('_', '-')))
+                .collect(Collectors.toSet()));
+    JournalMigration migration = JournalMigration.of(system, from, to, chosen, this::show);
     out.println("Waiting for the cluster's nodes");
     Tidemark.get(system).whenReady().toCompletableFuture().join();
     out.printf("Copying %s to %s%n", from.journal(), to.journal());

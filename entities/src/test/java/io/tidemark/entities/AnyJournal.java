@@ -14,14 +14,21 @@ import akka.persistence.state.javadsl.DurableStateUpdateStore;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.entities.JournalMigration.Options;
 import io.tidemark.entities.JournalMigration.Plugins;
+import io.tidemark.entities.JournalMigration.Risk;
 import io.tidemark.entities.migration.PluginCalls;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
 
 /** The four plugins of a journal, as an application uses them. */
 record AnyJournal(Supplier<ActorSystem<?>> node, Plugins plugins, String stateStore) {
+  /** Tests delete events at random, and go on writing to both journals. */
+  static final Options TRIAL =
+      Options.of(Set.of()).accepting(Risk.DELETED_WITHOUT_SNAPSHOT, Risk.LEAVE_SOURCE_OPEN);
+
   static AnyJournal tidemark(Supplier<ActorSystem<?>> node, String block) {
     return new AnyJournal(
         node,
@@ -66,7 +73,10 @@ record AnyJournal(Supplier<ActorSystem<?>> node, Plugins plugins, String stateSt
   }
 
   JournalMigration migrationTo(AnyJournal target) {
-    return JournalMigration.of(
-        system(), plugins, target.plugins, JournalMigration.Options.DEFAULT, it -> {});
+    return migrationTo(target, TRIAL);
+  }
+
+  JournalMigration migrationTo(AnyJournal target, Options options) {
+    return JournalMigration.of(system(), plugins, target.plugins, options, it -> {});
   }
 }

@@ -3,6 +3,7 @@ package io.tidemark.entities;
 import static io.tidemark.entities.SharedNode.assertSays;
 import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.result;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import akka.persistence.PersistentRepr;
@@ -10,6 +11,7 @@ import akka.persistence.SnapshotMetadata;
 import akka.persistence.journal.inmem.InmemJournal;
 import akka.persistence.query.Offset;
 import akka.persistence.query.PersistenceQuery;
+import akka.persistence.query.typed.EventEnvelope;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.ProducerRecord;
@@ -28,6 +30,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -133,7 +136,8 @@ class MigrationTest {
     old("Brief|a").write(1);
     old("Brief|b").write(1);
     var ids = new TreeSet<>(Set.of("Brief|a", "Brief|b"));
-    var options = new JournalMigration.Options(Optional.of(ids), Set.of(), false, Set.of());
+    var options =
+        new JournalMigration.Options(Optional.of(ids), Set.of(), Set.of(), Set.of(), Set.of());
     var migration =
         JournalMigration.of(
             SharedNode.system,
@@ -154,16 +158,13 @@ class MigrationTest {
 
   @Test
   void another_plugin_can_be_the_target() {
-    Notebook.of("Leaving|a").write(1, 2).save("two").write(3).delete(2);
+    // The outboxes of other tests would be behind.
+    AnyJournal own = AnyJournal.tidemark(() -> SharedNode.system, "leaving");
+    own.notebook("Leaving|a").write(1, 2).save("two").write(3).delete(2);
 
     result(
         JournalMigration.run(
-            SharedNode.system,
-            Plugins.TIDEMARK,
-            OLD,
-            Source.single("Leaving|a"),
-            Set.of(),
-            it -> {}));
+            SharedNode.system, own.plugins(), OLD, Source.single("Leaving|a"), Set.of(), it -> {}));
 
     assertEquals(List.of("two", 3), old("Leaving|a").recovered());
   }
@@ -200,5 +201,50 @@ class MigrationTest {
     assertEquals(List.of("new"), handled);
     assertEquals(List.of("new"), bySlices(JournalQueries.AFTER_MIGRATION, "Moved"));
     assertEquals(3, bySlices(JournalQueries.IDENTIFIER, "Moved").size());
+  }
+
+  @Test
+  void the_way_back_waits_for_outboxes_and_projections() {
+    AnyJournal own = AnyJournal.tidemark(() -> SharedNode.system, "left");
+    var migration =
+        own.migrationTo(
+            AnyJournal.tidemark(own.node(), "entered"), JournalMigration.Options.of(Set.of()));
+    CompletableFuture<Boolean> published = new CompletableFuture<>();
+    CompletableFuture<Boolean> released = new CompletableFuture<>();
+    Function<EventEnvelope<String>, CompletionStage<?>> handler =
+        it -> it.event().equals("late") ? released : CompletableFuture.completedFuture(true);
+    Notebook cart = own.notebook("Cart|a").write("early");
+    var projection = JournalProjection.start(own.system(), "left", "totals", "Cart", handler);
+    Outbox outbox =
+        Outbox.<String, String, String>start(
+            own.system(),
+            "left",
+            "mail",
+            "Cart",
+            ProducerSettings.create(
+                SharedNode.kit.client(), Serializer.string(), Serializer.string()),
+            it -> {
+              published.complete(true);
+              result(handler.apply(it));
+              return List.of();
+            });
+    result(published);
+    result(projection.awaitEventsOf("Cart|a", Duration.ofSeconds(60)));
+    cart.write("late").save("all").delete(1);
+
+    assertSays(failureOf(migration.finish()), "[outbox/mail@left, totals] have not handled");
+
+    released.complete(true);
+    result(projection.awaitEventsOf("Cart|a", Duration.ofSeconds(60)));
+    own.notebook("Other|a").write("of no interest");
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .ignoreExceptions()
+        .untilAsserted(
+            () ->
+                assertEquals(
+                    List.of("outbox/mail@left", "totals"),
+                    result(migration.finish()).projections()));
+    outbox.stop();
   }
 }

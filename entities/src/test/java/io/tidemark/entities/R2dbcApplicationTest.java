@@ -138,7 +138,10 @@ class R2dbcApplicationTest {
     start("").project("total-2", JournalQueries.AFTER_MIGRATION).work(3);
     stop();
 
-    assertEquals(0, MigrationCommand.run(List.of("tidemark", "r2dbc"), config(""), System.out));
+    assertEquals(
+        0,
+        MigrationCommand.run(
+            List.of("tidemark", "r2dbc", "--projections=none"), config(""), System.out));
     String guide = Files.readString(Path.of("../docs/how-to/journal-migration.md"));
     postgres.sql("r2dbc", guide.split("```sql")[1].split("```")[0]);
     startOnR2dbc().project("totals-3", Plugins.R2DBC.query()).work(2);

@@ -11,7 +11,7 @@ import akka.persistence.journal.Tagged;
 import io.tidemark.entities.JournalMigration.Options;
 import io.tidemark.entities.JournalMigration.Plugins;
 import io.tidemark.entities.JournalMigration.Progress;
-import io.tidemark.entities.migration.Expectations;
+import io.tidemark.entities.JournalMigration.Risk;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ReferenceJournalsTest {
   private static final long SEED = Long.getLong("tidemark.reference.seed", new Random().nextLong());
   private static final int CHANGES = Integer.getInteger("tidemark.reference.changes", 150);
-  private static final int JOURNALS = 24;
+  private static final int JOURNALS = 28;
   private static final AtomicInteger USED = new AtomicInteger();
 
   private static Postgres postgres;
@@ -140,7 +140,7 @@ class ReferenceJournalsTest {
                     from.system(),
                     from.plugins(),
                     to.plugins(),
-                    Options.DEFAULT,
+                    AnyJournal.TRIAL,
                     it -> {
                       if (left.decrementAndGet() == 0) {
                         kit.kill(1);
@@ -168,7 +168,7 @@ class ReferenceJournalsTest {
             source.system(),
             source.plugins(),
             target.plugins(),
-            Options.DEFAULT,
+            AnyJournal.TRIAL,
             it -> steps.incrementAndGet());
     source.notebook(first).write("an earlier life");
     source.notebook("Gone|1").write("erased");
@@ -273,15 +273,7 @@ class ReferenceJournalsTest {
     AnyJournal own = newJournal(true);
     Notebook retained = old.notebook("a").write(1, 2, 3).delete(2);
     Function<Set<String>, CompletionStage<Progress>> expecting =
-        names ->
-            JournalMigration.of(
-                    old.system(),
-                    old.plugins(),
-                    own.plugins(),
-                    Options.DEFAULT,
-                    new Expectations(names, true),
-                    it -> {})
-                .catchUp();
+        names -> old.migrationTo(own, Options.of(names)).catchUp();
 
     assertSays(failureOf(expecting.apply(Set.of("totals"))), "[totals] may skip events");
     assertSays(failureOf(expecting.apply(Set.of())), "[a]", "no snapshot");
@@ -297,7 +289,9 @@ class ReferenceJournalsTest {
         "jdbc",
         "alter table event_journal rename to hidden; create view event_journal as select * from hidden");
     try {
-      JournalMigration migration = old.migrationTo(newJournal(true));
+      AnyJournal own = newJournal(true);
+      assertSays(failureOf(old.migrationTo(own, Options.of(Set.of())).catchUp()), "cannot close");
+      JournalMigration migration = old.migrationTo(own);
       result(migration.catchUp());
       postgres.sql("jdbc", "update hidden set event_payload = 'x' where event_payload = 'a'");
 
@@ -315,7 +309,7 @@ class ReferenceJournalsTest {
     result(old.migrationTo(own).catchUp());
     old.notebook("b").write(1);
 
-    var some = new Options(Optional.of(Set.of("a")), Set.of(), false, Set.of());
+    var some = new Options(Optional.of(Set.of("a")), Set.of(), Set.of(), Set.of(), Set.of());
     result(
         JournalMigration.of(old.system(), old.plugins(), own.plugins(), some, it -> {}).finish());
 
@@ -408,7 +402,8 @@ class ReferenceJournalsTest {
                       old.system(),
                       old.plugins(),
                       own.plugins(),
-                      new Options(Optional.empty(), Set.of(), true, names),
+                      new Options(
+                          Optional.empty(), Set.of(), Set.of(), names, Set.of(Risk.values())),
                       it -> {})
                   .finish();
 
@@ -422,5 +417,26 @@ class ReferenceJournalsTest {
     } finally {
       postgres.sql("jdbc", "drop table akka_projection_offset_store");
     }
+  }
+
+  @ParameterizedTest
+  @MethodSource("references")
+  void the_journal_that_was_left_refuses_a_forgotten_node(String name) {
+    AnyJournal old = emptied(name);
+    AnyJournal own = newJournal(true);
+    Notebook forgotten = old.notebook("a").write(1);
+
+    result(old.migrationTo(own, Options.of(Set.of())).finish());
+    failureOf(forgotten.writeAsync("lost"));
+    // R2DBC has one text for each violated constraint.
+    assertSays(
+        failureOf(old.states().upsertObject("b", 1, "lost", "")),
+        name.equals("jdbc") ? "closed_by_tidemark" : "Insert failed");
+    forgotten = own.notebook("a").write(2);
+
+    result(own.migrationTo(old, Options.of(Set.of())).finish());
+    assertSays(failureOf(forgotten.writeAsync("lost")), "moved to another");
+    old.notebook("a").write(3);
+    assertEquals(List.of(1, 2, 3), old.notebook("a").recovered());
   }
 }

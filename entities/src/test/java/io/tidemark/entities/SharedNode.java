@@ -38,6 +38,9 @@ final class SharedNode implements BeforeAllCallback {
       akka.projection.restart-backoff { min-backoff = 10 ms, max-backoff = 100 ms }
       old = ${tidemark.entities} { partitions = 1 }
       brief = ${old}
+      left = ${old}
+      entered = ${old}
+      leaving = ${old}
       inmem = ${akka.persistence.journal.inmem} { class = "io.tidemark.entities.MigrationTest$OldJournal" }
       tidemark.entities.journal {
         event-adapters.twice = "io.tidemark.entities.Notebook$Twice"

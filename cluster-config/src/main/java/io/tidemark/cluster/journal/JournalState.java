@@ -42,7 +42,7 @@ public final class JournalState implements ReplicatedState {
   /**
    * The keys of holds begin with it. Their records have a link, whose number is the held offset.
    */
-  private static final String HOLDS = "holds/";
+  public static final String HOLDS = "holds/";
 
   /** No reader needs an old revision, so these streams do not wait for the minimum lag (J18). */
   private static final String STATES = StreamId.Kind.STATE.prefix();
@@ -204,10 +204,11 @@ public final class JournalState implements ReplicatedState {
       return failure;
     }
     if (append.since() != MigrationStreams.SINCE
-        && holds.containsKey(HOLDS + MigrationStreams.HOLD)) {
+        && (holds.containsKey(HOLDS + MigrationStreams.HOLD)
+            || inFlight.containsKey(HOLDS + MigrationStreams.HOLD))) {
       return Result.failure(
           ErrorCode.INVALID_REQUEST,
-          "a migration into this journal has not finished, so nothing was written. Stop the application, and run the migration until it prints Done");
+          "a migration into this journal has not finished, or its entities have moved to another one. Nothing was written. To use this journal, stop the application, and run the migration into it until it prints Done");
     }
     if (!purges.isEmpty() && isFromBeforePurge(append, StreamId.parse(key))) {
       return Result.failure(

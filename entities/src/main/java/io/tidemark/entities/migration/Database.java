@@ -77,15 +77,15 @@ final class Database {
 
   /** PostgreSQL's column xmin has the transaction that last wrote a row. A view lacks it. */
   boolean hasRowVersions(String table) {
+    return isInCatalog("pg_attribute where attrelid = to_regclass(?) and attname = 'xmin'", table);
+  }
+
+  /** Returns whether PostgreSQL's catalog has such a row; false in other databases. */
+  boolean isInCatalog(String rows, Object... parameters) {
     Connection connection = borrow();
     return last(connection, () -> connection.getMetaData().getDatabaseProductName())
             .equals("PostgreSQL")
-        && select(
-                "select 1 from pg_attribute where attrelid = to_regclass(?) and attname = 'xmin'",
-                row -> true,
-                table)
-            .first()
-            .isPresent();
+        && select("select 1 from " + rows, row -> true, parameters).first().isPresent();
   }
 
   <T> Cursor<T> select(String sql, RowReader<T> reader, Object... parameters) {

@@ -9,15 +9,24 @@ import java.util.stream.Stream;
  *
  * @param projections the names of those that will continue after the migrated events
  * @param needsSnapshots whether a snapshot must cover the deleted events of each entity
+ * @param closesSource whether the source must refuse writes afterwards
  */
-public record Expectations(Set<String> projections, boolean needsSnapshots) {
-  public static final Expectations NONE = new Expectations(Set.of(), false);
+public record Expectations(Set<String> projections, boolean needsSnapshots, boolean closesSource) {
+  void requireClosable(StoredJournal source) {
+    if (closesSource
+        && source instanceof SqlJournal it
+        && !it.tablesToClose().allMatch(Table::canClose)) {
+      throw Refusals.ofSettings(
+          "The migration cannot close %s, so an old node's later writes would be lost. That needs PostgreSQL, and the owner of the tables. Or take the old nodes' access away yourself, and add --leave-source-open",
+          source.name());
+    }
+  }
 
   void requireOffsets(Set<String> found) {
     List<String> missing = projections.stream().filter(it -> !found.contains(it)).sorted().toList();
     if (!missing.isEmpty()) {
       throw Refusals.ofSettings(
-          "The projections %s may skip events: the source has offsets only for %s. Check their old names, and the settings of their offset store. Otherwise rebuild them with JournalQueries.IDENTIFIER, and leave them out of --projections",
+          "The projections %s may skip events: the source has offsets only for %s. Check their old names, and the settings of their offset store. Otherwise rebuild them, or check yourself that they are at their end. Then leave them out of --projections",
           missing, found);
     }
   }

@@ -50,6 +50,7 @@ public final class Migration {
       Version version, long events, boolean hasSnapshot, boolean hasState, boolean lacksSnapshot) {}
 
   private final Plan plan;
+  private final ReaderOffsets.Format offsets;
   private final Consumer<Counts> listener;
   private final StoredJournal source;
   private final StoredJournal target;
@@ -68,13 +69,18 @@ public final class Migration {
   private final AtomicLong copied = new AtomicLong();
   private Counts counts = new Counts(0, 0, 0, 0, 0, 0);
 
-  public Migration(ActorSystem<?> system, Plan plan, Consumer<Counts> listener) {
-
+  public Migration(
+      ActorSystem<?> system, Plan plan, ReaderOffsets.Format offsets, Consumer<Counts> listener) {
+    this.offsets = offsets;
     this.plan = plan;
     this.listener = listener;
     source = plan.openSource(system);
     try {
       // Now, and not only when the application has stopped.
+      plan.expected().requireClosable(source);
+      if (source instanceof TidemarkJournal && !plan.expected().projections().isEmpty()) {
+        source.versions();
+      }
       plan.expected().requireOffsets(projections().keySet());
       target = plan.openTarget(system, source);
     } finally {
@@ -153,15 +159,17 @@ public final class Migration {
       plan.expected().requireOffsets(found.keySet());
       found.forEach((name, isAtEnd) -> (isAtEnd ? projections : behind).add(name));
       watch.requireUnchanged();
-      if (!versions().equals(before) || !equal.keySet().equals(known)) {
-        throw tooEarly(
-            "The source has changed during the check. Stop the application on all nodes");
-      }
+      requireUnchanged(before);
       behind.removeAll(plan.ignoredProjections());
       if (!behind.isEmpty()) {
         throw tooEarly(
             "The projections %s have not handled all their events. Let the old application run without requests until they have. For one that you will rebuild or drop, add --ignore-projection=NAME"
                 .formatted(behind));
+      }
+      if (plan.expected().closesSource()) {
+        // Only now, so that a call that comes too early does not stop the application.
+        source.setClosed(true);
+        requireUnchanged(before);
       }
       if (plan.ids().isEmpty()) {
         target.setClosed(false);
@@ -172,7 +180,16 @@ public final class Migration {
     }
   }
 
+  private void requireUnchanged(Map<String, Version> before) {
+    if (!versions().equals(before) || !equal.keySet().equals(known)) {
+      throw tooEarly("The source has changed during the check. Stop the application on all nodes");
+    }
+  }
+
   private Map<String, Boolean> projections() {
+    if (source instanceof TidemarkJournal own) {
+      return own.projections(offsets, id -> plan.ids().map(it -> it.contains(id)).orElse(true));
+    }
     return source instanceof SqlJournal tables ? tables.projections() : Map.of();
   }
 
@@ -196,7 +213,10 @@ public final class Migration {
   }
 
   private void round(Map<String, Version> versions, boolean isLast) {
-    if (mayRemove && plan.ids().isEmpty()) {
+    if (target instanceof SqlJournal) {
+      // A database that an earlier migration has closed would refuse the copy, too.
+      target.setClosed(false);
+    } else if (mayRemove && plan.ids().isEmpty()) {
       target.setClosed(true);
     }
     known.addAll(versions.keySet());

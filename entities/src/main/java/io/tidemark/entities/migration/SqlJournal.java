@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /**
  * What the tables of the JDBC and the R2DBC plugin have in common. Akka's API cannot list all their
@@ -132,6 +133,16 @@ abstract class SqlJournal implements StoredJournal {
                 .formatted(eventStamp()),
             id,
             to);
+  }
+
+  /** Those in which a late write would be lost. A snapshot only repeats events. */
+  Stream<Table> tablesToClose() {
+    return Stream.concat(Stream.of(journal()), stateTables().stream()).filter(Table::exists);
+  }
+
+  @Override
+  public void setClosed(boolean isClosed) {
+    tablesToClose().forEach(it -> it.setClosed(isClosed));
   }
 
   @Override

@@ -17,6 +17,9 @@ record Table(
     Map<String, String> columns,
     boolean exists,
     boolean showsEdits) {
+  /** No new row meets this constraint. A writer's error has its name. */
+  private static final String CLOSED = "closed_by_tidemark_migration";
+
   private static final Pattern KEY = Pattern.compile("\\{(\\w+)}");
 
   static Table find(Database database, String name, Map<String, String> columns) {
@@ -67,6 +70,26 @@ record Table(
   void remove(String id) {
     if (exists) {
       database.update(removal(id));
+    }
+  }
+
+  boolean canClose() {
+    return database.isInCatalog(
+        "pg_class where oid = to_regclass(?) and relkind in ('r', 'p') and pg_has_role(relowner, 'usage')",
+        name);
+  }
+
+  /** A closed table refuses inserts and updates. The change waits for open transactions. */
+  void setClosed(boolean isClosed) {
+    if (isClosed
+        != database.isInCatalog(
+            "pg_constraint where conrelid = to_regclass(?) and conname = ?", name, CLOSED)) {
+      database.update(
+          Database.Update.of("set local lock_timeout = '60s'"),
+          update(
+              isClosed
+                  ? "alter table {table} add constraint " + CLOSED + " check (false) not valid"
+                  : "alter table {table} drop constraint " + CLOSED));
     }
   }
 }

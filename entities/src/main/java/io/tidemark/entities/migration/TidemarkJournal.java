@@ -32,12 +32,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /** The replicated journal. Only one thread calls {@link #versions} and {@link #inOrder}. */
 final class TidemarkJournal implements StoredJournal {
   /** The offsets of projections are durable states, and mean nothing in another journal. */
-  private static final String OWN_STATES = "tidemark-projection|";
+  private static final String OWN_STATES = ReaderOffsets.PROJECTION;
 
   private static final int PAGE_BYTES = 32 << 10;
   private static final int MAX_COMMANDS = 250;
@@ -54,6 +55,7 @@ final class TidemarkJournal implements StoredJournal {
   private final long[] ends;
   private final Map<String, Long> purgedAt = new ConcurrentHashMap<>();
   private final Set<String> foreign = ConcurrentHashMap.newKeySet();
+  private ReaderOffsets readers = new ReaderOffsets();
   private boolean hasCopies;
 
   TidemarkJournal(Stores stores, String sourceName) {
@@ -100,6 +102,7 @@ final class TidemarkJournal implements StoredJournal {
   public Map<String, Version> versions() {
     Map<String, Version> all = new HashMap<>();
     foreign.clear();
+    readers = new ReaderOffsets();
     for (int partition = 0; partition < ends.length; partition++) {
       PartitionReader reader = readerOf(partition);
       ends[partition] = await(it -> reader.latest());
@@ -108,7 +111,14 @@ final class TidemarkJournal implements StoredJournal {
     return all;
   }
 
+  /** Whether each outbox and projection was at its end in the last {@link #versions}, by name. */
+  Map<String, Boolean> projections(ReaderOffsets.Format format, Predicate<String> isCopied) {
+    return readers.areAtEnd(
+        format, isCopied, group -> await(it -> it.client().admin().describeGroup(group)));
+  }
+
   private void note(ConsumerRecord<ByteBuffer, ByteBuffer> record, Map<String, Version> all) {
+    readers.note(record);
     StreamId stream = StreamId.parse(record.key());
     if (stream == null || stream.persistenceId().startsWith(OWN_STATES)) {
       return;
