@@ -3,6 +3,7 @@ package io.tidemark.machine.reflect;
 import java.lang.reflect.Array;
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.time.ZonedDateTime;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Deque;
@@ -88,6 +89,11 @@ public final class Fingerprint {
     return mix(time.getEpochSecond()) + time.getNano();
   }
 
+  /** Its offset and local time change when an update of the JDK has new rules for its zone. */
+  private static int zoned(ZonedDateTime time) {
+    return instant(time.toInstant()) + time.getZone().getId().hashCode();
+  }
+
   /** Most values are texts and whole numbers, and finding a shape costs more than their hash. */
   private int hashOf(Object value) {
     if (value instanceof String text) {
@@ -109,6 +115,7 @@ public final class Fingerprint {
       case BOOLEAN -> (Boolean) value ? 1 : 0;
       case ENUM -> ((Enum<?>) value).name().hashCode();
       case INSTANT -> instant((Instant) value);
+      case ZONED -> zoned((ZonedDateTime) value);
       case DATE -> date(value);
       case OPTIONAL -> visit(((Optional<?>) value).orElse(null));
       case REFERENCE -> visit(((AtomicReference<?>) value).get());

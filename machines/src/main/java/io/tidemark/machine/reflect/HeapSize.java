@@ -74,7 +74,7 @@ public final class HeapSize {
       case HIDDEN -> skipped();
       case BOOLEAN, ENUM -> 0;
       case NUMBER, INSTANT, DATE -> FIELD_BYTES;
-      case TEXT -> NODE_BYTES + (value instanceof CharSequence it ? text(it) : 0);
+      case TEXT, ZONED -> NODE_BYTES + (value instanceof CharSequence it ? text(it) : 0);
       case OPTIONAL -> visit(((Optional<?>) value).orElse(null));
       case REFERENCE -> visit(((AtomicReference<?>) value).get());
       case BUFFER -> ((ByteBuffer) value).capacity();

@@ -7,6 +7,7 @@ import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.time.ZonedDateTime;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Date;
@@ -29,6 +30,7 @@ record Shape(Kind kind, List<Part> parts) {
     BOOLEAN(Boolean.class),
     ENUM(Enum.class),
     INSTANT(Instant.class),
+    ZONED(ZonedDateTime.class),
     DATE(Date.class),
     OPTIONAL(Optional.class),
     REFERENCE(AtomicReference.class),

@@ -5,12 +5,19 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.zone.ZoneRules;
+import java.time.zone.ZoneRulesProvider;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -142,5 +149,39 @@ class FingerprintTest {
         of(new Docket(List.of(new Denied(1), new Approved(2)))),
         of(new Docket(List.of(new Denied(1), new Denied(2)))));
     assertEquals(of(new Before.Last(new Approved(1))), of(new Renamed.Last(new Denied(1))));
+  }
+
+  private static final class ReformedZone extends ZoneRulesProvider {
+    private int hours;
+
+    @Override
+    protected Set<String> provideZoneIds() {
+      return Set.of("Test/Reformed");
+    }
+
+    @Override
+    protected ZoneRules provideRules(String id, boolean forCaching) {
+      return ZoneOffset.ofHours(hours).getRules();
+    }
+
+    @Override
+    protected NavigableMap<String, ZoneRules> provideVersions(String id) {
+      return Collections.emptyNavigableMap();
+    }
+  }
+
+  @Test
+  void new_rules_of_a_zone_do_not_count() {
+    ReformedZone zone = new ReformedZone();
+    ZoneRulesProvider.registerProvider(zone);
+    ZonedDateTime stored = Instant.EPOCH.atZone(ZoneId.of("Test/Reformed"));
+
+    zone.hours++;
+    ZonedDateTime read = ZonedDateTime.parse(stored.toString());
+
+    assertNotEquals(stored, read);
+    assertEquals(of(stored), of(read));
+    assertNotEquals(of(stored), of(stored.plusHours(1)));
+    assertNotEquals(of(stored), of(stored.withFixedOffsetZone()));
   }
 }
