@@ -52,6 +52,7 @@ final class Machine<S> {
   private String fault;
 
   private boolean hasDiverged;
+  private boolean hasThrown;
   private Pending<S> pending;
   private long weight;
   private long weighedAt;
@@ -93,12 +94,23 @@ final class Machine<S> {
     return hasDiverged;
   }
 
+  /** Whether the fault is an exception, which may pass: the heap was full for a moment. */
+  boolean hasThrown() {
+    return hasThrown;
+  }
+
   /** Takes the state that this replica has computed as the leader. */
   void set(MachineState<S> committed) {
     tip = committed;
     fault = null;
     hasDiverged = false;
+    hasThrown = false;
     pending = null;
+  }
+
+  private void fail(String what, CallFailure cause) {
+    hasThrown = !cause.thrown.isEmpty();
+    fail(what + ": " + cause.getMessage());
   }
 
   void fail(String reason) {
@@ -138,7 +150,7 @@ final class Machine<S> {
       set(empty.before(tip.id(), offset));
     } catch (CallFailure e) {
       set(empty.of(tip.id()));
-      fail("the state before its first event cannot be read: " + e.getMessage());
+      fail("the state before its first event cannot be read", e);
     }
   }
 
@@ -150,7 +162,7 @@ final class Machine<S> {
       tip =
           CallFailure.guarded(() -> tip.afterEvent(offset, event, logic.apply(tip.state(), event)));
     } catch (CallFailure e) {
-      fail("its event %s at offset %d failed: %s".formatted(event.type(), offset, e.getMessage()));
+      fail("its event %s at offset %d failed".formatted(event.type(), offset), e);
       return;
     }
     if (check.version() != logic.settings().version()) {
@@ -203,7 +215,7 @@ final class Machine<S> {
     } catch (CallFailure e) {
       fault = null;
       hasDiverged = false;
-      fail("its snapshot at offset %d cannot be read: %s".formatted(offset, e.getMessage()));
+      fail("its snapshot at offset %d cannot be read".formatted(offset), e);
     }
     return null;
   }

@@ -85,7 +85,7 @@ final class MachineProblems {
         (id, fault) -> {
           if (!reported.contains(id)) {
             host.warn(
-                "machine '%s' is unavailable here until its next snapshot, or a restart with other code: %s"
+                "machine '%s' is unavailable here until a replay succeeds, its next snapshot, or a restart with other code: %s"
                     .formatted(id, fault));
           }
         });

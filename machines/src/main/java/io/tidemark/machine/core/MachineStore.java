@@ -297,6 +297,14 @@ final class MachineStore<S> implements MachineLoads.Receiver {
     trim();
   }
 
+  /** Its next use then computes it again. */
+  void evictIfThrown(String id) {
+    Machine<S> machine = heap.get(id);
+    if (machine != null && machine.hasThrown()) {
+      evict(id);
+    }
+  }
+
   private void trim() {
     for (String id = heap.excess(); id != null; id = heap.excess()) {
       evict(id);

@@ -75,6 +75,11 @@ final class MachineWriter<S> {
     if (mayReplaceEvents(ahead.get(empty.id()))) {
       saves.remove(empty.id());
       append(empty, null, List.of());
+    } else {
+      problems.note(
+          empty.id(),
+          "it is empty, but stays on the disks: version %d has written some of its events. Delete it again with that version, or a higher one"
+              .formatted(ahead.get(empty.id()).otherVersion()));
     }
   }
 

@@ -1,9 +1,11 @@
 package io.tidemark.machine.core;
 
+import io.tidemark.retry.Backoff;
 import io.tidemark.standby.StateHost;
 import io.tidemark.stream.FieldReader;
 import io.tidemark.stream.FieldWriter;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -32,6 +34,9 @@ final class Succession {
   /** Writes a snapshot of a machine. Null unless it leads. */
   private Consumer<String> repair;
 
+  private final Backoff replays = new Backoff(ROUND_NANOS, 300 * ROUND_NANOS);
+  private long replayAt;
+  private int faultsAtReplay;
   private long roundAt;
   private long waitUntil = NEVER;
 
@@ -118,13 +123,28 @@ final class Succession {
     if (isRolledBack()) {
       polls.about(new Need.Version(host.version()));
     }
-    for (String id : problems.nextFaults(FAULTS_PER_ROUND)) {
+    List<String> faults = problems.nextFaults(FAULTS_PER_ROUND);
+    replayIfDue(faults);
+    for (String id : faults) {
       // A machine may have got a readable snapshot since it left the heap.
       if (store.find(id) == null) {
         store.load(id, () -> askAbout(id));
       } else {
         askAbout(id);
       }
+    }
+  }
+
+  /** Replays become rare unless they heal machines. */
+  private void replayIfDue(List<String> faults) {
+    if (problems.unavailable() < faultsAtReplay) {
+      replays.reset();
+      replayAt = 0;
+    }
+    if (!faults.isEmpty() && host.now() >= replayAt) {
+      replayAt = host.now() + replays.next();
+      faultsAtReplay = problems.unavailable();
+      faults.forEach(store::evictIfThrown);
     }
   }
 
