@@ -13,11 +13,12 @@ import io.tidemark.machine.MachineException;
 import io.tidemark.machine.MachineRef;
 import io.tidemark.recipes.LockClaim.Phase;
 import io.tidemark.recipes.LockMachine.Acquire;
+import io.tidemark.retry.Backoff;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** Runs a {@link LockClaim}, and shows its phase in a {@link FencedLock}. */
@@ -44,8 +45,8 @@ final class ClaimActor {
       FencedLock lock,
       LockWaiters waiters) {}
 
-  private static final int RELEASE_RETRIES = 100;
-  private static final long RELEASE_PAUSE_MS = 100;
+  private static final long FIRST_PAUSE_MS = 100;
+  private static final long LAST_PAUSE_MS = 5_000;
 
   private final ActorContext<Message> context;
   private final TimerScheduler<Message> timers;
@@ -84,6 +85,12 @@ final class ClaimActor {
 
   private void answered(long token) {
     claim.answered(token, lock.now());
+    if (claim.isTooSlow()) {
+      rejection =
+          new TimeoutException(
+              "%s was granted too late for its time to live of %d ms; choose a longer one"
+                  .formatted(lock, setup.acquire().timeToLiveMs()));
+    }
     if (claim.phase() == Phase.WAITING) {
       ActorRef<Message> self = context.getSelf();
       // If the watch fails, the next renewal finds the grant.
@@ -100,14 +107,17 @@ final class ClaimActor {
   }
 
   private void failed(Throwable failure) {
-    Throwable cause =
-        failure instanceof CompletionException && failure.getCause() != null
-            ? failure.getCause()
-            : failure;
-    boolean passes =
-        cause instanceof MachineException it && (it.isOutcomeUnknown() || it.error().isRetriable());
-    claim.failed(passes, lock.now());
+    Throwable cause = Failures.cause(failure);
+    if (cause instanceof MachineException it && it.isOutcomeUnknown()) {
+      claim.outcomeUnknown();
+    }
+    claim.failed(passes(cause), lock.now());
     rejection = claim.phase() == Phase.ENDED ? cause : null;
+  }
+
+  private static boolean passes(Throwable cause) {
+    return cause instanceof MachineException it
+        && (it.isOutcomeUnknown() || it.error().isRetriable());
   }
 
   private Behavior<Message> after(Runnable input) {
@@ -157,12 +167,16 @@ final class ClaimActor {
       lock.granted.complete(token);
     }
     lock.ended.complete(Done.done());
-    release(setup.acquire().waits() || token != LockMachine.NO_TOKEN ? RELEASE_RETRIES : 0);
+    long expiresAt = lock.now() + TimeUnit.MILLISECONDS.toNanos(setup.acquire().timeToLiveMs());
+    release(claim.mayBeQueued() ? expiresAt : 0, new Backoff(FIRST_PAUSE_MS, LAST_PAUSE_MS));
     return Behaviors.same();
   }
 
-  /** A refused release is repeated, or the lock would be idle for the claim's time to live. */
-  private void release(int retries) {
+  /**
+   * A failed release is repeated, or the lock would be idle for the claim's time to live. The
+   * caller waits only through a short overload.
+   */
+  private void release(long retryUntil, Backoff pauses) {
     setup
         .machine()
         .ask(new LockMachine.Release(setup.acquire().claim()))
@@ -170,15 +184,21 @@ final class ClaimActor {
             (wasQueued, failure) -> {
               if (failure == null) {
                 lock.released.complete(Done.done());
-              } else if (retries > 0
-                  && Failures.cause(failure) instanceof MachineException it
-                  && it.error() == ErrorCode.OVERLOADED) {
-                CompletableFuture.delayedExecutor(
-                        RELEASE_PAUSE_MS, TimeUnit.MILLISECONDS, Runnable::run)
-                    .execute(() -> release(retries - 1));
               } else {
-                lock.released.completeExceptionally(failure);
+                releaseFailed(Failures.cause(failure), retryUntil, pauses);
               }
             });
+  }
+
+  private void releaseFailed(Throwable cause, long retryUntil, Backoff pauses) {
+    boolean retries = passes(cause) && lock.now() < retryUntil;
+    boolean isOverload = cause instanceof MachineException it && it.error() == ErrorCode.OVERLOADED;
+    if (!retries || !isOverload || pauses.last() == LAST_PAUSE_MS) {
+      lock.released.completeExceptionally(cause);
+    }
+    if (retries) {
+      CompletableFuture.delayedExecutor(pauses.next(), TimeUnit.MILLISECONDS, Runnable::run)
+          .execute(() -> release(retryUntil, pauses));
+    }
   }
 }

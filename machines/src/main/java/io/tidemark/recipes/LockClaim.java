@@ -26,6 +26,9 @@ class LockClaim {
   /** The holder stops earlier than the lock's timer fires, by this fraction of the time. */
   private static final int MARGIN = 10;
 
+  /** For a claim that does not wait. An outage explains one late grant. */
+  private static final int MAX_LATE_GRANTS = 2;
+
   enum Phase {
     WAITING,
     HELD,
@@ -38,6 +41,10 @@ class LockClaim {
   private long token = NO_TOKEN;
   private long heldUntil;
   private long dueAt;
+  private int lateGrants;
+
+  /** Whether a command that has ended may have put this claim into the queue. */
+  private boolean hasJoined;
 
   /** When the outstanding command was sent. There is at most one. */
   private long sentAt = NEVER;
@@ -64,6 +71,7 @@ class LockClaim {
     long timeToLive = first.timeToLiveMs() * 1_000_000;
     long until = start(sentAt, now) + timeToLive - timeToLive / MARGIN;
     sentAt = NEVER;
+    hasJoined |= first.waits() || replied != NO_TOKEN;
     expire(now);
     if (phase == Phase.ENDED) {
       return;
@@ -73,9 +81,29 @@ class LockClaim {
       token = replied;
       heldUntil = until;
       dueAt = Math.min(dueAt, now + MAX_RENEW_NANOS);
-    } else if (phase == Phase.HELD || !first.waits()) {
+    } else if (phase == Phase.HELD) {
       end();
+    } else if (!first.waits()) {
+      lateGrants += replied == NO_TOKEN ? 0 : 1;
+      if (replied == NO_TOKEN || isTooSlow()) {
+        end();
+      }
     }
+  }
+
+  /** Whether the lock was free, but each grant had expired when it arrived. */
+  boolean isTooSlow() {
+    return lateGrants == MAX_LATE_GRANTS;
+  }
+
+  /** Whether the lock's queue may have this claim, so that only a release frees it in time. */
+  boolean mayBeQueued() {
+    return hasJoined || sentAt != NEVER;
+  }
+
+  /** The command that has failed may have run. */
+  void outcomeUnknown() {
+    hasJoined = true;
   }
 
   /** The time counts from the sending, because the machine may have run the command immediately. */
