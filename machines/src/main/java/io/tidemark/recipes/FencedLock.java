@@ -29,6 +29,9 @@ public final class FencedLock {
   volatile long heldUntil;
   volatile long token;
 
+  /** A job must record its run before another node gets the lock, or that node repeats it. */
+  volatile boolean isOfRun;
+
   /** A wait for the grant has timed out, and the caller has not used the claim since. */
   final AtomicBoolean isAbandoned = new AtomicBoolean();
 
@@ -79,11 +82,16 @@ public final class FencedLock {
 
   /**
    * Releases the lock, or the place in its queue. {@link #isHeld} is false immediately. You can
-   * call it again, and after the claim has ended.
+   * call it again, and after the claim has ended. It has no effect on the lock of a job's run.
    *
-   * @return completes when others can get the lock. If it fails, the claim expires by itself
+   * @return completes when others can get the lock. If it fails, the release is retried until the
+   *     claim expires
    */
   public CompletionStage<Done> release() {
+    return isOfRun ? CompletableFuture.completedFuture(Done.done()) : end();
+  }
+
+  CompletionStage<Done> end() {
     releaseWanted.complete(Done.done());
     return pool.deliver(released.copy());
   }

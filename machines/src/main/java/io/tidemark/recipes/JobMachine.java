@@ -18,6 +18,9 @@ final class JobMachine {
   private static final Duration FIRST_RETRY = Duration.ofSeconds(1);
   private static final Duration LAST_RETRY = Duration.ofMinutes(1);
 
+  /** Each node checks the plan so often, because the time or the schedule may change. */
+  static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
+
   /**
    * @param since all earlier runs are done; the schedule has computed {@code due} from it
    * @param attemptAt later than {@code due} after a failure
@@ -30,8 +33,19 @@ final class JobMachine {
         new Plan(Instant.EPOCH, Instant.EPOCH, Instant.EPOCH, Duration.ZERO, Instant.EPOCH);
 
     static Plan after(Instant since, Schedule schedule, Instant start) {
-      Instant due = schedule.nextAfter(since);
+      Instant due = next(schedule, since);
       return new Plan(since, due, due, Duration.ZERO, start);
+    }
+
+    /** An earlier time would repeat the job without a pause. */
+    private static Instant next(Schedule schedule, Instant time) {
+      Instant due = schedule.nextAfter(time);
+      if (due == null || !due.isAfter(time)) {
+        throw new IllegalStateException(
+            "nextAfter(%s) returned %s; return a later time, or Instant.MAX for no further run"
+                .formatted(time, due));
+      }
+      return due;
     }
 
     boolean hasFailed() {
@@ -58,7 +72,20 @@ final class JobMachine {
       boolean isNewer = start.isAfter(plannerStart) || start.equals(now);
       boolean isChanged = isNewer && due.isAfter(now) && !due.equals(schedule.nextAfter(since));
       boolean isAhead = since.isAfter(now.plus(LAST_RETRY));
-      return equals(NONE) || isChanged || isAhead ? after(now, schedule, start) : this;
+      return equals(NONE) || isChanged || isAhead || holdsUp(schedule, now)
+          ? after(now, schedule, start)
+          : this;
+    }
+
+    /**
+     * The node that made this plan may be gone for good, as a canary is. So an older schedule takes
+     * over when it has missed a run, and would miss the next one. If that node lives, it has the
+     * time to plan again.
+     */
+    private boolean holdsUp(Schedule schedule, Instant now) {
+      return due.isAfter(now.plus(LONGEST_WAIT.multipliedBy(2)))
+          && next(schedule, since).isBefore(now)
+          && next(schedule, now).isBefore(due);
     }
   }
 

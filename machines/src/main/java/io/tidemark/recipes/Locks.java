@@ -17,11 +17,13 @@ import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.Machines;
 import io.tidemark.supervision.OnFailure;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Named locks for the whole cluster, with fencing tokens. Waiters get a lock in the order of their
@@ -51,6 +53,9 @@ public final class Locks implements Extension {
 
   /** Of elections, jobs and leases. They stop their work first, and Akka stops singletons late. */
   final OpenClaims owners;
+
+  /** The started jobs, by name. */
+  final Map<String, Object> jobs = new ConcurrentHashMap<>();
 
   /** Completes when no rehearsal of a restore holds the elections of this node. */
   final CompletionStage<Done> released;
@@ -104,7 +109,8 @@ public final class Locks implements Extension {
 
   /**
    * Like {@link #acquire}, but returns nothing if another claim has the lock. The claim ends if you
-   * stop waiting, as with {@link FencedLock#granted}.
+   * stop waiting, as with {@link FencedLock#granted}. It fails if answers take longer than the time
+   * to live.
    */
   public CompletionStage<Optional<FencedLock>> tryAcquire(String name, Duration timeToLive) {
     FencedLock lock = claim(name, timeToLive, timeToLive.dividedBy(RENEWALS), false, callers);

@@ -33,7 +33,7 @@ final class OpenClaims {
     isClosed = true;
     return CompletableFuture.allOf(
             open.stream()
-                .map(lock -> lock.release().toCompletableFuture())
+                .map(lock -> lock.end().toCompletableFuture())
                 .toArray(CompletableFuture<?>[]::new))
         .orTimeout(WAIT_SECONDS, TimeUnit.SECONDS)
         .handle((all, failure) -> Done.done());

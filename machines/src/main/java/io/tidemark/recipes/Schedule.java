@@ -9,7 +9,7 @@ import java.time.ZoneId;
 /** The times at which a job is due. It must be the same on each node. */
 @FunctionalInterface
 public interface Schedule {
-  /** Returns the first due time that is later than this time. */
+  /** Returns the first due time that is later than this time; {@link Instant#MAX} for none. */
   Instant nextAfter(Instant time);
 
   /**

@@ -1,5 +1,6 @@
 package io.tidemark.recipes;
 
+import static io.tidemark.recipes.JobMachine.LONGEST_WAIT;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import akka.Done;
@@ -40,9 +41,6 @@ public final class ScheduledJob {
 
   private static final Duration TIME_TO_LIVE = Duration.ofSeconds(10);
   private static final Duration RETRY = Duration.ofSeconds(1);
-
-  /** The time or the schedule may change while the job waits. */
-  private static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
 
   /**
    * One run of a job.
@@ -89,11 +87,17 @@ public final class ScheduledJob {
    * node that has it.
    *
    * @param job must not block. The run lasts until its stage completes
+   * @throws IllegalArgumentException when a job with this name was started here, and not stopped
    */
   public static ScheduledJob start(
       Locks locks, String name, Schedule schedule, Function<Run, CompletionStage<?>> job) {
     ScheduledJob scheduled = new ScheduledJob(locks, name, schedule, job);
     locks.check(scheduled.lockName(), TIME_TO_LIVE);
+    if (locks.jobs.putIfAbsent(name, scheduled) != null) {
+      throw new IllegalArgumentException(
+          "job '%s' was already started here, and only one of both would run; stop it, or choose another name"
+              .formatted(name));
+    }
     scheduled.atShutdown =
         CoordinatedShutdown.get(locks.system)
             .addCancellableTask(
@@ -107,6 +111,7 @@ public final class ScheduledJob {
    */
   public CompletionStage<Done> stop() {
     stopped = true;
+    locks.jobs.remove(name, this);
     atShutdown.cancel();
     leaveQueue();
     return locks.pool.deliver(round.handle((result, failure) -> Done.done()));
@@ -194,7 +199,7 @@ public final class ScheduledJob {
                     ? runUnlessDiscarded(current, lock)
                     : completedFuture(Duration.ZERO),
             executor)
-        .whenComplete((delay, failure) -> lock.release());
+        .whenComplete((delay, failure) -> lock.end());
   }
 
   private CompletionStage<Duration> runUnlessDiscarded(Seen seen, FencedLock lock) {
@@ -218,6 +223,7 @@ public final class ScheduledJob {
     }
     // Before the run, so that a schedule that throws does not repeat it.
     Plan next = Plan.after(seen.now(), schedule, start);
+    lock.isOfRun = true;
     // A run that hangs must not keep this node from later runs, once it has lost its lock.
     return completedFuture(new Run(plan.due(), lock))
         .thenCompose(it -> job.apply(it).thenApply(result -> Done.done()))
@@ -227,7 +233,11 @@ public final class ScheduledJob {
               if (failure != null) {
                 LOG.error("Job '{}', due at {}, failed; it is retried", name, plan.due(), failure);
               }
-              return lock.isHeld() ? record(plan, next, failure) : completedFuture(RETRY);
+              if (lock.isHeld()) {
+                return record(plan, next, failure);
+              }
+              LOG.warn("Job '{}', due at {}, lost its lock; it is repeated", name, plan.due());
+              return completedFuture(RETRY);
             })
         .thenCompose(Function.identity());
   }

@@ -1,6 +1,7 @@
 package io.tidemark.recipes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.recipes.JobMachine.Plan;
 import java.time.Instant;
@@ -50,5 +51,29 @@ class JobPlanTest {
   @Test
   void a_changed_schedule_also_replaces_a_plan_that_the_old_release_has_made_later() {
     assertEquals(at(6, 1), ranOnDay5.checked(daily(1), at(5, 4), at(5, 2)).due());
+  }
+
+  @Test
+  void a_schedule_without_a_later_time_is_refused() {
+    assertThrows(IllegalStateException.class, () -> Plan.after(at(5, 3), it -> it, at(0, 0)));
+    assertThrows(IllegalStateException.class, () -> Plan.after(at(5, 3), it -> null, at(0, 0)));
+  }
+
+  @Test
+  void the_schedule_of_a_node_that_is_gone_costs_one_run() {
+    Schedule never = it -> Instant.MAX;
+    Plan ofCanary = ranOnDay5.checked(never, at(5, 12), at(5, 12));
+
+    Plan resumed = ofCanary.checked(daily(3), at(6, 4), at(0, 0));
+
+    assertEquals(at(7, 3), resumed.due());
+    assertEquals(Instant.MAX, resumed.checked(never, at(6, 4), at(5, 12)).due());
+  }
+
+  @Test
+  void an_older_schedule_never_postpones_a_run() {
+    Plan changed = ranOnDay5.checked(daily(5), at(5, 12), at(5, 12));
+
+    assertEquals(changed, changed.checked(daily(3), at(6, 4), at(0, 0)));
   }
 }

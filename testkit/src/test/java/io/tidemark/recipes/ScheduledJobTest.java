@@ -4,6 +4,7 @@ import static io.tidemark.recipes.StateMachinesExamplesTest.await;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.Done;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -38,7 +40,7 @@ class ScheduledJobTest {
             run -> {
               if (firstRun.complete(run.due())) {
                 return run.lock()
-                    .release()
+                    .end()
                     .thenCompose(done -> hangs ? new CompletableFuture<>() : completedFuture(done));
               }
               return completedFuture(secondRun.complete(run.due()));
@@ -55,7 +57,7 @@ class ScheduledJobTest {
     Schedule overdue =
         time -> {
           due.complete(Done.done());
-          return Instant.EPOCH;
+          return time.plusNanos(1);
         };
     ScheduledJob job =
         ScheduledJob.start(
@@ -94,5 +96,33 @@ class ScheduledJobTest {
 
     assertTrue(await(nextRun).isAfter(await(firstRun)));
     await(job.stop());
+  }
+
+  @Test
+  void a_run_that_releases_its_lock_is_not_repeated() throws Exception {
+    CompletableFuture<Instant> secondRun = new CompletableFuture<>();
+    ScheduledJob job =
+        ScheduledJob.start(
+            locks,
+            "tidy",
+            Schedule.every(Duration.ofMillis(10)),
+            run -> {
+              (firstRun.isDone() ? secondRun : firstRun).complete(run.due());
+              return run.lock().release();
+            });
+
+    assertTrue(await(secondRun).isAfter(await(firstRun)));
+    await(job.stop());
+  }
+
+  @Test
+  void a_name_is_refused_until_its_job_has_stopped() throws Exception {
+    Supplier<ScheduledJob> start =
+        () -> ScheduledJob.start(locks, "twin", time -> Instant.MAX, run -> completedFuture(run));
+    ScheduledJob first = start.get();
+
+    assertThrows(IllegalArgumentException.class, start::get);
+    await(first.stop());
+    await(start.get().stop());
   }
 }
