@@ -104,7 +104,16 @@ public final class SessionClient {
     if (hasEnded) {
       failQueued();
     } else if (!woken.get() && woken.compareAndSet(false, true)) {
-      actor.tell(new Wake());
+      wake();
+    }
+  }
+
+  /** Until the actor has started, Akka throws on an interrupted thread. It would never wake. */
+  private void wake() {
+    boolean isInterrupted = Thread.interrupted();
+    actor.tell(new Wake());
+    if (isInterrupted) {
+      Thread.currentThread().interrupt();
     }
   }
 
