@@ -98,7 +98,9 @@ final class LoadOptions {
   }
 
   ProducerSettings<ByteBuffer, ByteBuffer> settings(TidemarkClient client) {
-    return ProducerSettings.create(client, Serializer.byteBuffer(), Serializer.byteBuffer())
+    // The load never changes a buffer that it has sent.
+    Serializer<ByteBuffer> shared = (topic, data) -> data;
+    return ProducerSettings.create(client, shared, shared)
         .withAcks(parsedAcks)
         .withBatchSize(batch)
         .withLinger(Duration.ofMillis(linger))

@@ -89,9 +89,10 @@ public final class ProducerSettings<K, V> {
             .formatted(bytes, bufferMemory()));
   }
 
-  /** The same settings for records that are already serialized. */
+  /** The same settings for records that are already serialized. Their bytes are not copied. */
   public ProducerSettings<ByteBuffer, ByteBuffer> forBytes() {
-    return create(client, config, Serializer.byteBuffer(), Serializer.byteBuffer());
+    Serializer<ByteBuffer> shared = (topic, data) -> data.duplicate();
+    return create(client, config, shared, shared);
   }
 
   private ProducerSettings<K, V> with(String name, Object value) {

@@ -8,10 +8,13 @@ import io.tidemark.client.internal.BufferMemory;
 import io.tidemark.client.internal.RecordParts;
 import io.tidemark.client.internal.SendQueue;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.Header;
 import io.tidemark.dispatch.ElasticPool;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.record.RecordReader;
 import io.tidemark.serialization.RecordPart;
+import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -146,8 +149,19 @@ final class RecordSender<K, V> {
         RecordParts.serialize(RecordPart.KEY, settings.keys(), topic, partition, record.key()),
         RecordParts.serialize(
             RecordPart.VALUE, settings.values(), topic, partition, record.value()),
-        record.headers(),
+        record.headers().isEmpty()
+            ? List.of()
+            : record.headers().stream().map(RecordSender::copyOf).toList(),
         callback);
+  }
+
+  /** The topic's actor reads it later, when the caller may have used its buffer again. */
+  private static Header copyOf(Header header) {
+    ByteBuffer value = header.value();
+    return value == null
+        ? header
+        : new Header(
+            header.key(), ByteBuffer.allocate(value.remaining()).put(value.duplicate()).flip());
   }
 
   /** Passes the record to its topic's actor, which will complete it. Returns null then. */

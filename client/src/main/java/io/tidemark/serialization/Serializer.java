@@ -26,13 +26,14 @@ public interface Serializer<T> {
    */
   ByteBuffer serialize(String topic, T data) throws Exception;
 
+  /** Copies the array, so that the caller may fill it again. */
   static Serializer<byte[]> bytes() {
-    return (topic, data) -> ByteBuffer.wrap(data);
+    return (topic, data) -> ByteBuffer.wrap(data.clone());
   }
 
-  /** Uses the bytes between the buffer's position and its limit, without a copy. */
+  /** Copies the bytes between the buffer's position and its limit. */
   static Serializer<ByteBuffer> byteBuffer() {
-    return (topic, data) -> data;
+    return (topic, data) -> ByteBuffer.allocate(data.remaining()).put(data.duplicate()).flip();
   }
 
   /** UTF-8 text. Fails for half of a surrogate pair, which has no valid encoding. */

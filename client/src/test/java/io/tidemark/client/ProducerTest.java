@@ -19,6 +19,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.record.Record;
 import io.tidemark.serialization.SerializationException;
 import io.tidemark.serialization.Serializer;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -115,6 +116,30 @@ class ProducerTest {
     assertEquals(StandardCharsets.UTF_8.encode("customer"), written.key());
     assertEquals("trace", written.headers().get(0).key());
     assertEquals(StandardCharsets.UTF_8.encode("abc"), written.headers().get(0).value());
+  }
+
+  @Test
+  void a_caller_may_fill_its_arrays_again_and_read_its_buffers_after_a_send() throws Exception {
+    var producer =
+        Producer.create(
+            ProducerSettings.create(
+                settings.client(), Serializer.byteBuffer(), Serializer.bytes()));
+    byte[] array = new byte[1];
+    for (; array[0] < 100; array[0]++) {
+      ByteBuffer key = ByteBuffer.wrap(array);
+      producer.send(
+          new ProducerRecord<>("orders", key, array).withHeader("h", ByteBuffer.wrap(array)));
+      key.get();
+    }
+    get(producer.close());
+
+    for (byte i = 0; i < 100; i++) {
+      Record written = broker.written().get(i);
+      ByteBuffer sent = ByteBuffer.wrap(new byte[] {i});
+      assertEquals(
+          List.of(sent, sent, sent),
+          List.of(written.key(), written.value(), written.headers().get(0).value()));
+    }
   }
 
   @Test

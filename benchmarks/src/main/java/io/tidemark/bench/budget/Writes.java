@@ -51,7 +51,9 @@ final class Writes implements Work {
     producer =
         Producer.create(
             ProducerSettings.create(
-                    cluster.client(), Serializer.byteBuffer(), Serializer.byteBuffer())
+                    cluster.client(),
+                    Serializer.byteBuffer(),
+                    (String to, ByteBuffer shared) -> shared)
                 .withBatchSize(256 << 10)
                 .withLinger(Duration.ofSeconds(10)));
   }
