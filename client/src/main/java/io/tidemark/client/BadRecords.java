@@ -1,6 +1,8 @@
 package io.tidemark.client;
 
+import io.tidemark.client.internal.Failures;
 import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
 import io.tidemark.serialization.SerializationException;
 import io.tidemark.serialization.Serializer;
@@ -8,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -22,6 +25,9 @@ final class BadRecords {
 
   /** Limits the rate of log lines, because a topic may have very many such records. */
   private static final long LOG_NANOS = 1_000_000_000;
+
+  /** An exception may quote the whole value. */
+  private static final int MAX_REASON_LENGTH = 1_000;
 
   private final ConsumerSettings<?, ?> settings;
   private @Nullable Producer<ByteBuffer, ByteBuffer> deadLetters;
@@ -38,7 +44,7 @@ final class BadRecords {
 
   /**
    * Completes when the record is written unchanged to the dead-letter topic. Headers contain its
-   * origin.
+   * origin, if there is room for them.
    */
   CompletionStage<RecordMetadata> send(
       ConsumerRecord<ByteBuffer, ByteBuffer> record, SerializationException failure) {
@@ -54,15 +60,34 @@ final class BadRecords {
     headers.add(header("tidemark.topic", record.topic()));
     headers.add(header("tidemark.partition", record.partition()));
     headers.add(header("tidemark.offset", record.offset()));
-    headers.add(header("tidemark.failure", failure.getMessage()));
-    return deadLetters.send(
-        new ProducerRecord<>(
-            settings.deadLetterTopic(),
-            ProducerRecord.ANY_PARTITION,
-            Math.max(0, record.timestamp()),
-            record.key(),
-            record.value(),
-            headers));
+    headers.add(header("tidemark.timestamp", record.timestamp()));
+    headers.add(header("tidemark.failure", reasonOf(failure)));
+    Producer<ByteBuffer, ByteBuffer> producer = deadLetters;
+    return producer
+        .send(letter(record, headers))
+        .exceptionallyCompose(
+            thrown ->
+                Failures.cause(thrown) instanceof ProducerException it
+                        && it.error() == ErrorCode.MESSAGE_TOO_LARGE
+                    ? producer.send(letter(record, record.headers()))
+                    : CompletableFuture.failedFuture(thrown));
+  }
+
+  /** With an old record's timestamp, the retention would delete the letter at once. */
+  private ProducerRecord<ByteBuffer, ByteBuffer> letter(
+      ConsumerRecord<ByteBuffer, ByteBuffer> record, List<Header> headers) {
+    return new ProducerRecord<>(
+        settings.deadLetterTopic(),
+        ProducerRecord.ANY_PARTITION,
+        System.currentTimeMillis(),
+        record.key(),
+        record.value(),
+        headers);
+  }
+
+  private static String reasonOf(SerializationException failure) {
+    String reason = String.valueOf(failure.getMessage());
+    return reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH));
   }
 
   private static Header header(String name, Object value) {
@@ -76,7 +101,7 @@ final class BadRecords {
       return;
     }
     String more = unlogged == 0 ? "" : "; " + unlogged + " similar failures since the last message";
-    LOG.warn("{}: {}{}", action, failure.getMessage(), more);
+    LOG.warn("{}: {}{}", action, reasonOf(failure), more);
     loggedAt = now;
     unlogged = 0;
   }

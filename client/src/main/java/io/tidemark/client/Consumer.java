@@ -97,7 +97,8 @@ public final class Consumer {
 
   /**
    * Emits one source for each partition that this consumer gets. A source completes when its
-   * partition moves to another member. Run every source: otherwise nobody reads its partition.
+   * partition moves to another member. Run every source: otherwise nobody reads its partition. A
+   * second run continues after the last commit.
    */
   public static <K, V>
       Source<Pair<TopicPartition, Source<CommittableMessage<K, V>, NotUsed>>, Control>

@@ -232,6 +232,14 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   }
 
   private Behavior<Command> onCommit(Commit commit) {
+    Map<PartitionId, CommittedOffset> handled = new HashMap<>();
+    commit.offsets().forEach(it -> handled.put(it.partition(), it));
+    for (PartitionFeed feed : chosen.isEmpty() ? reading.values() : chosen) {
+      CommittedOffset next = handled.get(feed.id());
+      if (next != null) {
+        feed.handled(next);
+      }
+    }
     long token = nextToken++;
     commits.put(token, commit.result());
     return perform(member.commit(token, commit.offsets(), now()));
@@ -473,12 +481,11 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
               new ConsumerHandle.Membership(member.membership(), new AtomicBoolean()));
     }
     boolean byHand = setup.subscription() instanceof Subscription.Assignment;
-    boolean commitsAlone = byHand && setup.commits() != Commits.NONE;
     return new PartitionFeed(
         partition,
         topicId,
         start,
-        new PartitionFeed.Shared(handle, setup.memory(), byHand, commitsAlone));
+        new PartitionFeed.Shared(handle, setup.memory(), byHand, setup.commits() != Commits.NONE));
   }
 
   private void offer(PartitionFeed feed) {

@@ -13,6 +13,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.PartitionId;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -46,13 +47,12 @@ final class PartitionFeed {
    * The same for all feeds of a consumer.
    *
    * @param byHand whether its partitions were assigned by hand, and not by a group
-   * @param commitsAlone whether it commits the offsets of such partitions
+   * @param commits whether it commits offsets
    */
-  record Shared(
-      ConsumerHandle consumer, FetchMemory memory, boolean byHand, boolean commitsAlone) {}
+  record Shared(ConsumerHandle consumer, FetchMemory memory, boolean byHand, boolean commits) {}
 
   private final TopicPartition partition;
-  private final Start start;
+  private final boolean commits;
   private final TidemarkClient client;
   private final ConsumerSettings<?, ?> settings;
   private final ConsumerHandle consumer;
@@ -70,6 +70,9 @@ final class PartitionFeed {
   private final FetchMemory memory;
   private final SharedKillSwitch kill;
   private final PartitionOffset.Counts counts = new PartitionOffset.Counts();
+
+  /** Where the next run of {@link #source} begins. */
+  private volatile Start start;
 
   /** The partition with its topic's ID; null until the ID is known. */
   private volatile @Nullable PartitionId id;
@@ -97,7 +100,8 @@ final class PartitionFeed {
     this.fetchMaxBytes = settings.fetchMaxBytes();
     this.memory = shared.memory();
     this.consumer = shared.consumer();
-    this.keepsTopic = shared.commitsAlone() || stored != null;
+    this.commits = shared.commits();
+    this.keepsTopic = (shared.byHand() && commits) || stored != null;
     this.kill = KillSwitches.shared(partition.toString());
   }
 
@@ -107,6 +111,14 @@ final class PartitionFeed {
 
   Start start() {
     return start;
+  }
+
+  /** The application has handled the records before it. Only the consumer's actor calls this. */
+  void handled(CommittedOffset next) {
+    if (!(start instanceof Start.At at)
+        || next.isBeyond(new CommittedOffset(next.partition(), at.offset(), at.lastEpoch()))) {
+      start = new Start.At(next.offset(), next.leaderEpoch());
+    }
   }
 
   <T> Flow<T, T, NotUsed> untilStopped() {
@@ -184,7 +196,8 @@ final class PartitionFeed {
 
   private Source<Fetched, NotUsed> fetches(PartitionReader reader) {
     FetchMemory.Share share = memory.open();
-    return Source.completionStage(begin(reader))
+    expected.set(-1);
+    return Source.completionStage(begin(reader, start))
         .flatMapConcat(
             place ->
                 Source.unfoldAsync(
@@ -203,7 +216,7 @@ final class PartitionFeed {
             });
   }
 
-  private CompletionStage<Place> begin(PartitionReader reader) {
+  private CompletionStage<Place> begin(PartitionReader reader, Start start) {
     if (start instanceof Start.At at) {
       return CompletableFuture.completedFuture(new Place(at.offset(), at.lastEpoch()));
     }
@@ -222,11 +235,22 @@ final class PartitionFeed {
     } else if (start instanceof Start.Latest) {
       offset = reader.latest();
     } else if (start instanceof Start.Uncommitted) {
-      offset = byPolicy(reader, new NoOffsetForPartitionException(partition));
+      offset =
+          byPolicy(reader, new NoOffsetForPartitionException(partition))
+              .thenCompose(this::commitFirst);
     } else {
       throw new IllegalArgumentException("unknown start " + start);
     }
     return offset.thenApply(found -> new Place(found, -1));
+  }
+
+  /** The latest offset moves on. Without a commit, the next member would skip records. */
+  private CompletionStage<Long> commitFirst(long offset) {
+    return commits
+            && assigned != null
+            && settings.offsetReset() == ConsumerSettings.OffsetReset.LATEST
+        ? consumer.commit(List.of(new CommittedOffset(id, offset, -1))).thenApply(done -> offset)
+        : CompletableFuture.completedFuture(offset);
   }
 
   private CompletionStage<Long> byPolicy(PartitionReader reader, RuntimeException otherwise) {

@@ -1,0 +1,120 @@
+package io.tidemark.testkit;
+
+import static io.tidemark.testkit.NumberedRecords.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.stream.javadsl.Keep;
+import akka.stream.javadsl.Sink;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerSettings;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.Subscriptions;
+import io.tidemark.client.TopicPartition;
+import io.tidemark.client.Transactional;
+import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.Serializer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Where a consumer continues after its stream has ended, or after a bad record. */
+class ConsumerFailuresTest {
+  @RegisterExtension static final TidemarkTestKit KIT = TidemarkTestKit.singleNode();
+
+  private static final long LONG_AGO = 17;
+
+  private final String name = UUID.randomUUID().toString();
+
+  @BeforeEach
+  void createTopic() {
+    KIT.createTopic(name, 1);
+  }
+
+  private ConsumerSettings<String, Integer> numbers() {
+    Deserializer<Integer> values =
+        (topic, data) -> Integer.valueOf(Deserializer.string().deserialize(topic, data));
+    return ConsumerSettings.create(KIT.client(), Deserializer.string(), values).withGroupId(name);
+  }
+
+  private void write(String... values) {
+    var producer =
+        Producer.create(
+            ProducerSettings.create(KIT.client(), Serializer.string(), Serializer.string()));
+    for (String value : values) {
+      await(producer.send(new ProducerRecord<>(name, 0, LONG_AGO, null, value, List.of())));
+    }
+    await(producer.close());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_group_that_began_at_the_end_skips_nothing_at_its_second_start(boolean transactional) {
+    write("1");
+    var latest = numbers().withOffsetReset(ConsumerSettings.OffsetReset.LATEST);
+    var values =
+        transactional
+            ? Transactional.source(latest, Subscriptions.topics(name))
+                .map(it -> it.record().value())
+            : Consumer.committableSource(latest, Subscriptions.topics(name))
+                .map(it -> it.record().value());
+    Consumer.Control first = values.to(Sink.ignore()).run(KIT.system());
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(30))
+        .ignoreExceptions()
+        .until(() -> !await(KIT.client().admin().describeGroup(name)).partitions().isEmpty());
+    await(first.shutdown());
+
+    write("2");
+
+    assertEquals(2, await(values.runWith(Sink.head(), KIT.system())));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void the_second_run_of_a_partitions_source_continues_after_the_last_commit(boolean byHand) {
+    write("1", "2");
+    var subscription =
+        byHand
+            ? Subscriptions.assignmentFromEarliest(new TopicPartition(name, 0))
+            : Subscriptions.topics(name);
+    var running =
+        Consumer.committablePartitionedSource(numbers(), subscription)
+            .toMat(Sink.queue(), Keep.both())
+            .run(KIT.system());
+    var source = await(running.second().pull()).orElseThrow().second();
+
+    for (int expected = 1; expected <= 2; expected++) {
+      var message = await(source.runWith(Sink.head(), KIT.system()));
+      assertEquals(expected, message.record().value());
+      await(message.committableOffset().commit());
+    }
+    await(running.first().shutdown());
+  }
+
+  @Test
+  void dead_letters_are_new_and_have_their_origin_if_it_fits() {
+    KIT.createTopic("dead", 1, Map.of("max-message-bytes", "10000"));
+    write("x".repeat(6_000), "x".repeat(9_800), "1");
+
+    await(
+        Consumer.plainSource(numbers().withDeadLetterTopic("dead"), Subscriptions.topics(name))
+            .runWith(Sink.head(), KIT.system()));
+
+    var letters =
+        await(await(KIT.client().reader("dead", 0)).source(0, 2).runWith(Sink.seq(), KIT.system()));
+    assertEquals(
+        List.of(6_000, 9_800), letters.stream().map(it -> it.value().remaining()).toList());
+    assertEquals(List.of(5, 0), letters.stream().map(it -> it.headers().size()).toList());
+    assertTrue(letters.stream().allMatch(it -> it.timestamp() > LONG_AGO));
+  }
+}
