@@ -53,6 +53,12 @@ public final class ProduceRequests {
 
   private static final long MAX_RATIO = 64;
 
+  /**
+   * With acks=0, such a batch stays in flight until it is written. So a producer that is faster
+   * than the disk waits, and the leader need not drop its records.
+   */
+  private static final int PACED_BYTES = 4 << 10;
+
   private static final int HEADER_BYTES = 61;
   private static final int ATTRIBUTES = 21;
   private static final int PRODUCER_ID = 43;
@@ -156,7 +162,7 @@ public final class ProduceRequests {
               new io.tidemark.protocol.ProduceRequest(
                   write.partition(),
                   -1,
-                  acksOf(request),
+                  acksOf(request, write.batch()),
                   write.batch(),
                   transactionOf(request, write.batch())),
               written -> {
@@ -203,9 +209,9 @@ public final class ProduceRequests {
         request.version() < BROKER_ADDS_VERSION);
   }
 
-  private static Acks acksOf(ProduceRequest request) {
+  private static Acks acksOf(ProduceRequest request, ByteBuffer batch) {
     return switch (request.acks()) {
-      case 0 -> Acks.NONE;
+      case 0 -> batch.remaining() < PACED_BYTES ? Acks.NONE : Acks.LEADER;
       case 1 -> Acks.LEADER;
       default -> Acks.ALL;
     };
