@@ -46,7 +46,7 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionLoop.class);
 
   /** Larger than a produce request with a batch for each of many partitions. */
-  private static final int MAX_REQUEST_BYTES = 32 << 20;
+  static final int MAX_REQUEST_BYTES = 32 << 20;
 
   private static final long IDLE_MS = TimeUnit.MINUTES.toMillis(10);
   private static final long POLL_MS = 1_000;
@@ -99,8 +99,7 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
     this.quotas = quotas;
     this.keys = new KeyRotation(channels, keysFailed);
     Metrics metrics = new Metrics();
-    this.buffers =
-        new ClientMemory(budget.open(MemoryUse.REQUESTS, "kafka-port"), MAX_REQUEST_BYTES);
+    this.buffers = router.buffers;
     this.work = new RequestMemory(budget);
     this.readBytes = budget.open(MemoryUse.REQUESTS, "kafka-port");
     // Above the limit of the buffers, so that incomplete requests cannot stop all reading.

@@ -4,6 +4,8 @@ import io.tidemark.broker.BrokerApi;
 import io.tidemark.broker.ClientPort;
 import io.tidemark.kafka.common.KafkaSettings;
 import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
+import io.tidemark.security.ClientMemory;
 import io.tidemark.security.Quotas;
 import io.tidemark.security.RateLimitedLogger;
 import java.io.IOException;
@@ -70,8 +72,11 @@ final class KafkaPort implements ClientPort {
       MemoryBudget memory,
       BiConsumer<String, Runnable> threads,
       Consumer<String> keysFailed) {
+    ClientMemory buffers =
+        new ClientMemory(
+            memory.open(MemoryUse.REQUESTS, "kafka-port"), ConnectionLoop.MAX_REQUEST_BYTES);
     RequestRouter router =
-        new RequestRouter(brokerId, broker, settings, task -> connections.execute(task));
+        new RequestRouter(brokerId, broker, settings, buffers, task -> connections.execute(task));
     connections =
         new ConnectionLoop(
             router,

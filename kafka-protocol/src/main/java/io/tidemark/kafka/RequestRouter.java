@@ -21,6 +21,7 @@ import io.tidemark.kafka.transaction.InitProducerIdRequests;
 import io.tidemark.kafka.transaction.TransactionListings;
 import io.tidemark.kafka.transaction.TransactionRequests;
 import io.tidemark.security.Caller;
+import io.tidemark.security.ClientMemory;
 import io.tidemark.security.RateLimitedLogger;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
@@ -80,6 +81,9 @@ final class RequestRouter {
   private static final ListenerName LISTENER =
       ListenerName.forSecurityProtocol(SecurityProtocol.PLAINTEXT);
 
+  /** Shared by the connections and the fetches. */
+  final ClientMemory buffers;
+
   private final Handlers handlers;
   private final RateLimitedLogger faults =
       new RateLimitedLogger(LoggerFactory.getLogger(RequestRouter.class));
@@ -92,9 +96,15 @@ final class RequestRouter {
    * @param brokerId this node's
    * @param network runs a task on the thread of the connections
    */
-  RequestRouter(int brokerId, BrokerApi node, KafkaSettings settings, Executor network) {
+  RequestRouter(
+      int brokerId,
+      BrokerApi node,
+      KafkaSettings settings,
+      ClientMemory buffers,
+      Executor network) {
     BrokerApi broker = new AnswersOn(network::execute, node);
     this.network = network;
+    this.buffers = buffers;
     this.starting = new StartingLeaders(brokerId, broker);
     this.handlers = new Handlers(broker);
     this.produces = new ProduceRequests(broker);
@@ -104,7 +114,7 @@ final class RequestRouter {
         MetadataRequest.class,
         new MetadataRequests(brokerId, broker, settings.newTopics())::answer);
     handlers.add(ApiKeys.PRODUCE, ProduceRequest.class, produces::answer);
-    handlers.add(ApiKeys.FETCH, FetchRequest.class, new FetchRequests(broker)::answer);
+    handlers.add(ApiKeys.FETCH, FetchRequest.class, new FetchRequests(broker, buffers)::answer);
     handlers.add(
         ApiKeys.LIST_OFFSETS, ListOffsetsRequest.class, new ListOffsetsRequests(broker)::answer);
     handlers.add(

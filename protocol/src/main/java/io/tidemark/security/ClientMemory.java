@@ -60,6 +60,16 @@ public final class ClientMemory {
     return requestBytes.get() < limit() && requestBytesOf.getOrDefault(principal, 0L) < limit() / 2;
   }
 
+  /** Counts the records of answers that are not complete yet. */
+  public void addGathered(long bytes) {
+    memory.add(bytes);
+  }
+
+  /** The other half is for the smallest answers, so that many readers cost nobody a connection. */
+  public long roomForAnswers() {
+    return limit() / 2 - memory.bytes();
+  }
+
   public synchronized void buffersChanged(Holder holder) {
     update(holder);
     if (bufferedBytes > limit()) {

@@ -5,6 +5,7 @@ import io.tidemark.kafka.common.Topics;
 import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.security.Caller;
+import io.tidemark.security.ClientMemory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -28,8 +29,10 @@ public final class FetchRequests {
   private static final int ADDRESSES_VERSION = 16;
 
   private final BrokerApi broker;
+  private final ClientMemory memory;
 
-  public FetchRequests(BrokerApi broker) {
+  public FetchRequests(BrokerApi broker, ClientMemory memory) {
+    this.memory = memory;
     this.broker = broker;
   }
 
@@ -67,7 +70,7 @@ public final class FetchRequests {
         }
       }
     }
-    new FetchRound(broker, caller, request, fetches, done).run(failed);
+    new FetchRound(broker, caller, request, fetches, memory).run(failed, done);
   }
 
   /** The addresses of the leaders that the errors name (KIP-951). */

@@ -8,6 +8,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
 import io.tidemark.security.Caller;
+import io.tidemark.security.ClientMemory;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
@@ -23,12 +24,17 @@ import org.apache.kafka.common.protocol.Errors;
  * response is large enough (KIP-74). While there is too little, it waits until one of them has
  * more, and reads that one again. It does not wait while a partition has more than it may return.
  *
+ * <p>Its records count against the port's memory. When that is scarce, it answers early with less.
+ *
  * <p>Answers come on any thread, but one at a time: each step asks for one thing only.
  */
 final class FetchRound {
   /** Whatever the client would take: a response may be in memory until it is sent. */
   private static final int MAX_RESPONSE_BYTES =
       (int) Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 64);
+
+  /** A socket takes this much at once. */
+  private static final int MIN_RESPONSE_BYTES = 64 << 10;
 
   private static final int MAX_WAIT_MS = 30_000;
 
@@ -41,16 +47,18 @@ final class FetchRound {
   private final short version;
   private final IsolationLevel isolation;
   private final List<PartitionFetch> fetches;
-  private final Runnable done;
-  private final int maxBytes;
+  private final ClientMemory memory;
   private final long deadline;
 
   /** Steps that are due: an answer may come before the question has returned. */
   private final AtomicInteger due = new AtomicInteger();
 
+  private Runnable done;
   private Runnable nextStep;
   private int next;
   private int found;
+  private int maxBytes;
+  private int counted;
   private boolean hasNews;
 
   FetchRound(
@@ -58,15 +66,15 @@ final class FetchRound {
       Caller caller,
       org.apache.kafka.common.requests.FetchRequest request,
       List<PartitionFetch> fetches,
-      Runnable done) {
+      ClientMemory memory) {
     this.broker = broker;
     this.caller = caller;
     this.request = request.data();
     this.version = request.version();
     this.isolation = isolationOf(this.request.isolationLevel());
     this.fetches = fetches;
-    this.done = done;
-    this.maxBytes = Math.min(request.maxBytes(), MAX_RESPONSE_BYTES);
+    this.memory = memory;
+    this.maxBytes = Math.max(1, Math.min(request.maxBytes(), MAX_RESPONSE_BYTES));
     int waitMs = request.minBytes() <= 0 ? 0 : Math.min(request.maxWait(), MAX_WAIT_MS);
     this.deadline = System.nanoTime() + Duration.ofMillis(waitMs).toNanos();
   }
@@ -74,7 +82,13 @@ final class FetchRound {
   /**
    * @param failed whether the response has an error already, which is sent at once
    */
-  void run(boolean failed) {
+  void run(boolean failed, Runnable answer) {
+    done =
+        () -> {
+          count(0);
+          answer.run();
+        };
+    fitIntoMemory();
     hasNews = failed;
     if (fetches.size() == 1 && !failed) {
       // The usual case: the replica itself waits.
@@ -101,7 +115,19 @@ final class FetchRound {
     return (int) Math.max(0, Duration.ofNanos(deadline - System.nanoTime()).toMillis());
   }
 
+  private void count(int bytes) {
+    memory.addGathered(bytes - counted);
+    counted = bytes;
+  }
+
+  private void fitIntoMemory() {
+    long room = memory.roomForAnswers();
+    maxBytes = (int) Math.min(maxBytes, Math.max(MIN_RESPONSE_BYTES, room));
+    hasNews |= found > 0 && room <= 0;
+  }
+
   private void readNext() {
+    fitIntoMemory();
     if (next < fetches.size() && found < maxBytes) {
       PartitionFetch fetch = fetches.get(next++);
       read(fetch, 0, 0, () -> then(this::readNext));
@@ -152,6 +178,8 @@ final class FetchRound {
 
   private void read(PartitionFetch fetch, long from, int maxWaitMs, int minBytes, Runnable then) {
     int largest = Math.min(maxBytes - found, fetch.asked().partitionMaxBytes());
+    // Idle consumers must not take the room of busy ones.
+    count(found + (maxWaitMs == 0 ? Math.max(0, largest) : 0));
     broker.ask(
         caller,
         new FetchRequest(
@@ -183,7 +211,14 @@ final class FetchRound {
           FetchResponse taken =
               fits ? fetched : fetched.withRecords(ByteBuffer.allocate(0), List.of());
           fetch.put(taken, version);
+          if (found > 0
+              && found + fetched.sizeInBytes() > maxBytes
+              && maxBytes < request.maxBytes()) {
+            // Each further partition would be read in vain.
+            maxBytes = found;
+          }
           found += taken.sizeInBytes();
+          count(found);
           hasNews |= isNews(fetch.response()) || !fits || hasMore(fetched);
           then.run();
         });

@@ -9,6 +9,8 @@ import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
 import io.tidemark.kafka.common.NewTopics;
 import io.tidemark.kafka.group.OffsetRequests;
+import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.Access;
 import io.tidemark.protocol.ControllerRequest;
@@ -23,6 +25,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.security.Caller;
+import io.tidemark.security.ClientMemory;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
@@ -201,7 +204,9 @@ class ResponseVersionsTest {
                 .setTopicId(version < 13 ? Uuid.ZERO_UUID : TOPIC_ID)
                 .setPartitions(List.of(new FetchPartition().setPartitionMaxBytes(1 << 20))));
 
-    new FetchRequests(broker).answer(new FetchRequest(data, version), CALLER, answer::set);
+    new FetchRequests(
+            broker, new ClientMemory(MemoryBudget.unlimited().open(MemoryUse.REQUESTS, "port"), 0))
+        .answer(new FetchRequest(data, version), CALLER, answer::set);
 
     assertCanBeWritten(ApiKeys.FETCH, version);
   }
