@@ -14,9 +14,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.List;
-import org.apache.kafka.clients.producer.ProducerRecord;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -61,22 +59,6 @@ class RequestMemoryTest {
     }
 
     Awaitility.await().until(() -> NodeMemory.of(KIT.system()).used(MemoryUse.REQUESTS) == 0);
-  }
-
-  @Test
-  void a_producer_without_acks_that_is_faster_than_the_disk_loses_nothing() {
-    KIT.createTopic("burst", 1);
-    String value = "x".repeat(200_000);
-    try (var producer = Clients.producer(PORT, "acks", "0")) {
-      for (int i = 0; i < 200; i++) {
-        producer.send(new ProducerRecord<>("burst", value));
-      }
-    }
-
-    var reader = KIT.client().reader("burst", 0).toCompletableFuture().join();
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(20))
-        .until(() -> reader.latest().toCompletableFuture().join(), end -> end == 200);
   }
 
   @Test

@@ -22,12 +22,14 @@ import java.util.Map;
 import java.util.UUID;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Where a consumer continues after its stream has ended, or after a bad record. */
+@Tag("long")
 class ConsumerFailuresTest {
   @RegisterExtension static final TidemarkTestKit KIT = TidemarkTestKit.singleNode();
 

@@ -1,9 +1,11 @@
 package io.tidemark.kafka.partition;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.broker.BrokerStatus;
+import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
@@ -72,6 +74,8 @@ class ResponseVersionsTest {
 
   /** A broker that does not lead the partition any more. */
   private static final class Deposed implements BrokerApi {
+    private ReplicaRequest<?> asked;
+
     @Override
     public void status(Consumer<BrokerStatus> answer) {
       throw new UnsupportedOperationException();
@@ -101,6 +105,7 @@ class ResponseVersionsTest {
     @Override
     public <A extends ReplicaResponse> void ask(
         Caller caller, ReplicaRequest<A> request, Consumer<A> answer) {
+      asked = request;
       answer.accept(
           request.refused(
               ErrorCode.NOT_LEADER_OR_FOLLOWER, new CurrentLeader(2, 7), "another one leads"));
@@ -143,7 +148,7 @@ class ResponseVersionsTest {
     }
   }
 
-  private final BrokerApi broker = new Deposed();
+  private final Deposed broker = new Deposed();
   private final AtomicReference<AbstractResponse> answer = new AtomicReference<>();
 
   private static List<Short> versionsOf(ApiKeys api) {
@@ -178,9 +183,23 @@ class ResponseVersionsTest {
   @ParameterizedTest
   @MethodSource("produces")
   void a_produce_error_response_is_serializable_in_every_version(short version) {
-    ProduceRequestData data = new ProduceRequestData().setAcks((short) -1);
+    produce(version, -1, 5);
+
+    assertCanBeWritten(ApiKeys.PRODUCE, version);
+  }
+
+  @ParameterizedTest
+  @MethodSource("produces")
+  void a_large_batch_without_acks_stays_in_flight_until_it_is_written(short version) {
+    produce(version, 0, 16 << 10);
+
+    assertEquals(Acks.LEADER, ((io.tidemark.protocol.ProduceRequest) broker.asked).acks());
+  }
+
+  private void produce(short version, int acks, int bytes) {
+    ProduceRequestData data = new ProduceRequestData().setAcks((short) acks);
     MemoryRecords records =
-        MemoryRecords.withRecords(Compression.NONE, new SimpleRecord("value".getBytes()));
+        MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[bytes]));
     data.topicData()
         .add(
             new TopicProduceData()
@@ -189,8 +208,6 @@ class ResponseVersionsTest {
                 .setPartitionData(List.of(new PartitionProduceData().setRecords(records))));
 
     new ProduceRequests(broker).answer(new ProduceRequest(data, version), CALLER, answer::set);
-
-    assertCanBeWritten(ApiKeys.PRODUCE, version);
   }
 
   @ParameterizedTest
