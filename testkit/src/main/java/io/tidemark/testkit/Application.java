@@ -10,12 +10,14 @@ import java.io.File;
 import java.net.URISyntaxException;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.IntFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,13 +25,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param ports the settings in which each node gets a free port
  * @param seedSystem the actor system's name if the application joins by seed nodes
+ * @param release the entries before the class path of the test
  */
 record Application(
     Class<?> main,
     IntFunction<List<String>> arguments,
     List<String> jvmOptions,
     List<String> ports,
-    @Nullable String seedSystem) {
+    @Nullable String seedSystem,
+    List<Path> release) {
 
   /** Takes a Scala object for the class that has its static methods. */
   static Application of(Class<?> main) {
@@ -37,7 +41,7 @@ record Application(
       String name = main.getName().replaceFirst("\\$$", "");
       Class<?> launched = Class.forName(name, false, main.getClassLoader());
       launched.getMethod("main", String[].class);
-      return new Application(launched, id -> List.of(), List.of(), List.of(), null);
+      return new Application(launched, id -> List.of(), List.of(), List.of(), null, List.of());
     } catch (ReflectiveOperationException e) {
       throw new IllegalArgumentException(
           main.getName()
@@ -46,9 +50,40 @@ record Application(
     }
   }
 
-  /** The start of each command: this JVM's program and class path. */
-  List<String> java() {
+  Application withArguments(IntFunction<List<String>> ofNode) {
+    return new Application(main, ofNode, jvmOptions, ports, seedSystem, release);
+  }
+
+  Application plusJvmOptions(String... more) {
+    return new Application(main, arguments, plus(jvmOptions, more), ports, seedSystem, release);
+  }
+
+  Application plusPort(String setting) {
+    return new Application(main, arguments, jvmOptions, plus(ports, setting), seedSystem, release);
+  }
+
+  Application withSeedSystem(String name) {
+    return new Application(main, arguments, jvmOptions, ports, name, release);
+  }
+
+  /** Java ignores a missing entry, so the test would run its own classes instead. */
+  Application withRelease(Path... entries) {
+    for (Path entry : entries) {
+      if (!Files.exists(entry)) {
+        throw new IllegalArgumentException(
+            entry.toAbsolutePath() + " does not exist; build the release first");
+      }
+    }
+    return new Application(main, arguments, jvmOptions, ports, seedSystem, List.of(entries));
+  }
+
+  private static List<String> plus(List<String> known, String... more) {
+    return Stream.concat(known.stream(), List.of(more).stream()).toList();
+  }
+
+  String classPath() {
     Set<String> entries = new LinkedHashSet<>();
+    release.forEach(it -> entries.add(it.toString()));
     // Some build tools, such as sbt, load tests with a class loader of their own.
     for (ClassLoader loader = main.getClassLoader(); loader != null; loader = loader.getParent()) {
       if (loader instanceof URLClassLoader own) {
@@ -58,10 +93,13 @@ record Application(
       }
     }
     entries.add(System.getProperty("java.class.path"));
+    return String.join(File.pathSeparator, entries);
+  }
+
+  /** The start of each command: this JVM's program, without a class path. */
+  static List<String> java() {
     return List.of(
         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-        "-cp",
-        String.join(File.pathSeparator, entries),
         // The optimizing compiler costs a test more than it saves.
         "-XX:TieredStopAtLevel=1",
         "-Dsun.misc.unsafe.memory.access=allow");

@@ -19,9 +19,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The processes of an application: their settings, their faults and their supervisor. Thread-safe.
@@ -29,15 +32,18 @@ import java.util.stream.Stream;
 final class ApplicationNodes {
   static final String HOST = "127.0.0.1";
 
-  private final Application application;
-  private final NodeSettings settings;
+  private static final int VOTERS = 3;
+
+  /** Akka's exit code for a member that others have removed. */
+  private static final int DOWNED = 255;
+
   private final NodeProcesses processes;
-  private final List<Integer> ids;
+  private final List<Integer> ids = new CopyOnWriteArrayList<>();
 
   /** By node, then in the order of {@link Application#ports}. */
-  private final List<Integer> ports;
+  private final List<Integer> ports = new CopyOnWriteArrayList<>();
 
-  private final List<NodeFaults> faults;
+  private final List<NodeFaults> faults = new CopyOnWriteArrayList<>();
   private final Map<Integer, NodeLog> logs = new HashMap<>();
 
   /**
@@ -47,28 +53,48 @@ final class ApplicationNodes {
    */
   private final Set<Integer> mayBeDowned = new HashSet<>();
 
+  // Both count from a node's next start.
+  volatile Application application;
+  volatile NodeSettings settings;
+
+  /** If set, it replaces {@link #mayBeDowned}: exactly the downed nodes start again. */
+  volatile @Nullable IntConsumer onDowned;
+
   ApplicationNodes(Path dir, int count, Application application, NodeSettings settings) {
     this.application = application;
     this.settings = settings;
-    this.ids = IntStream.rangeClosed(1, count).boxed().toList();
     this.processes =
         new NodeProcesses(
             dir,
-            count,
-            new NodeProcesses.Launch(application.java(), application.main(), this::optionsOf));
-    this.ports = FreePorts.find(count * application.ports().size());
-    this.faults =
-        ids.stream()
-            .map(id -> new NodeFaults(processes.directoryOf(id).resolve("agent")))
-            .map(it -> it.withLinks().endingWithThisProcess())
-            .toList();
+            0,
+            new NodeProcesses.Launch(Application.java(), application.main(), this::optionsOf));
+    IntStream.range(0, count).forEach(it -> add());
+  }
+
+  /** Returns the ID of a new node, which does not run yet. */
+  synchronized int add() {
+    int id = processes.add();
+    ports.addAll(FreePorts.find(application.ports().size()));
+    faults.add(
+        new NodeFaults(processes.directoryOf(id).resolve("agent"))
+            .withLinks()
+            .endingWithThisProcess());
+    ids.add(id);
+    return id;
+  }
+
+  synchronized void remove(int id) {
+    wipe(List.of(id));
+    ids.remove(Integer.valueOf(id));
   }
 
   private List<String> optionsOf(int id) {
     Map<String, Object> own = new HashMap<>();
     own.put("tidemark.broker.id", id);
     own.put("tidemark.storage.directory", processes.dataOf(id).toString());
-    own.put("tidemark.controller.voters", processes.addresses());
+    own.put(
+        "tidemark.controller.voters",
+        ids.stream().limit(VOTERS).map(it -> HOST + ":" + processes.arteryPortOf(it)).toList());
     own.put("akka.remote.artery.canonical.hostname", HOST);
     own.put("akka.remote.artery.canonical.port", processes.arteryPortOf(id));
     application.ports().forEach(setting -> own.put(setting, port(id, setting)));
@@ -99,6 +125,7 @@ final class ApplicationNodes {
     // The node takes an unknown system property for somebody else's, and would hide a typing error.
     SettingNames.check(given);
     List<String> options = new ArrayList<>(faults(id).jvmOptions());
+    options.addAll(List.of("-cp", application.classPath()));
     options.addAll(Application.properties(ConfigFactory.parseMap(own).withFallback(given)));
     // An oversized array in a handler must fail only its call.
     options.add("-XX:-ExitOnOutOfMemoryError");
@@ -121,11 +148,11 @@ final class ApplicationNodes {
   }
 
   List<Integer> ids() {
-    return ids;
+    return List.copyOf(ids);
   }
 
   List<String> clientAddresses() {
-    return processes.clientAddresses();
+    return ids.stream().map(id -> HOST + ":" + processes.portOf(id, Port.CLIENT)).toList();
   }
 
   NodeFaults faults(int id) {
@@ -156,7 +183,19 @@ final class ApplicationNodes {
   }
 
   private synchronized void supervise() {
-    List.copyOf(mayBeDowned).stream().filter(this::hasExited).forEach(this::start);
+    IntConsumer listener = onDowned;
+    for (int id : ids) {
+      if (hasExited(id) && startsAgain(id)) {
+        if (listener != null) {
+          listener.accept(id);
+        }
+        start(id);
+      }
+    }
+  }
+
+  private boolean startsAgain(int id) {
+    return onDowned == null ? mayBeDowned.contains(id) : process(id).exitValue() == DOWNED;
   }
 
   private boolean isAlive(int id) {
@@ -175,7 +214,7 @@ final class ApplicationNodes {
   /** Throws if a process has exited without a reason. */
   synchronized void check() {
     for (int id : ids) {
-      if (hasExited(id) && !mayBeDowned.contains(id)) {
+      if (hasExited(id) && !startsAgain(id)) {
         throw new IllegalStateException(
             "Node %d has exited with code %d. See %s"
                 .formatted(id, processes.process(id).exitValue(), log(id)));
@@ -253,10 +292,13 @@ final class ApplicationNodes {
   }
 
   /** Kills the processes, and deletes their data. Their logs stay. */
+  synchronized void wipe(List<Integer> lost) {
+    lost.stream().filter(id -> processes.process(id) != null).forEach(this::kill);
+    lost.forEach(id -> TestDirectory.delete(processes.dataOf(id)));
+  }
+
   synchronized void close() {
-    ids.stream().filter(this::isAlive).forEach(this::kill);
-    mayBeDowned.clear();
+    wipe(ids);
     processes.discard();
-    ids.forEach(id -> TestDirectory.delete(processes.dataOf(id)));
   }
 }

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -92,6 +93,11 @@ public abstract class TestCluster
   @Override
   public abstract void close();
 
+  /** The IDs of the nodes, also of those that were killed or stopped. */
+  public List<Integer> ids() {
+    return IntStream.rangeClosed(1, size).boxed().toList();
+  }
+
   /** An actor system for the streams and actors of the test. It starts at the first call. */
   public abstract ActorSystem<Void> system();
 
@@ -138,7 +144,7 @@ public abstract class TestCluster
    * @param configs the topic's own settings, see {@code TopicConfig}
    */
   public void createTopic(String topic, int partitions, Map<String, String> configs) {
-    TestNodes.await(client().createTopic(topic, partitions, size, configs));
+    TestNodes.await(client().createTopic(topic, partitions, ids().size(), configs));
     awaitInSync(topic);
   }
 
@@ -225,8 +231,8 @@ public abstract class TestCluster
   }
 
   final int checked(int id) {
-    if (id < 1 || id > size) {
-      throw new IllegalArgumentException("node " + id + "; there are 1 to " + size);
+    if (!ids().contains(id)) {
+      throw new IllegalArgumentException("node " + id + "; there are " + ids());
     }
     return id;
   }

@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TidemarkProcesses extends TestCluster {
   /** Several JVMs start at the same time, perhaps on a busy machine. */
-  private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
+  static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
   private final Application application;
   private final NodeSettings settings;
@@ -47,7 +46,7 @@ public final class TidemarkProcesses extends TestCluster {
   private @Nullable ActorSystem<Void> system;
   private @Nullable TidemarkClient client;
 
-  private TidemarkProcesses(int size, Application application, NodeSettings settings) {
+  TidemarkProcesses(int size, Application application, NodeSettings settings) {
     super(size);
     this.application = application;
     this.settings = settings;
@@ -72,50 +71,36 @@ public final class TidemarkProcesses extends TestCluster {
    * only when the port accepts connections on 127.0.0.1. Cuts apply to it, too.
    */
   public TidemarkProcesses withPort(String setting) {
-    Application it = application;
-    return with(
-        new Application(
-            it.main(),
-            it.arguments(),
-            it.jvmOptions(),
-            plus(it.ports(), setting),
-            it.seedSystem()));
+    return with(application.plusPort(setting));
+  }
+
+  /**
+   * Gives each node a management port, which the application must open. The node is ready only when
+   * its {@code /ready} succeeds.
+   */
+  public TidemarkProcesses withManagement() {
+    return withPort(ManagementPort.SETTING)
+        .withSettings("akka.management.http.hostname = " + ApplicationNodes.HOST);
+  }
+
+  /** Starts with another release: these jars and folders come before the class path of the test. */
+  public TidemarkProcesses withRelease(Path... classPath) {
+    return with(application.withRelease(classPath));
   }
 
   /** Sets {@code akka.cluster.seed-nodes}, for an actor system with this name. */
   public TidemarkProcesses withSeedNodes(String systemName) {
-    Application it = application;
-    return with(
-        new Application(
-            it.main(),
-            it.arguments(),
-            it.jvmOptions(),
-            it.ports(),
-            requireNonNull(systemName, "systemName")));
+    return with(application.withSeedSystem(requireNonNull(systemName, "systemName")));
   }
 
   /** Sets the arguments of {@code main} for each node, by its ID. */
   public TidemarkProcesses withArguments(IntFunction<List<String>> ofNode) {
-    Application it = application;
-    return with(
-        new Application(
-            it.main(),
-            requireNonNull(ofNode, "ofNode"),
-            it.jvmOptions(),
-            it.ports(),
-            it.seedSystem()));
+    return with(application.withArguments(requireNonNull(ofNode, "ofNode")));
   }
 
   /** Adds options of each JVM, such as {@code -Xmx256m}. */
   public TidemarkProcesses withJvmOptions(String... options) {
-    Application it = application;
-    return with(
-        new Application(
-            it.main(),
-            it.arguments(),
-            plus(it.jvmOptions(), options),
-            it.ports(),
-            it.seedSystem()));
+    return with(application.plusJvmOptions(options));
   }
 
   /**
@@ -135,10 +120,6 @@ public final class TidemarkProcesses extends TestCluster {
 
   private TidemarkProcesses with(Application other) {
     return new TidemarkProcesses(size, other, settings);
-  }
-
-  private static List<String> plus(List<String> known, String... more) {
-    return Stream.concat(known.stream(), List.of(more).stream()).toList();
   }
 
   @Override
@@ -187,7 +168,7 @@ public final class TidemarkProcesses extends TestCluster {
     }
   }
 
-  private ApplicationNodes nodes() {
+  ApplicationNodes nodes() {
     ApplicationNodes started = nodes;
     if (started == null) {
       throw new IllegalStateException(
@@ -214,6 +195,33 @@ public final class TidemarkProcesses extends TestCluster {
       client = TidemarkClient.connect(system(), addresses());
     }
     return client;
+  }
+
+  /** The next {@link #client} is a new one, for other nodes. */
+  synchronized void forgetClient() {
+    client = null;
+  }
+
+  /** Deploys, adds and removes nodes, and restores. It needs {@link #withManagement}. */
+  public Operator operator() {
+    if (!hasManagement()) {
+      throw new IllegalStateException(
+          "An operator needs the management port; add withManagement()");
+    }
+    return new Operator(this);
+  }
+
+  private boolean hasManagement() {
+    return application.ports().contains(ManagementPort.SETTING);
+  }
+
+  ManagementPort management(int id) {
+    return new ManagementPort(port(id, ManagementPort.SETTING));
+  }
+
+  @Override
+  public List<Integer> ids() {
+    return nodes().ids();
   }
 
   @Override
@@ -258,7 +266,8 @@ public final class TidemarkProcesses extends TestCluster {
         () -> checkedLog(id),
         log ->
             isReady(id)
-                && nodes().applicationPortsOf(id).stream().allMatch(NodeProcesses::accepts));
+                && nodes().applicationPortsOf(id).stream().allMatch(NodeProcesses::accepts)
+                && (!hasManagement() || management(id).isReady()));
   }
 
   private NodeLog checkedLog(int id) {
@@ -275,7 +284,6 @@ public final class TidemarkProcesses extends TestCluster {
         .orElse(false);
   }
 
-  @SuppressWarnings("AddressSelection") // It is an address, not a name.
   @Override
   void checkNodes() {
     nodes().check();
@@ -304,6 +312,25 @@ public final class TidemarkProcesses extends TestCluster {
   /** Ends a {@link #pause}. */
   public void resume(int id) {
     nodes().resume(checked(id));
+  }
+
+  /** Kills a node if it runs, and deletes its data. {@link #restart} gives it an empty disk. */
+  public void loseDisk(int id) {
+    nodes().wipe(List.of(checked(id)));
+  }
+
+  /** Kills all nodes, and deletes their data; see {@link Operator#restore}. */
+  public void loseSite() {
+    nodes().wipe(ids());
+  }
+
+  /**
+   * Sets a node's clock wrong, until {@link #heal}. It shifts {@code System.currentTimeMillis()}
+   * and {@code Instant.now()}, but not for the JDK's own classes, such as {@code Clock}.
+   */
+  public void shiftClock(int id, Duration shift) {
+    nodes().faults(checked(id)).shiftClock(shift);
+    awaitFaults();
   }
 
   /** Holds back all bytes between two nodes, as TCP does while packets are lost. */

@@ -33,7 +33,9 @@ final class Waiting {
             "Waited %d s for %s. Last seen: %s".formatted(timeout.toSeconds(), what, found));
       }
       try {
-        Thread.sleep(PAUSE.toMillis());
+        // Questions cost processor time, which starting nodes lack.
+        long waited = Duration.ofNanos(System.nanoTime() - start).toMillis();
+        Thread.sleep(PAUSE.toMillis() + waited / 50);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new IllegalStateException("Interrupted while waiting for " + what, e);

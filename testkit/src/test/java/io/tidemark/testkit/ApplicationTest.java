@@ -5,8 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -33,6 +35,15 @@ class ApplicationTest {
     String error = assertThrows(IllegalArgumentException.class, nodes::start).getMessage();
 
     assertTrue(error.contains(expected), error);
+  }
+
+  @Test
+  void a_release_comes_first_on_the_class_path_and_must_exist(@TempDir Path release) {
+    Application counter = Application.of(Counter.class);
+
+    assertTrue(counter.withRelease(release).classPath().startsWith(release.toString()));
+    assertThrows(
+        IllegalArgumentException.class, () -> counter.withRelease(release.resolve("v2.jar")));
   }
 
   @Test

@@ -23,7 +23,8 @@ class ProcessLifeTest {
 
   @Test
   void no_process_outlives_a_killed_test_not_even_a_paused_one_or_its_child() throws Exception {
-    List<String> command = new ArrayList<>(Application.of(Doomed.class).java());
+    List<String> command = new ArrayList<>(Application.java());
+    command.addAll(List.of("-cp", Application.of(Doomed.class).classPath()));
     command.addAll(List.of(Doomed.class.getName(), dir.toString()));
     Process test = new ProcessBuilder(command).redirectErrorStream(true).start();
     List<ProcessHandle> all = new ArrayList<>();

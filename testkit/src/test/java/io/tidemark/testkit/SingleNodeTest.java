@@ -125,7 +125,7 @@ class SingleNodeTest {
   @Test
   void an_unknown_node_id_is_rejected() {
     assertEquals(
-        "node 2; there are 1 to 1",
+        "node 2; there are [1]",
         assertThrows(IllegalArgumentException.class, () -> TIDEMARK.kill(2)).getMessage());
     assertThrows(IllegalArgumentException.class, () -> TIDEMARK.cut(1, 1));
   }

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.regex.Pattern;
@@ -43,8 +44,9 @@ public final class NodeProcesses implements AutoCloseable {
 
   private final Path dir;
   private final Launch launch;
-  private final int count;
-  private final List<Integer> ports;
+
+  /** By node: the actor system's, Kafka's, the management port, and each {@link Port}. */
+  private final List<List<Integer>> ports = new CopyOnWriteArrayList<>();
 
   /** Those that should run. */
   private final Map<Integer, Process> processes = new HashMap<>();
@@ -58,18 +60,23 @@ public final class NodeProcesses implements AutoCloseable {
   public NodeProcesses(Path dir, int count, Launch launch) {
     this.dir = dir;
     this.launch = launch;
-    this.ports = FreePorts.find(count * (3 + Port.values().length));
-    this.count = count;
+    IntStream.range(0, count).forEach(it -> add());
+  }
+
+  /** Finds the ports of one more node, and returns its id. */
+  public synchronized int add() {
+    ports.add(FreePorts.find(3 + Port.values().length));
+    return count();
   }
 
   public int arteryPortOf(int id) {
-    return ports.get(id - 1);
+    return ports.get(id - 1).get(0);
   }
 
   /** One of a node's ports beside its actor system's. */
   @SuppressWarnings("EnumOrdinal") // Only an index within this process.
   public int portOf(int id, Port port) {
-    return ports.get(count() * (1 + port.ordinal()) + id - 1);
+    return ports.get(id - 1).get(3 + port.ordinal());
   }
 
   /** The ports on which other nodes reach this one. */
@@ -83,12 +90,16 @@ public final class NodeProcesses implements AutoCloseable {
 
   /** A free port for Kafka's clients. The node opens it only if its options say so. */
   public int kafkaPortOf(int id) {
-    return ports.get(ports.size() - count() - id);
+    return ports.get(id - 1).get(1);
+  }
+
+  private int httpPortOf(int id) {
+    return ports.get(id - 1).get(2);
   }
 
   /** Returns whether a node will listen on this port. */
   public boolean uses(int port) {
-    return ports.contains(port);
+    return ports.stream().anyMatch(it -> it.contains(port));
   }
 
   public List<String> clientAddresses() {
@@ -98,7 +109,7 @@ public final class NodeProcesses implements AutoCloseable {
   }
 
   public synchronized List<String> addresses() {
-    return ports.stream().limit(count).map(port -> host + ":" + port).toList();
+    return IntStream.rangeClosed(1, count()).mapToObj(id -> host + ":" + arteryPortOf(id)).toList();
   }
 
   /** Makes the nodes look each other up as {@code localhost}. Call it before they start. */
@@ -124,7 +135,7 @@ public final class NodeProcesses implements AutoCloseable {
 
   /** {@code host:port} of a node's management port. */
   public String httpOf(int id) {
-    return "127.0.0.1:" + ports.get(ports.size() - id);
+    return "127.0.0.1:" + httpPortOf(id);
   }
 
   /** A node may be in service before its management port is open. True without such ports. */
@@ -134,8 +145,7 @@ public final class NodeProcesses implements AutoCloseable {
         return true;
       }
     }
-    return ports.subList(ports.size() - count, ports.size()).stream()
-        .allMatch(NodeProcesses::accepts);
+    return IntStream.rangeClosed(1, count()).map(this::httpPortOf).allMatch(NodeProcesses::accepts);
   }
 
   /** Returns whether a port of the loopback address accepts connections. */
@@ -150,7 +160,7 @@ public final class NodeProcesses implements AutoCloseable {
   }
 
   public int count() {
-    return count;
+    return ports.size();
   }
 
   public synchronized void startAll() throws IOException {
@@ -183,7 +193,7 @@ public final class NodeProcesses implements AutoCloseable {
     node.addAll(addresses());
     node.addAll(arguments);
     if (http) {
-      node.add("--http=" + ports.get(ports.size() - id));
+      node.add("--http=" + httpPortOf(id));
     }
     start(id, node);
   }
