@@ -1,0 +1,140 @@
+package io.tidemark.example.life;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.cluster.sharding.typed.javadsl.ClusterSharding;
+import akka.cluster.sharding.typed.javadsl.Entity;
+import akka.persistence.query.typed.EventEnvelope;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.tidemark.client.NewTopic;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.entities.CallRefusedException;
+import io.tidemark.entities.EntityCalls;
+import io.tidemark.entities.JournalProjection;
+import io.tidemark.entities.Outbox;
+import io.tidemark.machine.MachineException;
+import io.tidemark.machine.MachineSet;
+import io.tidemark.machine.Machines;
+import io.tidemark.management.TidemarkManagement;
+import io.tidemark.recipes.FencedLock;
+import io.tidemark.recipes.Locks;
+import io.tidemark.serialization.Serializer;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * One node. It answers 200 for done, 409 for a request that has changed nothing, and 503 if it does
+ * not know.
+ */
+public final class Bank {
+  static final int CUSTOMERS = 6;
+  static final String PROJECTED = "projected";
+  static final String PUBLISHED = "published";
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  private final MachineSet<Account> accounts;
+  private final Locks locks;
+  private final ClusterSharding sharding;
+  private final EntityCalls calls;
+
+  private Bank(ActorSystem<?> system) {
+    accounts = Machines.get(system).init(Account.TYPE);
+    locks = Locks.get(system);
+    calls = EntityCalls.create(system);
+    sharding = ClusterSharding.get(system);
+    sharding.init(Entity.of(Customer.TYPE, it -> new Customer(it.getEntityId())));
+
+    TidemarkClient client = Tidemark.get(system).client();
+    for (String topic : List.of(PROJECTED, PUBLISHED)) {
+      client.ensureTopic(NewTopic.of(topic, 1)).toCompletableFuture().join();
+    }
+    var texts = ProducerSettings.create(client, Serializer.string(), Serializer.string());
+    Producer<String, String> producer = Producer.create(texts);
+    JournalProjection.<Customer.Noted>start(
+        system, PROJECTED, "Customer", it -> producer.send(line(PROJECTED, it)));
+    Outbox.<Customer.Noted, String, String>start(
+        system, PUBLISHED, "Customer", texts, it -> List.of(line(PUBLISHED, it)));
+  }
+
+  private static ProducerRecord<String, String> line(
+      String topic, EventEnvelope<Customer.Noted> it) {
+    return new ProducerRecord<>(topic, it.persistenceId(), Lines.of(topic, it.event().id()));
+  }
+
+  public static void main(String[] args) throws IOException {
+    ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "bank");
+    Tidemark node = Tidemark.get(system);
+    node.joinCluster(system::terminate);
+    node.refused().thenRun(system::terminate);
+    TidemarkManagement.start(system);
+    Bank bank = new Bank(system);
+
+    int port = system.settings().config().getInt("bank.port");
+    HttpServer http = HttpServer.create(new InetSocketAddress("127.0.0.1", port), 0);
+    http.createContext(
+        "/",
+        request -> {
+          String[] path = request.getRequestURI().getPath().split("/");
+          bank.run(path[1], Long.parseLong(path[2]))
+              .whenCompleteAsync(
+                  (reply, failure) -> respond(request, reply, failure), http.getExecutor());
+        });
+    http.setExecutor(Executors.newFixedThreadPool(4));
+    http.start();
+  }
+
+  /** The ID chooses the customer and the receiver. It is also a transfer's amount. */
+  private CompletionStage<?> run(String request, long id) {
+    String name = "c" + id % CUSTOMERS;
+    var customer = sharding.entityRefFor(Customer.TYPE, name);
+    return switch (request) {
+      case "TRANSFER" ->
+          accounts.refFor(name).ask(new Account.Transfer(id, "c" + id / CUSTOMERS % CUSTOMERS, id));
+      case "NOTE" ->
+          calls.<String>ask(
+              name, TIMEOUT, left -> customer.ask(to -> new Customer.Note(id, to), left));
+      case "LOCK" -> nextToken();
+      case "statement" -> accounts.refFor(name).ask(new Account.Statement());
+      case "notes" -> customer.ask(Customer.Read::new, TIMEOUT);
+      default -> CompletableFuture.failedFuture(new IllegalArgumentException(request));
+    };
+  }
+
+  private CompletionStage<Long> nextToken() {
+    FencedLock lock = locks.acquire("vault", Duration.ofSeconds(5));
+    return lock.granted()
+        .toCompletableFuture()
+        .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+        .whenComplete((token, failure) -> lock.release());
+  }
+
+  private static void respond(HttpExchange request, Object reply, Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    boolean isRefused =
+        cause instanceof CallRefusedException
+            || cause instanceof MachineException it && !it.isOutcomeUnknown();
+    try (request) {
+      byte[] body = String.valueOf(cause == null ? reply : cause).getBytes(UTF_8);
+      request.sendResponseHeaders(cause == null ? 200 : isRefused ? 409 : 503, body.length);
+      request.getResponseBody().write(body);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

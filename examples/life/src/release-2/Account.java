@@ -1,0 +1,71 @@
+package io.tidemark.example.life;
+
+import akka.Done;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.Effect;
+import io.tidemark.machine.Effects;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Migration;
+import io.tidemark.machine.Query;
+import java.time.Duration;
+import org.pcollections.PVector;
+import org.pcollections.TreePVector;
+
+/**
+ * The second release changes the classes of the state, the event, a command, a message and the
+ * timers.
+ */
+record Account(long total, PVector<String> lines, String currency) {
+  record Transfer(long id, String to, long cents) implements Command<Account, Done> {}
+
+  record Credit(long id, long cents) implements Command<Account, Done> {}
+
+  record Due(String what, long id) implements Command<Account, Done> {}
+
+  record Statement() implements Query<Account, String> {}
+
+  record Posted(String line, long cents) {}
+
+  static final MachineType<Posted, Account> TYPE =
+      MachineType.<Posted, Account>of("account", new Account(0, TreePVector.empty(), "EUR"))
+          .onCommand(
+              Transfer.class,
+              (account, it, e) ->
+                  book(e, "sent", it.id, -it.cents)
+                      .send(Account.TYPE, it.to, new Credit(it.id, it.cents))
+                      .startTimer(
+                          "settle-" + it.id, new Due("settled", it.id), Duration.ofSeconds(2))
+                      .startTimerAt(
+                          "idle", new Due("idle", it.id), e.now().plus(Duration.ofDays(1)))
+                      .thenReply(after -> Done.done()))
+          .onCommand(
+              Credit.class,
+              (account, it, e) ->
+                  book(e, "received", it.id, it.cents).thenReply(after -> Done.done()))
+          .onResult(Credit.class, (account, it, done, e) -> book(e, "confirmed", it.id, 0))
+          .onCommand(
+              Due.class,
+              (account, it, e) -> book(e, it.what, it.id, 0).thenReply(after -> Done.done()))
+          .onQuery(
+              Statement.class,
+              (account, it) -> account.total + "\n" + String.join("\n", account.lines))
+          .onEvent(
+              Posted.class,
+              (account, it) ->
+                  new Account(
+                      account.total + it.cents, account.lines.plus(it.line), account.currency))
+          .withMigration(
+              Migration.toVersion(2)
+                  .renameClass("Booked", Posted.class)
+                  .renameClass("Remind", Due.class)
+                  .renameField(Account.class, "balance", "total")
+                  .renameField(Transfer.class, "amount", "cents")
+                  .renameField(Credit.class, "amount", "cents")
+                  .renameField(Posted.class, "amount", "cents")
+                  .addField(Account.class, "currency", "EUR"));
+
+  private static Effect.Builder<Posted, Account> book(
+      Effects<Posted, Account> e, String what, long id, long cents) {
+    return e.persist(new Posted(Lines.of(what, id), cents));
+  }
+}
