@@ -46,7 +46,8 @@ public final class Effect<E, S, R> {
   }
 
   /**
-   * An effect without a reply: a result needs none. Immutable.
+   * An effect without a reply: a result needs none. Each method returns a new builder; continue
+   * with that one. Using the earlier one again fails the command.
    *
    * @param <E> type of the events
    * @param <S> type of the state
@@ -54,8 +55,9 @@ public final class Effect<E, S, R> {
   public static final class Builder<E, S> {
     private static final Duration MAX_DELAY = Duration.ofDays(36_500);
 
-    final List<E> events;
-    final List<Action> actions;
+    private final List<E> events;
+    private final List<Action> actions;
+    private boolean isExtended;
 
     Builder(List<E> events, List<Action> actions) {
       this.events = events;
@@ -125,10 +127,16 @@ public final class Effect<E, S, R> {
      * nothing is written.
      *
      * @param key 1 to 900 characters. It ends this machine's call with the same key, as {@link
-     *     #cancelCall} does. Timers have keys of their own
+     *     #cancelCall} does. Two calls of one effect need two keys. Timers have keys of their own
      */
     public Builder<E, S> call(String key, Call<?> call) {
       Objects.requireNonNull(call, "call");
+      if (actions.stream()
+          .anyMatch(it -> it instanceof Outside o && o.call != null && o.key.equals(key))) {
+        throw new IllegalArgumentException(
+            "this effect has two calls with the key '%.50s', so the first would never run; give each its own key"
+                .formatted(key));
+      }
       return with(new Outside(CallRecords.checked(key), call));
     }
 
@@ -141,9 +149,18 @@ public final class Effect<E, S, R> {
     }
 
     private Builder<E, S> with(Action action) {
+      requireNewest();
+      isExtended = true;
       List<Action> more = new ArrayList<>(actions);
       more.add(action);
       return new Builder<>(events, more);
+    }
+
+    private void requireNewest() {
+      if (isExtended) {
+        throw new IllegalStateException(
+            "this effect would lose a message, a call or a timer, because each method returns a new builder; write effect = effect.send(...)");
+      }
     }
 
     /**
@@ -151,6 +168,7 @@ public final class Effect<E, S, R> {
      * @param <R> type of the reply
      */
     public <R> Effect<E, S, R> thenReply(Function<S, R> reply) {
+      requireNewest();
       return new Effect<>(events, actions, reply);
     }
   }

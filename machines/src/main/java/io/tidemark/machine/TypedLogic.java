@@ -161,10 +161,11 @@ final class TypedLogic<E, S> implements TypeLogic<S> {
   public Decision<S> decide(S state, Payload command, Context context) {
     Object message = decodeCall(command);
     if (message instanceof Answered it) {
-      Effect.Builder<E, S> effect =
+      Effect<E, S, Payload> effect =
           find(handlers.results(), "Result", it.request())
-              .apply(state, it.request(), it.reply(), new Effects<>(context));
-      return encode(effect.events, effect.actions, after -> Payload.NONE);
+              .apply(state, it.request(), it.reply(), new Effects<>(context))
+              .thenReply(after -> Payload.NONE);
+      return encode(effect.events, effect.actions, effect.reply);
     }
     Effect<E, S, ?> effect =
         find(handlers.commands(), "Command", message).apply(state, message, new Effects<>(context));

@@ -382,6 +382,23 @@ class CallsTest {
   }
 
   @Test
+  void an_effect_that_would_lose_a_call_fails_its_command() {
+    UnaryOperator<Effect.Builder<Noted, String>> ignoresBuilder =
+        it -> {
+          it.call("mail", new Mail());
+          return it;
+        };
+
+    assertTrue(act("a", ignoresBuilder).reason().contains("would lose"));
+    assertTrue(
+        act("a", it -> ignoresBuilder.apply(it).cancelTimer("t")).reason().contains("would lose"));
+    assertTrue(
+        act("a", it -> it.call("k", new Mail()).call("k", new Mail()))
+            .reason()
+            .contains("two calls"));
+  }
+
+  @Test
   void a_client_cannot_send_a_result() {
     Payload forged = new Result(0, Result.OUTSIDE, Payload.NONE, Payload.NONE).toCommand();
 
