@@ -10,7 +10,7 @@ import java.util.Map;
 /**
  * Starts the attempts of a leader's committed calls, and hands their outcomes to {@link DueTimers}
  * (E8 to E11). It lives for one epoch. Each class has its own queue, and only the calls that could
- * run now are in the heap.
+ * run soon are in the heap.
  *
  * <p>Invariant: an outcome counts only while its call's record is the last appended one of its key.
  */
@@ -19,6 +19,9 @@ final class DueCalls {
   private static final int ASSURED_BYTES = 128 << 10;
 
   private static final int FLIGHT_BYTES = 600;
+
+  /** Further places in a window, so that attempts need not pause for each commit. */
+  private static final int COMMITTING = 64;
 
   /** Runs the functions of calls. */
   interface Runner {
@@ -39,7 +42,10 @@ final class DueCalls {
     void fireDue();
   }
 
-  /** The calls of one class that wait for their records, their attempts or their results' turns. */
+  /**
+   * The calls of one class, from the read of each until it fails or its end is committed. So a
+   * leader that is cut off soon stops: its successor repeats all that it does.
+   */
   private static final class Window {
     /** The first readable call tells the real one. */
     private int limit = 1;
@@ -149,7 +155,7 @@ final class DueCalls {
           inbox ->
               flight.attempt.start(
                   (reply, failure) -> inbox.accept(() -> ended(flight, read, reply, failure))));
-      windowOf(read.due.callClass()).limit = flight.attempt.limit();
+      windowOf(read.due.callClass()).limit = flight.attempt.limit() + COMMITTING;
     } catch (CallFailure e) {
       runner.cannotAttempt(e);
       failed(flight, read, e);
@@ -167,7 +173,6 @@ final class DueCalls {
 
   private void failed(Flight flight, Read read, CallFailure failure) {
     if (!flight.isAnswered && flight.equals(flights.get(read.due.offset()))) {
-      remove(read.due);
       owner.park(read, failure);
     }
   }

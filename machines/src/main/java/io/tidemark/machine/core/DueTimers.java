@@ -202,7 +202,6 @@ final class DueTimers implements DueCalls.Owner {
       reads.start(due, CallRecords.resultOf(call, reply));
       runner.prepare(call);
     } else if (!uncommitted.containsKey(call.key())) {
-      calls.remove(due);
       cancel(call.key());
     }
   }
@@ -244,7 +243,6 @@ final class DueTimers implements DueCalls.Owner {
 
   /** A failing result replaces its call. As a timer, it runs again at once, and is then listed. */
   private void fireResult(Read read) {
-    calls.remove(read.due);
     try {
       runner.fire(read.timer);
     } catch (CallFailure e) {
@@ -276,6 +274,7 @@ final class DueTimers implements DueCalls.Owner {
   public void park(Read read, CallFailure failure) {
     Due due = read.due;
     ByteBuffer key = read.timer == null ? null : read.timer.key();
+    calls.remove(due);
     timers.move(key, due, due.failedAt(stopwatch.read()));
     parked.failed(due, read.timer, failure);
   }

@@ -226,6 +226,24 @@ class CallsTest {
   }
 
   @Test
+  void a_leader_that_cannot_commit_leaves_its_backlog_to_the_next_one() {
+    leaders.setRehearsal(true);
+    for (int i = 0; i < 500; i++) {
+      act("m" + i, it -> it.call("mail", new Mail()));
+    }
+    leaders.pass(100);
+
+    leaders.commits = false;
+    leaders.setRehearsal(false);
+    leaders.pass(1_000);
+    leaders.commits = true;
+    orders.elect();
+
+    assertEnds("", 0);
+    assertEquals(500 + 128, mails);
+  }
+
+  @Test
   void a_result_loads_its_machine() {
     charge("a");
     answer(0, "one ");

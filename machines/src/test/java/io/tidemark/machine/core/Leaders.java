@@ -54,6 +54,7 @@ final class Leaders {
   private MetadataImage image = MetadataImage.EMPTY;
   private long nowMs;
   boolean isCut;
+  boolean commits = true;
   String diskFull;
   List<Integer> replicas = List.of(1);
   MemoryBudget memory = MemoryBudget.unlimited();
@@ -239,7 +240,7 @@ final class Leaders {
         if (!isCut && partitions.containsKey(it.partition())) {
           partitions.get(it.partition()).input(other -> other.asked(it, answer));
         }
-      } else if (request instanceof ProduceRequest it && it.leaderEpoch() == epoch) {
+      } else if (request instanceof ProduceRequest it && it.leaderEpoch() == epoch && commits) {
         answer.accept(
             new ProduceResponse(ErrorCode.NONE, end(), 0, FetchResponse.CurrentLeader.UNKNOWN, ""));
         log.add(RecordBatch.at(Parts.copyOf(it.batches()).putLong(0, end()), 0));
