@@ -15,8 +15,9 @@ import java.util.function.Function;
  * <p>A function runs on the machine's leader, after the commit, and not on the machine's thread.
  * After an exception, a failed stage or 30 s without a result, it runs again. The pauses grow from
  * about a second to a minute, and the retries never end. So return a refusal as a value, and use a
- * timer for a deadline. A late result still counts. A function that blocks counts as running until
- * it returns.
+ * timer for a deadline. A late result still counts. When a class has eight times more late stages
+ * than may run, the oldest is cancelled. A function that blocks counts as running until it returns.
+ * While late ones block half of a class's places, their calls are not retried.
  */
 public sealed interface Calls {
   /** The default limit of running attempts, for each class of call, machine type and node. */

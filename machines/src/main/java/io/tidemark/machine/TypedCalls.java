@@ -7,12 +7,15 @@ import io.tidemark.machine.core.MachineLogic.OutsideCall;
 import io.tidemark.machine.core.Payload;
 import io.tidemark.machine.core.Result;
 import io.tidemark.machine.internal.TypeLogic.Answered;
+import java.lang.ref.WeakReference;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -69,17 +72,33 @@ final class TypedCalls {
     return new CallLimit(Types.classOf(call).getName(), entryOf(call).maxRunning());
   }
 
-  void attempt(OutsideCall stored, BiConsumer<Payload, Throwable> outcome) {
+  Runnable attempt(OutsideCall stored, BiConsumer<Payload, Throwable> outcome) {
     Object call = decode(stored.request());
     ValueCodec codec = stored.wantsResult() ? repliesTo(call) : null;
-    Objects.requireNonNull(
-            entryOf(call).function().apply(call), "the function of a call returned no stage")
+    CompletionStage<?> stage =
+        Objects.requireNonNull(
+            entryOf(call).function().apply(call), "the function of a call returned no stage");
+    stage
         .thenApply(reply -> codec == null ? Payload.NONE : codec.encode(reply))
         .whenComplete(
             (reply, e) ->
                 outcome.accept(
                     reply,
                     e instanceof CompletionException && e.getCause() != null ? e.getCause() : e));
+    // A stage that nobody can complete must not keep its call in the heap.
+    var open = new WeakReference<>(stage);
+    return () -> cancel(open.get());
+  }
+
+  /** A stage may refuse it. */
+  private static void cancel(@Nullable CompletionStage<?> stage) {
+    try {
+      if (stage instanceof Future<?> it) {
+        it.cancel(true);
+      }
+    } catch (RuntimeException refused) {
+      // Its call is retried anyway.
+    }
   }
 
   /** A call of a release that had a result handler still runs. Only its result is parked. */

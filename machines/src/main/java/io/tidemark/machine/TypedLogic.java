@@ -138,8 +138,8 @@ final class TypedLogic<E, S> implements TypeLogic<S> {
   }
 
   @Override
-  public void attempt(OutsideCall call, BiConsumer<Payload, Throwable> outcome) {
-    outside.attempt(call, outcome);
+  public Runnable attempt(OutsideCall call, BiConsumer<Payload, Throwable> outcome) {
+    return outside.attempt(call, outcome);
   }
 
   @Override

@@ -20,6 +20,7 @@ import java.util.function.Consumer;
 public final class ElasticPool implements Executor {
   static final int MAX_THREADS = 1_024;
   static final int LANE_THREADS = MAX_THREADS / 4;
+  private static final int CALL_THREADS = MAX_THREADS * 3 / 8;
 
   private static final long TURN_NANOS = 1_000_000;
   private static final long KEEP_ALIVE_NANOS = 2_000_000_000L;
@@ -30,6 +31,7 @@ public final class ElasticPool implements Executor {
     private final int width;
     private final int maxThreads;
     private final int ceiling;
+    private boolean leavesThreads;
     private int threads;
     private int blocked;
     private boolean isReady;
@@ -92,7 +94,8 @@ public final class ElasticPool implements Executor {
     }
 
     private boolean mayStart() {
-      return busy.size() < ceiling && (working < parallelism || this == urgent);
+      boolean hasItsShare = leavesThreads && threads > 0 && busy.size() + threads >= CALL_THREADS;
+      return !hasItsShare && busy.size() < ceiling && (working < parallelism || this == urgent);
     }
   }
 
@@ -136,6 +139,16 @@ public final class ElasticPool implements Executor {
 
   public Lane newParallelLane() {
     return new Lane(parallelism, LANE_THREADS, MAX_THREADS / 2);
+  }
+
+  /**
+   * For calls to the outside, of which many lanes may block together. Beyond its first thread, each
+   * takes only as many as it leaves to the others, and none of the last ones for callbacks.
+   */
+  public Lane newCallLane() {
+    Lane lane = newParallelLane();
+    lane.leavesThreads = true;
+    return lane;
   }
 
   /** Blocked callbacks cannot take its last threads. */

@@ -89,6 +89,22 @@ class ElasticPoolTest {
   }
 
   @Test
+  void many_lanes_of_blocked_calls_stop_neither_callbacks_nor_other_calls() throws Exception {
+    for (int i = 0; i < 10; i++) {
+      ElasticPool.Lane calls = pool.newCallLane();
+      for (int task = 0; task < 64; task++) {
+        calls.execute(gate::join);
+      }
+    }
+
+    // Lanes take turns, so the blocked ones may grow in each round.
+    for (int round = 0; round < 200; round++) {
+      runAsync(() -> {}, pool.newLane()).get();
+      runAsync(() -> {}, pool.newCallLane()).get();
+    }
+  }
+
+  @Test
   void an_interrupt_does_not_reach_the_next_task() throws Exception {
     lane.execute(() -> Thread.currentThread().interrupt());
 

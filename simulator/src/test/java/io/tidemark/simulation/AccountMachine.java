@@ -106,9 +106,10 @@ record AccountMachine(String name, MachineSettings settings, Node node)
   }
 
   @Override
-  public void attempt(OutsideCall call, BiConsumer<Payload, Throwable> outcome) {
+  public Runnable attempt(OutsideCall call, BiConsumer<Payload, Throwable> outcome) {
     Posting it = Posting.of(call.request());
     node.sim.transfers.attempt(node, it, node.sim.rules.outcomeOf(node, it, outcome));
+    return () -> {};
   }
 
   @Override

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Runs the attempts of one type's calls, within each class's limit (E8, E11). All partitions of a
@@ -18,6 +19,9 @@ import java.util.function.Supplier;
  */
 public final class CallAttempts {
   private static final long TIMEOUT_NANOS = 30_000_000_000L;
+
+  /** Times the limit. So even in a busy class, a result may be four minutes late. */
+  private static final int LATE_FACTOR = 8;
 
   /** The clock and the threads. The defaults are for a simulation, which has one thread. */
   public interface Port {
@@ -34,9 +38,17 @@ public final class CallAttempts {
     }
   }
 
-  /** The attempts of one class, oldest first. */
+  /**
+   * The attempts of one class, oldest first.
+   *
+   * @param late cancel the stages that have timed out; each may still hold a connection
+   */
   private record Pool(
-      int limit, Consumer<Runnable> executor, Set<Attempt> waiting, Set<Attempt> running) {}
+      int limit,
+      Consumer<Runnable> executor,
+      Set<Attempt> waiting,
+      Set<Attempt> running,
+      Set<Runnable> late) {}
 
   final class Attempt {
     private final Pool pool;
@@ -45,6 +57,8 @@ public final class CallAttempts {
     private long deadline;
     private boolean isWithdrawn;
     private boolean hasEnded;
+    private boolean hasTimedOut;
+    private Runnable cancel;
 
     /** A function that blocks keeps its place after the time-out, or threads would run out. */
     private boolean hasReturned;
@@ -88,9 +102,10 @@ public final class CallAttempts {
 
     private void runFunction() {
       try {
-        logic.attempt(
-            CallRecords.callOf(call),
-            (reply, thrown) -> end(reply, thrown == null ? null : CallFailure.from(thrown)));
+        cancel =
+            logic.attempt(
+                CallRecords.callOf(call),
+                (reply, thrown) -> end(reply, thrown == null ? null : CallFailure.from(thrown)));
       } catch (Throwable e) {
         throw CallFailure.from(e);
       }
@@ -99,6 +114,13 @@ public final class CallAttempts {
     private void end(Payload reply, CallFailure failure) {
       outcome.accept(reply, failure);
       change(() -> hasEnded = true);
+    }
+
+    private void timeOut() {
+      outcome.accept(
+          null,
+          new CallFailure(ErrorCode.REQUEST_TIMED_OUT, "its function gave no result within 30 s"));
+      change(() -> hasTimedOut = true);
     }
 
     /** Each change lets at most one more attempt start. */
@@ -113,6 +135,9 @@ public final class CallAttempts {
       change.run();
       if (hasEnded && hasReturned) {
         pool.running().remove(this);
+        pool.late().remove(cancel);
+      } else if (hasTimedOut && hasReturned && pool.running().remove(this)) {
+        pool.late().add(cancel);
       }
       if (pool.waiting().isEmpty() || pool.running().size() == pool.limit()) {
         return null;
@@ -137,9 +162,19 @@ public final class CallAttempts {
   }
 
   /**
-   * @throws CallFailure if this code cannot run the call
+   * @throws CallFailure if this code cannot run the call, or not now
    */
   Attempt prepare(TimerRecord call) {
+    Attempt attempt = newAttempt(call);
+    if (port.locked(() -> mustAwaitEarlier(attempt))) {
+      throw new CallFailure(
+          ErrorCode.REQUEST_TIMED_OUT,
+          "its function still blocks in an earlier attempt; give it a time-out");
+    }
+    return attempt;
+  }
+
+  private Attempt newAttempt(TimerRecord call) {
     Payload request = CallRecords.callOf(call).request();
     try {
       var limit = CallFailure.guarded(() -> logic.limitOf(request));
@@ -157,25 +192,37 @@ public final class CallAttempts {
                 limit.attempts(),
                 port.newExecutor(),
                 new LinkedHashSet<>(),
+                new LinkedHashSet<>(),
                 new LinkedHashSet<>()));
   }
 
-  void timePassed() {
-    for (Attempt it : port.locked(this::overdue)) {
-      it.end(
-          null,
-          new CallFailure(ErrorCode.REQUEST_TIMED_OUT, "its function gave no result within 30 s"));
-    }
+  /** Otherwise the retries of one call that always blocks would take all places of its class. */
+  private boolean mustAwaitEarlier(Attempt retry) {
+    List<Attempt> blocked = overdue(retry.pool).filter(it -> !it.hasReturned).toList();
+    return 2 * blocked.size() >= retry.limit()
+        && blocked.stream().anyMatch(it -> it.call.equals(retry.call));
   }
 
-  private List<Attempt> overdue() {
-    List<Attempt> all = new ArrayList<>();
+  void timePassed() {
+    port.locked(this::dueSteps).forEach(Runnable::run);
+  }
+
+  private List<Runnable> dueSteps() {
+    List<Runnable> steps = new ArrayList<>();
     for (Pool pool : pools.values()) {
-      pool.running().stream()
-          .takeWhile(it -> port.now() - it.deadline >= 0)
-          .filter(it -> !it.hasEnded)
-          .forEach(all::add);
+      overdue(pool)
+          .filter(it -> !it.hasEnded && !it.hasTimedOut)
+          .forEach(it -> steps.add(it::timeOut));
+      while (pool.late().size() > LATE_FACTOR * pool.limit()) {
+        Runnable oldest = pool.late().iterator().next();
+        pool.late().remove(oldest);
+        steps.add(() -> pool.executor().accept(oldest));
+      }
     }
-    return all;
+    return steps;
+  }
+
+  private Stream<Attempt> overdue(Pool pool) {
+    return pool.running().stream().takeWhile(it -> port.now() - it.deadline >= 0);
   }
 }

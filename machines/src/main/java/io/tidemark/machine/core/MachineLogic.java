@@ -100,8 +100,10 @@ public interface MachineLogic<S> {
   /**
    * Runs the function of a call once. It may block. The outcome is a reply or an exception; it
    * comes on any thread, or never.
+   *
+   * @return cancels the attempt, if that is possible
    */
-  default void attempt(OutsideCall call, BiConsumer<Payload, Throwable> outcome) {
+  default Runnable attempt(OutsideCall call, BiConsumer<Payload, Throwable> outcome) {
     throw new UnreadableException("type '%s' makes no calls".formatted(name()));
   }
 

@@ -20,7 +20,7 @@ public final class CallThreads implements CallAttempts.Port {
 
   @Override
   public Consumer<Runnable> newExecutor() {
-    return pool.newParallelLane()::execute;
+    return pool.newCallLane()::execute;
   }
 
   @Override

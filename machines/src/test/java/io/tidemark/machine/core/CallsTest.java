@@ -328,6 +328,35 @@ class CallsTest {
   }
 
   @Test
+  void a_mute_api_keeps_a_bounded_number_of_requests_open() {
+    for (int i = 0; i < 50; i++) {
+      charge("m" + i);
+    }
+
+    leaders.pass(400_000);
+
+    assertEquals(3 + 8 * 3, charges.stream().filter(it -> !it.isCancelled()).count());
+    assertTrue(charges.get(0).isCancelled());
+  }
+
+  @Test
+  void the_retries_of_a_call_that_blocks_leave_places_for_other_calls() {
+    List<Runnable> blocked = new ArrayList<>();
+    leaders.callThreads = blocked::add;
+    charge("blocks");
+    leaders.pass(200_000);
+
+    leaders.callThreads = Runnable::run;
+    charge("a");
+
+    assertEquals(List.of(2, 1), List.of(blocked.size(), charges.size()));
+    assertTrue(orders.status().oldestParked().reason().contains("still blocks"));
+    blocked.get(0).run();
+    answer(1, "late");
+    assertEquals("late", orders.state("blocks"));
+  }
+
+  @Test
   void a_replaced_call_counts_while_it_runs_and_never_starts_otherwise() {
     for (int i = 0; i < 10; i++) {
       charge("a");

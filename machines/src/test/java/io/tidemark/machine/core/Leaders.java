@@ -46,7 +46,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** The standbys of several partitions, with logs, a network and a clock that the test controls. */
-final class Leaders {
+final class Leaders implements CallAttempts.Port {
   final List<SessionRequest> deliveries = new ArrayList<>();
   private final PayloadCodec codec = new PayloadCodec(getClass().getClassLoader());
   private final Map<PartitionId, Partition> partitions = new LinkedHashMap<>();
@@ -59,6 +59,17 @@ final class Leaders {
   List<Integer> replicas = List.of(1);
   MemoryBudget memory = MemoryBudget.unlimited();
   Calls calls = Calls.none();
+  Consumer<Runnable> callThreads = Runnable::run;
+
+  @Override
+  public long now() {
+    return nowMs * 1_000_000;
+  }
+
+  @Override
+  public Consumer<Runnable> newExecutor() {
+    return it -> callThreads.accept(it);
+  }
 
   /** Returns its first partition. */
   Partition start(MachineType<?, ?> type, int count) {
@@ -136,7 +147,13 @@ final class Leaders {
           new Standby.Setup(
               1,
               id,
-              host -> machines = new MachineHost<>(logic, host, id.topicId()),
+              host ->
+                  machines =
+                      new MachineHost<>(
+                          logic,
+                          host,
+                          id.topicId(),
+                          new CallAttempts(logic, TimerGuard.NONE, Leaders.this)),
               status -> {},
               SessionRequest.SESSION_TIMEOUT_NANOS,
               () -> diskFull,

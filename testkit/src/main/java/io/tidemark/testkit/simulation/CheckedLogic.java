@@ -67,10 +67,11 @@ record CheckedLogic<S>(
   }
 
   @Override
-  public void attempt(OutsideCall call, BiConsumer<Payload, Throwable> outcome) {
+  public Runnable attempt(OutsideCall call, BiConsumer<Payload, Throwable> outcome) {
     if (stubs != null) {
       stubs.attempt(checks.release, call, outcome);
     }
+    return () -> {};
   }
 
   @Override
