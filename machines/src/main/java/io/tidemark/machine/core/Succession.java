@@ -106,8 +106,9 @@ final class Succession {
         : poll.isOpen();
   }
 
+  /** A result becomes readable when the type that has replied starts on this node. */
   private boolean isMet(Need need) {
-    return need.equals(EmptyStates.ANY_NEW)
+    return need.equals(EmptyStates.ANY_NEW) || need instanceof Need.Call
         ? has(need)
         : need instanceof Need.State it && !problems.hasFault(it.id());
   }

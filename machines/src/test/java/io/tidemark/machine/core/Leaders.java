@@ -48,13 +48,14 @@ import java.util.stream.Stream;
 /** The standbys of several partitions, with logs, a network and a clock that the test controls. */
 final class Leaders implements CallAttempts.Port {
   final List<SessionRequest> deliveries = new ArrayList<>();
-  private final PayloadCodec codec = new PayloadCodec(getClass().getClassLoader());
+  final PayloadCodec codec = new PayloadCodec(getClass().getClassLoader());
   private final Map<PartitionId, Partition> partitions = new LinkedHashMap<>();
   private final Queue<Runnable> steps = new ArrayDeque<>();
   private MetadataImage image = MetadataImage.EMPTY;
   private long nowMs;
   boolean isCut;
   boolean commits = true;
+  boolean hasAblerPeer;
   String diskFull;
   List<Integer> replicas = List.of(1);
   MemoryBudget memory = MemoryBudget.unlimited();
@@ -198,6 +199,10 @@ final class Leaders implements CallAttempts.Port {
       return own.machines.parts.store.find(machine).state();
     }
 
+    boolean isFitToLead() {
+      return machines.isHealthy();
+    }
+
     long keptBytes() {
       return machines.parts.sender.memory().bytes();
     }
@@ -254,7 +259,10 @@ final class Leaders implements CallAttempts.Port {
     private void serve(Object request, Consumer<Response> answer) {
       if (request instanceof SessionRequest it) {
         deliveries.add(it);
-        if (!isCut && partitions.containsKey(it.partition())) {
+        if (hasAblerPeer && it.kind() == SessionRequest.Kind.PEER) {
+          answer.accept(
+              SessionResponse.of(0, List.of(ByteBuffer.wrap(new byte[] {PeerPolls.WOULD_LEAD}))));
+        } else if (!isCut && partitions.containsKey(it.partition())) {
           partitions.get(it.partition()).input(other -> other.asked(it, answer));
         }
       } else if (request instanceof ProduceRequest it && it.leaderEpoch() == epoch && commits) {

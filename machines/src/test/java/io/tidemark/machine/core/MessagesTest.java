@@ -222,6 +222,23 @@ class MessagesTest {
   }
 
   @Test
+  void a_replica_declines_to_lead_only_until_the_type_of_a_result_starts_on_its_node() {
+    leaders.replicas = List.of(1, 2);
+    leaders.hasAblerPeer = true;
+    a.elect();
+    leaders.pass(100);
+    send("x", "y", "p");
+    var replier = leaders.codec.started().remove("b");
+    leaders.pass(2_000);
+    assertFalse(a.isFitToLead());
+
+    leaders.codec.started().put("b", replier);
+    leaders.pass(2_000);
+
+    assertTrue(a.isFitToLead());
+  }
+
+  @Test
   void a_discarded_message_has_no_result_and_frees_those_behind_it() {
     poison.add("p");
     send("x", "y", "p", "q");
