@@ -90,7 +90,7 @@ public final class ParkedTimers {
   /**
    * Starts a parked timer's next attempt now, and does not wait for its result.
    *
-   * @return false if the machine has no such timer, or it is not due yet
+   * @return false if the machine has no such timer, or it is not parked
    */
   public CompletionStage<Boolean> retry(String machineId, String key) {
     return change(Operation.RETRY_TIMER, machineId, key);
@@ -99,7 +99,7 @@ public final class ParkedTimers {
   /**
    * Removes a parked timer for good. Its command never runs.
    *
-   * @return false if the machine has no such timer, or it is not due yet
+   * @return false if the machine has no such timer, or it is not parked
    */
   public CompletionStage<Boolean> discard(String machineId, String key) {
     return change(Operation.DISCARD_TIMER, machineId, key);

@@ -62,6 +62,7 @@ final class DueTimers implements DueCalls.Owner {
   private final Runner runner;
   private final TimerReads reads;
   private final DueCalls calls;
+  private final long firstOffset;
 
   /** The last one of each key. */
   private final Map<ByteBuffer, Change> uncommitted = new HashMap<>();
@@ -75,6 +76,7 @@ final class DueTimers implements DueCalls.Owner {
       StateHost host, StateLog log, Stopwatch stopwatch, MachineTimers timers, Runner runner) {
     this.host = host;
     this.log = log;
+    this.firstOffset = log.nextOffset();
     this.stopwatch = stopwatch;
     this.timers = timers;
     this.runner = runner;
@@ -285,9 +287,7 @@ final class DueTimers implements DueCalls.Owner {
     require(discards || call.operation() == Operation.RETRY_TIMER, call);
     ByteBuffer key = TimerRecord.keyOf(call.id(), call.key());
     Due due = uncommitted.containsKey(key) ? null : timers.find(key);
-    // An earlier leader may have parked a timer that this one has not tried yet.
-    boolean isFound = due != null && (due.failures() > 0 || due.atMs() <= nowMs(due.kind()));
-    isFound = isFound && !runner.isBehind(call.id(), call.key());
+    boolean isFound = due != null && mayBeParked(due) && !runner.isBehind(call.id(), call.key());
     if (isFound && discards) {
       cancel(key);
       runner.discarded(call.id(), call.key());
@@ -298,6 +298,11 @@ final class DueTimers implements DueCalls.Owner {
       timers.move(key, due, due.movedTo(0, due.failures()));
     }
     return MachineReply.of(new Payload(String.valueOf(isFound), Parts.NONE));
+  }
+
+  /** An earlier leader may have parked a timer that this one has not tried yet. */
+  private boolean mayBeParked(Due due) {
+    return due.failures() > 0 || (due.offset() < firstOffset && due.atMs() <= nowMs(due.kind()));
   }
 
   ByteBuffer list(MachineCall call) {

@@ -300,6 +300,21 @@ class CallsTest {
   }
 
   @Test
+  void discarding_a_parked_call_spares_the_call_that_has_replaced_it() {
+    hasBug = true;
+    act("a", it -> it.call("card", new Mail()));
+    leaders.pass(100);
+    String key = orders.status().oldestParked().key();
+    hasBug = false;
+    charge("a");
+
+    orders.call(new MachineCall(MachineCall.Operation.DISCARD_TIMER, "a", key, Payload.NONE));
+    answer(0, "paid");
+
+    assertEnds("paid", 1);
+  }
+
+  @Test
   void a_deadline_removes_a_parked_result() {
     hasBug = true;
     charge("a");
