@@ -32,6 +32,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What applications know from Akka's own plugins. */
 @ExtendWith(SharedNode.class)
@@ -241,5 +243,15 @@ class JournalPluginTest {
     event.complete("late");
 
     assertEquals(List.of("late"), result(recovery));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"tidemark.entities.snapshot-store", "tidemark.snapshot-store"})
+  void a_failed_snapshot_keeps_the_earlier_one_with_its_number(String store) {
+    Notebook notebook = Notebook.of(system, store, "", store).write(1, 2).save("both").delete(2);
+
+    failureOf(notebook.saveAsync(new Object()));
+
+    assertEquals(List.of("both"), Notebook.of(system, store, "", store).recovered());
   }
 }

@@ -8,7 +8,6 @@ import akka.japi.pf.ReceiveBuilder;
 import akka.persistence.SelectedSnapshot;
 import akka.persistence.SnapshotMetadata;
 import akka.persistence.SnapshotSelectionCriteria;
-import akka.persistence.snapshot.japi.SnapshotStore;
 import akka.serialization.Serialization;
 import akka.serialization.SerializationExtension;
 import akka.serialization.Serializer;
@@ -46,7 +45,7 @@ import scala.runtime.BoxedUnit;
  * may block. The application's serializers run beside it. A snapshot becomes visible only after the
  * journal is flushed up to it, so recovery never finds a snapshot of lost events.
  */
-public final class SegmentSnapshotStore extends SnapshotStore {
+public final class SegmentSnapshotStore extends AtomicSnapshotStore {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentSnapshotStore.class);
 
   /** Limits how many logs recover at the same time, and so the memory for it. Idle threads end. */

@@ -5,11 +5,11 @@ import akka.actor.typed.javadsl.Adapter;
 import akka.persistence.SelectedSnapshot;
 import akka.persistence.SnapshotMetadata;
 import akka.persistence.SnapshotSelectionCriteria;
-import akka.persistence.snapshot.japi.SnapshotStore;
 import com.typesafe.config.Config;
 import io.tidemark.cluster.journal.JournalRecord.SnapshotRange;
 import io.tidemark.cluster.journal.SnapshotStore.Snapshot;
 import io.tidemark.dispatch.InOrder;
+import io.tidemark.journal.AtomicSnapshotStore;
 import io.tidemark.supervision.Supervisor;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +18,7 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.FutureConverters;
 
 /** Akka's snapshot store plugin. */
-public final class SnapshotPlugin extends SnapshotStore {
+public final class SnapshotPlugin extends AtomicSnapshotStore {
   public static final String ID = "tidemark.entities.snapshot-store";
 
   private final ActorSystem<?> system = Adapter.toTyped(context().system());
