@@ -254,4 +254,14 @@ class JournalPluginTest {
 
     assertEquals(List.of("both"), Notebook.of(system, store, "", store).recovered());
   }
+
+  @Test
+  void a_deletion_of_all_events_spares_the_next_write() {
+    List<String> ids = IntStream.range(0, 100).mapToObj(it -> "reset" + it).toList();
+    List<Notebook> all = ids.stream().map(id -> tenant(id).write("old")).toList();
+
+    all.stream().map(it -> it.ask(new Notebook.Reset("new"))).toList().forEach(SharedNode::result);
+
+    ids.forEach(id -> assertEquals(List.of("new"), tenant(id).recovered()));
+  }
 }

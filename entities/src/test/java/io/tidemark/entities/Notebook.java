@@ -27,6 +27,9 @@ record Notebook(ActorRef actor) {
 
   private record Delete(long to) {}
 
+  /** Deletes all events, and writes without waiting for that. The deletion answers. */
+  record Reset(Object event) {}
+
   /** Stores a Long as it is, and reads it back as two strings. */
   public static final class Twice implements EventAdapter {
     @Override
@@ -133,6 +136,12 @@ record Notebook(ActorRef actor) {
           .match(Write.class, this::write)
           .match(Save.class, it -> later(() -> saveSnapshot(it.snapshot())))
           .match(Delete.class, it -> later(() -> deleteMessages(it.to())))
+          .match(
+              Reset.class,
+              it -> {
+                later(() -> deleteMessages(Long.MAX_VALUE));
+                persist(it.event(), event -> {});
+              })
           .match(SaveSnapshotSuccess.class, this::answer)
           .match(SaveSnapshotFailure.class, it -> fail(it.cause()))
           .match(DeleteMessagesSuccess.class, this::answer)

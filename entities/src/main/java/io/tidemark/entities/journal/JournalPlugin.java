@@ -19,6 +19,7 @@ import io.tidemark.cluster.journal.Incarnation;
 import io.tidemark.cluster.journal.Replay;
 import io.tidemark.cluster.journal.StoredEvent;
 import io.tidemark.dispatch.InOrder;
+import io.tidemark.stream.Head;
 import io.tidemark.supervision.Supervisor;
 import java.time.Duration;
 import java.util.List;
@@ -96,10 +97,16 @@ public final class JournalPlugin extends AbstractActor {
     String id = request.persistenceId();
     long to = request.toSequenceNr();
     long since = stores.since(request.persistentActor(), id);
-    // It follows the earlier writes, but later ones need not wait for it.
+    // It follows the earlier writes. Later ones wait only until "all" is a number below theirs.
     stores
-        .call(order, id, CompletableFuture::completedFuture)
-        .thenCompose(it -> it.events().delete(id, to, since))
+        .call(
+            order,
+            id,
+            it ->
+                to == Long.MAX_VALUE
+                    ? it.events().head(id).thenApply(Head::number)
+                    : CompletableFuture.completedFuture(to))
+        .thenCompose(last -> stores.call(it -> it.events().delete(id, last, since)))
         .handle(
             (done, failure) ->
                 failure == null
