@@ -45,6 +45,8 @@ final class SharedNode implements BeforeAllCallback {
       tidemark.entities.journal {
         event-adapters.twice = "io.tidemark.entities.Notebook$Twice"
         event-adapter-bindings."java.lang.Long" = twice
+        event-adapters.interleaving = "io.tidemark.entities.MixedRecoveryTest$Interleaving"
+        event-adapter-bindings."java.lang.Boolean" = interleaving
       }
       akka.actor.serializers.waiting = "io.tidemark.entities.JournalPluginTest$Waiting"
       akka.actor.serialization-bindings."io.tidemark.entities.JournalPluginTest$Secret" = waiting

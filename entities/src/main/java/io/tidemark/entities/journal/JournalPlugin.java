@@ -112,12 +112,14 @@ public final class JournalPlugin extends AbstractActor {
                 failure == null
                     ? new DeleteMessagesSuccess(to)
                     : new DeleteMessagesFailure(Failures.cause(failure), to))
-        .thenAccept(reply -> finish(request, reply, request.persistentActor()));
+        .thenAccept(reply -> request.persistentActor().tell(reply, ActorRef.noSender()))
+        .thenRun(() -> publish(request));
   }
 
   private void replay(ReplayMessages request) {
     String id = request.persistenceId();
     long from = request.fromSequenceNr();
+    Recovery recovery = PermitsMailbox.recoveryOf(system, request.persistentActor());
     Incarnation actor = begin(request.persistentActor(), id);
     stores
         .call(order, id, it -> actor.recover(it.events(), from - 1))
@@ -128,6 +130,7 @@ public final class JournalPlugin extends AbstractActor {
                         it ->
                             deliver(
                                 request,
+                                recovery,
                                 it.events().replay(id, head, from, request.toSequenceNr()),
                                 request.max(),
                                 Integer.MAX_VALUE))
@@ -137,11 +140,11 @@ public final class JournalPlugin extends AbstractActor {
                 failure == null
                     ? new JournalProtocol.RecoverySuccess(highest)
                     : new JournalProtocol.ReplayMessagesFailure(Failures.cause(failure)))
-        .thenAccept(reply -> finish(request, reply, request.persistentActor()));
+        .thenAccept(recovery::tell)
+        .thenRun(() -> publish(request));
   }
 
-  private void finish(Object request, Object reply, ActorRef actor) {
-    actor.tell(reply, ActorRef.noSender());
+  private void publish(Object request) {
     if (publishes) {
       system.classicSystem().eventStream().publish(request);
     }
@@ -149,28 +152,35 @@ public final class JournalPlugin extends AbstractActor {
 
   /** Passes the pages of a replay to the recovering actor. */
   private CompletionStage<Void> deliver(
-      ReplayMessages request, Replay replay, long max, int maxQueued) {
-    if (max <= 0 || !replay.hasNext()) {
+      ReplayMessages request, Recovery recovery, Replay replay, long max, int maxQueued) {
+    if (max <= 0 || !replay.hasNext() || recovery.hasEnded()) {
       return CompletableFuture.completedFuture(null);
     }
     CompletableFuture<Void> room = new CompletableFuture<>();
     awaitRoom(request.persistentActor(), maxQueued, room);
     return room.thenCompose(done -> replay.next())
+        .thenCompose(
+            events ->
+                recovery
+                    .requireNoGap(
+                        request.persistenceId(), request.fromSequenceNr(), replay.deletedTo())
+                    .thenApply(done -> events))
         .thenComposeAsync(
             events ->
-                send(request, events, max)
+                send(request, recovery, events, max)
                     .thenCompose(
                         done ->
                             deliver(
                                 request,
+                                recovery,
                                 replay,
                                 max - events.size(),
                                 MAX_QUEUED_PAGES * Math.max(1, events.size()))),
             stores.serializers());
   }
 
-  private CompletionStage<Void> send(ReplayMessages request, List<StoredEvent> events, long max) {
-    ActorRef actor = request.persistentActor();
+  private CompletionStage<Void> send(
+      ReplayMessages request, Recovery recovery, List<StoredEvent> events, long max) {
     CompletionStage<Void> sent = CompletableFuture.completedFuture(null);
     for (StoredEvent event : events.subList(0, (int) Math.min(max, events.size()))) {
       // A failure must not overtake the earlier events.
@@ -181,10 +191,7 @@ public final class JournalPlugin extends AbstractActor {
           sent.thenAcceptBoth(
               read,
               (done, all) ->
-                  all.forEach(
-                      it ->
-                          actor.tell(
-                              new JournalProtocol.ReplayedMessage(it), ActorRef.noSender())));
+                  all.forEach(it -> recovery.tell(new JournalProtocol.ReplayedMessage(it))));
     }
     return sent;
   }

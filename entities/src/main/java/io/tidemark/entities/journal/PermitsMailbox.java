@@ -20,10 +20,12 @@ import com.typesafe.config.Config;
 import io.tidemark.supervision.Supervisor;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntSupplier;
 import scala.Option;
 
@@ -43,7 +45,7 @@ public final class PermitsMailbox
 
   private record Check() {}
 
-  private record Running(ActorRef permits) implements Extension {}
+  private record Running(ActorRef permits, Map<ActorRef, Recovery> granted) implements Extension {}
 
   private static final class Id extends AbstractExtensionId<Running> {
     private static final Id INSTANCE = new Id();
@@ -51,9 +53,12 @@ public final class PermitsMailbox
     @Override
     public Running createExtension(ExtendedActorSystem system) {
       int max = system.settings().config().getInt("akka.persistence.max-concurrent-recoveries");
+      Map<ActorRef, Recovery> granted = new ConcurrentHashMap<>();
       return new Running(
           system.systemActorOf(
-              Props.create(Permits.class, () -> new Permits(max)), "tidemark-entity-permits"));
+              Props.create(Permits.class, () -> new Permits(max, granted)),
+              "tidemark-entity-permits"),
+          granted);
     }
   }
 
@@ -65,6 +70,11 @@ public final class PermitsMailbox
    */
   static void exempt(ClassicActorSystemProvider system, IntSupplier recoveries) {
     Id.INSTANCE.get(system).permits().tell(new Exempt(recoveries), ActorRef.noSender());
+  }
+
+  /** An actor without a permit, such as a migration's, gets one that never ends. */
+  static Recovery recoveryOf(ClassicActorSystemProvider system, ActorRef actor) {
+    return Id.INSTANCE.get(system).granted().getOrDefault(actor, new Recovery(actor));
   }
 
   @Override
@@ -85,9 +95,10 @@ public final class PermitsMailbox
     private final int max;
     private final List<IntSupplier> exempt = new ArrayList<>();
     private final Set<ActorRef> waiting = new LinkedHashSet<>();
-    private final Set<ActorRef> granted = new HashSet<>();
+    private final Map<ActorRef, Recovery> granted;
 
-    Permits(int max) {
+    Permits(int max, Map<ActorRef, Recovery> granted) {
+      this.granted = granted;
       this.max = max;
     }
 
@@ -108,22 +119,27 @@ public final class PermitsMailbox
     }
 
     private void request(ActorRef actor) {
-      granted.remove(actor);
+      revoke(actor);
       waiting.add(getContext().watch(actor));
       grant();
     }
 
     private void release(ActorRef actor) {
-      granted.remove(getContext().unwatch(actor));
+      revoke(getContext().unwatch(actor));
       waiting.remove(actor);
       grant();
+    }
+
+    /** So all messages of a replay reach the actor before its next permit does. */
+    private void revoke(ActorRef actor) {
+      Optional.ofNullable(granted.remove(actor)).ifPresent(Recovery::end);
     }
 
     private void grant() {
       while (!waiting.isEmpty() && (granted.size() < max || granted.size() - exempted() < max)) {
         ActorRef next = waiting.iterator().next();
         waiting.remove(next);
-        granted.add(next);
+        granted.put(next, new Recovery(next));
         next.tell(RecoveryPermitter.RecoveryPermitGranted$.MODULE$, self());
       }
       if (!waiting.isEmpty() && !timers().isTimerActive(CHECK)) {

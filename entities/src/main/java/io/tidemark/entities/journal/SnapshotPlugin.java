@@ -38,6 +38,12 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
   @Override
   public Future<Optional<SelectedSnapshot>> doLoadAsync(
       String persistenceId, SnapshotSelectionCriteria criteria) {
+    PermitsMailbox.recoveryOf(system, sender())
+        .loadsSnapshot(
+            () ->
+                stores
+                    .call(it -> it.snapshots().load(persistenceId, rangeOf(criteria)))
+                    .thenApply(found -> found.map(Snapshot::sequenceNr).orElse(0L)));
     return FutureConverters.asScala(
         stores.call(
             order,
