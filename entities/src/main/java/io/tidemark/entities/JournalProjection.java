@@ -65,10 +65,11 @@ public final class JournalProjection {
    * partitions continue.
    *
    * @param name of letters, digits, '.', '_' and '-'
-   * @param entityType the part of the persistence IDs before the bar
+   * @param entityType the part of the persistence IDs before the bar. Another type needs a new name
    * @param handler the next event waits for its stage. After 30 s, only the events of the same
    *     partition do
    * @param <E> type of events
+   * @throws IllegalStateException if this node has started it
    */
   public static <E> JournalProjection start(
       ActorSystem<?> system,
@@ -90,6 +91,11 @@ public final class JournalProjection {
       Function<EventEnvelope<E>, CompletionStage<?>> handler) {
     ReplicatedJournal journal = ReplicatedJournal.get(system, block);
     String unique = Restarts.uniqueName(journal.stores(), name);
+    if (!journal.stores().projections().add(name)) {
+      // Akka would return the first singleton, so this handler would get no event.
+      throw new IllegalStateException(
+          "projection '%s' already runs on this node; choose another name".formatted(unique));
+    }
     EventHandling<E, Done> handling =
         new EventHandling<>(
             journal.stores(),

@@ -82,7 +82,7 @@ public final class Outbox {
    * continue.
    *
    * @param name of letters, digits, '.', '_' and '-'
-   * @param entityType the part of the persistence IDs before the bar
+   * @param entityType the part of the persistence IDs before the bar. Another type needs a new name
    * @param producer the serializers and settings for the messages
    * @param messages those of one event, possibly none. It may be called again for the same event
    * @param <E> type of events
@@ -201,7 +201,10 @@ public final class Outbox {
 
   /** The same for a further journal; see {@link ReplicatedJournal#get(ActorSystem, String)}. */
   public static CompletionStage<Done> remove(ActorSystem<?> system, String block, String name) {
-    return remove(logOf(system, block, name));
+    JournalOutboxLog log = logOf(system, block, name);
+    return log.stores()
+        .pool()
+        .deliver(remove(log).thenCompose(removed -> log.forgetType("outbox/" + name)));
   }
 
   /** The same for an outbox of machines. Until then, their topic is not compacted any further. */

@@ -7,6 +7,7 @@ import static io.tidemark.entities.SharedNode.result;
 import static io.tidemark.entities.SharedNode.system;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -117,5 +119,50 @@ class FailingEventsTest {
 
     result(projection.awaitEventsOf(idIn("Stuck", 0), LONG));
     assertEquals(List.of(1, 2), seen);
+  }
+
+  private static Outbox retyped(String type) {
+    var producer =
+        ProducerSettings.create(
+            Tidemark.get(system).client(), Serializer.string(), Serializer.string());
+    return Outbox.<String, String, String>start(
+        system,
+        "tenant",
+        "retyped",
+        type,
+        producer,
+        it -> List.of(new ProducerRecord<>("retyped", it.event())));
+  }
+
+  @Test
+  @Tag("long")
+  void an_outbox_refuses_another_entity_type_until_it_is_removed() {
+    kit.createTopic("retyped", 1);
+    Notebook.of(system, "Right|1", "tenant.journal", "").write("passed");
+    Notebook.of(system, "Wrong|1", "tenant.journal", "").write("first");
+    Outbox wrong = retyped("Wrong");
+    SharedNode.awaitMessages(kit, "retyped", 1);
+    wrong.stop();
+
+    Outbox refused = retyped("Right");
+    await().atMost(LONG).until(FailingEventsTest::failures, it -> it.contains("type 'Wrong'"));
+    refused.stop();
+    result(Outbox.remove(system, "tenant", "retyped"));
+    Outbox right = retyped("Right");
+
+    assertEquals(List.of("first", "passed"), SharedNode.awaitMessages(kit, "retyped", 2));
+    right.stop();
+    result(Outbox.remove(system, "tenant", "retyped"));
+  }
+
+  @Test
+  void a_node_refuses_a_second_projection_with_one_name() {
+    JournalProjection.start(system, "tenant", "shared", "One", CompletableFuture::completedFuture);
+
+    assertThrows(
+        IllegalStateException.class,
+        () ->
+            JournalProjection.start(
+                system, "tenant", "shared", "Two", CompletableFuture::completedFuture));
   }
 }

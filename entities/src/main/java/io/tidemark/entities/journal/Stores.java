@@ -23,6 +23,7 @@ import io.tidemark.dispatch.ElasticPool;
 import io.tidemark.dispatch.InOrder;
 import io.tidemark.protocol.TopicName;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -61,6 +62,7 @@ public final class Stores {
   private final ElasticPool pool;
   private final Executor serializers;
   private final Map<ActorRef, Incarnation> incarnations = new ConcurrentHashMap<>();
+  private final Set<String> projections = ConcurrentHashMap.newKeySet();
   private final CompletableFuture<Started> started;
 
   private Stores(ActorSystem<?> system, String block) {
@@ -144,6 +146,11 @@ public final class Stores {
   /** Runs the application's handlers, and completes each stage that the application gets. */
   public ElasticPool pool() {
     return pool;
+  }
+
+  /** The names of those that this node has started. */
+  public Set<String> projections() {
+    return projections;
   }
 
   /** Of the running actors. The journal plugin adds and removes them. */

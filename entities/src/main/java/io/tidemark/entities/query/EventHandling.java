@@ -6,6 +6,7 @@ import akka.persistence.query.typed.EventEnvelope;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.internal.Failures;
 import io.tidemark.cluster.journal.LogPosition;
+import io.tidemark.cluster.journal.ReaderType;
 import io.tidemark.cluster.journal.Scan;
 import io.tidemark.cluster.journal.ScanFilter;
 import io.tidemark.cluster.journal.Skips;
@@ -44,6 +45,7 @@ public final class EventHandling<E, R> {
   private final Stores stores;
   private final SharedReader reader;
   private final String name;
+  private final String entityType;
   private final ScanFilter filter;
   private final boolean skipsMigrated;
   private final Function<EventEnvelope<E>, CompletionStage<R>> handler;
@@ -63,6 +65,7 @@ public final class EventHandling<E, R> {
     this.stores = stores;
     this.reader = SharedReader.of(stores);
     this.name = name;
+    this.entityType = entityType;
     this.skipsMigrated = skipsMigrated;
     this.filter = ScanFilter.of(Term.type(StreamId.Kind.EVENTS, entityType));
     this.handler = handler;
@@ -91,11 +94,19 @@ public final class EventHandling<E, R> {
     return Restarts.<Handled<R>>forEver(
             run.name,
             () ->
-                reader.read(
-                    filter,
-                    Map.of(partition, new Start(at.get(), 0)),
-                    Reach.LIVE_WITH_PROGRESS,
-                    () -> found -> handle(run, found)))
+                Source.completionStage(
+                        stores.call(
+                            it ->
+                                new ReaderType(it.streams(), name, partition)
+                                    .require(entityType)
+                                    .thenApply(done -> at.get())))
+                    .flatMapConcat(
+                        start ->
+                            reader.read(
+                                filter,
+                                Map.of(partition, new Start(start, 0)),
+                                Reach.LIVE_WITH_PROGRESS,
+                                () -> found -> handle(run, found))))
         .map(
             it -> {
               at.set(it.after());

@@ -1,5 +1,6 @@
 package io.tidemark.entities.query;
 
+import akka.Done;
 import akka.NotUsed;
 import akka.actor.typed.ActorSystem;
 import akka.stream.javadsl.Source;
@@ -9,6 +10,7 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.core.TableEffect.Read;
 import io.tidemark.cluster.journal.JournalCommand;
 import io.tidemark.cluster.journal.LogPosition;
+import io.tidemark.cluster.journal.ReaderType;
 import io.tidemark.cluster.journal.Scan;
 import io.tidemark.cluster.journal.ScanPage;
 import io.tidemark.entities.journal.Stores;
@@ -51,6 +53,15 @@ public record JournalOutboxLog(Stores stores, String name) implements OutboxLog 
     return SharedReader.of(stores)
         .scan(partition, Scan.check(LogPosition.START))
         .thenApply(ScanPage::lastEntry);
+  }
+
+  public CompletionStage<Done> forgetType(String reader) {
+    return Source.range(0, partitions() - 1)
+        .mapAsync(
+            partitions(),
+            partition ->
+                stores.call(it -> new ReaderType(it.streams(), reader, partition).forget()))
+        .run(system());
   }
 
   public Source<Read, NotUsed> read(
