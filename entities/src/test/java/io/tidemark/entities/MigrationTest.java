@@ -122,6 +122,21 @@ class MigrationTest {
   }
 
   @Test
+  void a_late_run_brings_no_purged_entity_back() {
+    List<String> ids = List.of("Again|purged", "Again|used");
+    ids.forEach(it -> old(it).write(1));
+    ids.forEach(id -> result(migrate(id, it -> {})));
+    Notebook.of("Again|used").write(2);
+    result(ReplicatedJournal.get(SharedNode.system).purge("Again|purged"));
+
+    failureOf(
+        JournalMigration.run(
+            SharedNode.system, OLD, Plugins.TIDEMARK, Source.from(ids), Set.of(), it -> {}));
+
+    assertEquals(List.of(), Notebook.of("Again|purged").recovered());
+  }
+
+  @Test
   void an_entity_that_the_target_has_written_stays_as_it_is() {
     old("Twin|a").write(1, 2, 3).delete(2);
     Notebook.of("Twin|a").write("own");

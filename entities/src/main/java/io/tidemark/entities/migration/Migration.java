@@ -229,6 +229,9 @@ public final class Migration {
     watch.requireUnchanged();
     watch.allow(changed);
     Map<String, String> failures = new ConcurrentSkipListMap<>();
+    // Once the application has continued an entity there, it may have purged the missing ones.
+    boolean isInUse =
+        changed.stream().anyMatch(id -> versions.containsKey(id) && target.isForeign(id));
     Copy copy =
         new Copy(
             check,
@@ -242,7 +245,7 @@ public final class Migration {
         changed,
         failures,
         id -> {
-          if (!target.isForeign(id)) {
+          if (!isInUse && !target.isForeign(id)) {
             copy.begin(
                 id, proven.getOrDefault(id, Proven.NOTHING).deletedTo(), () -> proven.remove(id));
           }
