@@ -120,7 +120,7 @@ public final class JournalProjection {
    */
   public CompletionStage<Done> awaitEventsOf(String persistenceId, Duration timeout) {
     return journal.awaitProjection(
-        persistenceId, () -> stored().thenApply(JournalProjection::offsetIn), timeout);
+        persistenceId, () -> stored().thenApply(JournalProjection::offsetIn), timeout, true);
   }
 
   /**

@@ -117,8 +117,8 @@ public final class ReplicatedJournal {
   }
 
   /**
-   * Completes when a projection has handled all events that an entity has now. It must be one that
-   * gets the entity's last event.
+   * Completes when a projection has handled all undeleted events that an entity has now. It must be
+   * one that gets the entity's last event.
    *
    * @param storedOffset reads the projection's offset, as {@code ProjectionManagement.getOffset}
    *     does. It is called every 20 ms
@@ -128,6 +128,18 @@ public final class ReplicatedJournal {
       String persistenceId,
       Supplier<CompletionStage<Optional<Offset>>> storedOffset,
       Duration timeout) {
+    return awaitProjection(persistenceId, storedOffset, timeout, false);
+  }
+
+  /**
+   * @param passesDeletions whether the projection stores its offset after a deletion. Only then can
+   *     a caller wait for deleted events
+   */
+  CompletionStage<Done> awaitProjection(
+      String persistenceId,
+      Supplier<CompletionStage<Optional<Offset>>> storedOffset,
+      Duration timeout,
+      boolean passesDeletions) {
     int partition = stores.journal().partitionOf(StreamId.Kind.EVENTS.of(persistenceId));
     String late =
         "Entity %s: the projection has not handled its events within %s; check that it runs"
@@ -136,7 +148,7 @@ public final class ReplicatedJournal {
         .pool()
         .deliver(
             stores
-                .call(it -> it.events().lastEventOffset(persistenceId))
+                .call(it -> it.events().lastEventOffset(persistenceId, passesDeletions))
                 .thenCompose(
                     last ->
                         Source.tick(Duration.ZERO, POLL, last)

@@ -165,4 +165,16 @@ class FailingEventsTest {
             JournalProjection.start(
                 system, "tenant", "shared", "Two", CompletableFuture::completedFuture));
   }
+
+  @Test
+  void a_caller_also_waits_for_events_that_the_entity_has_deleted() {
+    CompletableFuture<Object> handled = new CompletableFuture<>();
+    Notebook.of(system, "Gone|1", "tenant.journal", "").write("a").delete(1);
+    JournalProjection projection =
+        JournalProjection.start(system, "tenant", "gone", "Gone", it -> handled);
+
+    assertSays(failureOf(projection.awaitEventsOf("Gone|1", Duration.ofMillis(500))), "within");
+    handled.complete("");
+    result(projection.awaitEventsOf("Gone|1", LONG));
+  }
 }

@@ -60,8 +60,12 @@ public final class EventStore {
     return new Replay(stream(persistenceId), head, from, to);
   }
 
-  /** The offset of the record with the entity's last event; −1 when it has none. */
-  public CompletionStage<Long> lastEventOffset(String persistenceId) {
+  /**
+   * The offset of the record with the entity's last event; −1 when it has none.
+   *
+   * @param countsDeletions whether a deletion of events counts as one
+   */
+  public CompletionStage<Long> lastEventOffset(String persistenceId, boolean countsDeletions) {
     EntityStream stream = stream(persistenceId);
     return stream.fromHead(
         head -> {
@@ -72,6 +76,7 @@ public final class EventStore {
                   record -> {
                     JournalRecord value = JournalRecord.decode(record.value());
                     if (value instanceof JournalRecord.Large
+                        || (countsDeletions && value instanceof JournalRecord.EventsDeleted)
                         || (value instanceof JournalRecord.Events it && !it.events().isEmpty())) {
                       found[0] = record.offset();
                     }
