@@ -2,6 +2,7 @@ package io.tidemark.journal;
 
 import akka.persistence.SaveSnapshotFailure;
 import akka.persistence.snapshot.japi.SnapshotStore;
+import io.tidemark.supervision.Supervisor;
 import scala.PartialFunction;
 import scala.runtime.BoxedUnit;
 
@@ -10,6 +11,11 @@ import scala.runtime.BoxedUnit;
  * snapshots with that sequence number. An earlier one may be all that is left of deleted events.
  */
 public abstract class AtomicSnapshotStore extends SnapshotStore {
+  @Override
+  public void preStart() {
+    Supervisor.get(context().system()).watch(self());
+  }
+
   @Override
   public final void aroundReceive(PartialFunction<Object, BoxedUnit> receive, Object message) {
     if (message instanceof SaveSnapshotFailure) {

@@ -18,7 +18,6 @@ import io.tidemark.dispatch.InOrder;
 import io.tidemark.journal.snapshot.SnapshotFiles;
 import io.tidemark.journal.snapshot.SnapshotFiles.Content;
 import io.tidemark.log.LogState;
-import io.tidemark.supervision.Supervisor;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -104,11 +103,6 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
             });
     executor.allowCoreThreadTimeOut(true);
     return executor;
-  }
-
-  @Override
-  public void preStart() {
-    Supervisor.get(context().system()).watch(self());
   }
 
   @Override

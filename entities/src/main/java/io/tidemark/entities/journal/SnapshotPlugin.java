@@ -10,7 +10,6 @@ import io.tidemark.cluster.journal.JournalRecord.SnapshotRange;
 import io.tidemark.cluster.journal.SnapshotStore.Snapshot;
 import io.tidemark.dispatch.InOrder;
 import io.tidemark.journal.AtomicSnapshotStore;
-import io.tidemark.supervision.Supervisor;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -28,11 +27,6 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
 
   public SnapshotPlugin(Config settings, String pluginId) {
     stores = Stores.of(system, pluginId);
-  }
-
-  @Override
-  public void preStart() {
-    Supervisor.get(context().system()).watch(self());
   }
 
   @Override
