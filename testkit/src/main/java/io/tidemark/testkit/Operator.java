@@ -15,8 +15,17 @@ import java.util.stream.Stream;
 public final class Operator {
   private final TidemarkProcesses cluster;
 
-  Operator(TidemarkProcesses cluster) {
+  private Operator(TidemarkProcesses cluster) {
     this.cluster = cluster;
+  }
+
+  /** The processes need {@link TidemarkProcesses#withManagement}. */
+  public static Operator of(TidemarkProcesses cluster) {
+    if (!cluster.hasManagement()) {
+      throw new IllegalArgumentException(
+          "An operator needs the management port; add withManagement()");
+    }
+    return new Operator(cluster);
   }
 
   /** The cluster as this node sees it. Without an answer, the problem is {@code NO_STATUS}. */

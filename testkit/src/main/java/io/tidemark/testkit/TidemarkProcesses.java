@@ -202,16 +202,7 @@ public final class TidemarkProcesses extends TestCluster {
     client = null;
   }
 
-  /** Deploys, adds and removes nodes, and restores. It needs {@link #withManagement}. */
-  public Operator operator() {
-    if (!hasManagement()) {
-      throw new IllegalStateException(
-          "An operator needs the management port; add withManagement()");
-    }
-    return new Operator(this);
-  }
-
-  private boolean hasManagement() {
+  boolean hasManagement() {
     return application.ports().contains(ManagementPort.SETTING);
   }
 
@@ -319,7 +310,7 @@ public final class TidemarkProcesses extends TestCluster {
     nodes().wipe(List.of(checked(id)));
   }
 
-  /** Kills all nodes, and deletes their data; see {@link Operator#restore}. */
+  /** Kills all nodes, and deletes their data; see {@code Operator.restore}. */
   public void loseSite() {
     nodes().wipe(ids());
   }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.testkit.ClusterStatus;
+import io.tidemark.testkit.Operator;
 import io.tidemark.testkit.TidemarkProcesses;
 import java.lang.management.ManagementFactory;
 import java.util.List;
@@ -18,6 +19,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
  */
 final class Audit {
   private final TidemarkProcesses site;
+  private final Operator operator;
   private final Client client;
   private final Ledger ledger;
 
@@ -26,9 +28,10 @@ final class Audit {
 
   Audit(TidemarkProcesses site, Ledger ledger) {
     this.site = site;
+    this.operator = Operator.of(site);
     this.client = new Client(site);
     this.ledger = ledger;
-    site.operator().supervise(this::downed);
+    operator.supervise(this::downed);
   }
 
   /** This node's process may end, until the status is healthy again. */
@@ -54,7 +57,7 @@ final class Audit {
     for (String problem : problems) {
       Life.log(
           "  "
-              + site.operator()
+              + operator
                   .awaitStatus(witness, it -> it.problems().containsKey(problem))
                   .problems()
                   .get(problem));
@@ -63,18 +66,18 @@ final class Audit {
         5,
         () ->
             assertFalse(
-                site.operator().status(witness).healthy(), "healthy despite " + List.of(problems)));
+                operator.status(witness).healthy(), "healthy despite " + List.of(problems)));
   }
 
   /** The status must become healthy, and that must be true at once. */
   void afterStep(int witness) throws InterruptedException {
     if (site.ids().size() == 1) {
       assertFalse(
-          site.operator()
+          operator
               .awaitStatus(witness, it -> it.problems().keySet().equals(Set.of("ALONE")))
               .healthy());
     } else {
-      Life.log("  " + site.operator().awaitStatus(witness, ClusterStatus::healthy).summary());
+      Life.log("  " + operator.awaitStatus(witness, ClusterStatus::healthy).summary());
       checkRedundancy();
     }
     victim = 0;

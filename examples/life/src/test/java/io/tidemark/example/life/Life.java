@@ -43,7 +43,7 @@ final class Life implements AutoCloseable {
                 "-XX:+IgnoreUnrecognizedVMOptions",
                 "-XX:+UseTransparentHugePages")
             .start();
-    operator = site.operator();
+    operator = Operator.of(site);
     audit = new Audit(site, ledger);
     load = new Load(new Client(site), ledger);
   }
@@ -117,7 +117,7 @@ final class Life implements AutoCloseable {
     try (TidemarkProcesses copy = operator.startStagingCopy(store)) {
       Client tester = new Client(copy);
       ledger.checkOneInstant(tester.readBooks(), earliest);
-      copy.operator().awaitStatus(1, it -> it.problems().containsKey("RESTORE_UNFINISHED"));
+      Operator.of(copy).awaitStatus(1, it -> it.problems().containsKey("RESTORE_UNFINISHED"));
       long id = ledger.now();
       assertEquals("Done", tester.call("TRANSFER", id).body());
       assertEquals("Done", tester.call("NOTE", id).body());
