@@ -110,6 +110,8 @@ final class LimitsCommand implements Callable<Integer> {
     return List.of(
         "-Xms512m",
         "-Xmx512m",
+        // A full collection may otherwise leave 5 % of the old generation as garbage.
+        "-XX:MarkSweepDeadRatio=0",
         "-XX:+ExitOnOutOfMemoryError",
         "-Dakka.extensions.0=" + LimitMachines.class.getName(),
         "-Dakka.extensions.1=" + Wallets.class.getName(),
