@@ -11,6 +11,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -29,6 +31,16 @@ record Lineage(List<Member> members) {
       return origin.exists() ? origin.root() : id();
     }
 
+    /** Whether it went on after the other's last backup, and before this time. */
+    boolean continues(Member other, long timeMs) {
+      return id().equals(other.id())
+          ? last.id() > other.last.id() && timeMs > other.last.timeMs()
+          : origin.exists()
+              && root().equals(other.root())
+              && other.last.timeMs() <= origin.sinceMs()
+              && origin.sinceMs() <= timeMs;
+    }
+
     @Override
     public String toString() {
       return id() + " until " + last.time();
@@ -42,19 +54,24 @@ record Lineage(List<Member> members) {
    * @param skipsUnreadable only if the cluster is already chosen
    */
   static Lineage in(Catalog catalog, boolean skipsUnreadable) {
-    Map<UUID, Backup> lasts = new LinkedHashMap<>();
-    catalog
-        .list()
-        .forEach(
-            it ->
-                lasts.merge(
-                    it.clusterId(), it, (one, other) -> one.id() > other.id() ? one : other));
+    Map<UUID, TreeMap<Long, Backup>> clusters = new LinkedHashMap<>();
+    for (Backup it : catalog.list()) {
+      clusters.computeIfAbsent(it.clusterId(), id -> new TreeMap<>()).put(it.id(), it);
+    }
     List<Member> members = new ArrayList<>();
-    for (Backup last : lasts.values()) {
+    for (TreeMap<Long, Backup> backups : clusters.values()) {
+      Backup last = backups.lastEntry().getValue();
       try {
-        MetadataImage image = catalog.read(last).metadata();
-        boolean hasHadTopics = !image.topicsById().isEmpty() || !image.deletedTopics().isEmpty();
-        if (hasHadTopics && !image.backups().holdsWork()) {
+        // A damaged cut must not hide the earlier ones. But only the last can rule a cluster out.
+        MetadataImage image =
+            backups.descendingMap().values().stream()
+                .map(catalog::readIfIntact)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .filter(it -> it.backup().equals(last) || counts(it.metadata()))
+                .orElseGet(() -> catalog.read(last))
+                .metadata();
+        if (counts(image)) {
           members.add(new Member(last, image.backups().origin()));
         }
       } catch (RuntimeException e) {
@@ -64,6 +81,11 @@ record Lineage(List<Member> members) {
       }
     }
     return new Lineage(members);
+  }
+
+  private static boolean counts(MetadataImage image) {
+    boolean hasHadTopics = !image.topicsById().isEmpty() || !image.deletedTopics().isEmpty();
+    return hasHadTopics && !image.backups().holdsWork();
   }
 
   /** The origin of a cluster that restores this cut now. */
@@ -88,6 +110,18 @@ record Lineage(List<Member> members) {
         throw new IllegalArgumentException(
             "these settings were used before, and would now lose the work of cluster %s. To keep it, set tidemark.restore.from to its store, without a time. To drop it, run 'tidemark restore' with --cluster %s"
                 .formatted(it, chosen));
+      }
+      if (!order.rehearsal()
+          && members.stream()
+              .anyMatch(old -> old.id().equals(chosen) && it.continues(old, order.timeMs()))) {
+        throw new IllegalArgumentException(
+            "these settings would lose the later work of cluster %s. To keep it, %s. To drop it, run 'tidemark restore' with --cluster %s"
+                .formatted(
+                    it,
+                    members.contains(it)
+                        ? "name it in tidemark.restore.cluster"
+                        : "set tidemark.restore.from to tidemark.backup.url",
+                    chosen));
       }
     }
     return chosen;

@@ -66,13 +66,14 @@ final class OrderedRestore {
     }
     choosing = true;
     port.offload(
-        catalogs ->
-            Lineage.in(catalogs.at(order.url()), order.namesCluster())
-                .choose(
-                    order,
-                    settings.enabled()
-                        ? Lineage.in(catalogs.at(""), order.namesCluster())
-                        : new Lineage(List.of())),
+        catalogs -> {
+          // First, so that it never looks newer if both are the same store.
+          Lineage own =
+              settings.enabled()
+                  ? Lineage.in(catalogs.at(""), order.namesCluster())
+                  : new Lineage(List.of());
+          return Lineage.in(catalogs.at(order.url()), order.namesCluster()).choose(order, own);
+        },
         cluster -> {
           choosing = false;
           task = orders.equals(port.image().backups().orders()) ? order.taskFor(cluster) : null;

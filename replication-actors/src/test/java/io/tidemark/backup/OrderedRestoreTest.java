@@ -214,6 +214,47 @@ class OrderedRestoreTest extends QuietPort {
   }
 
   @Test
+  void a_store_that_the_cluster_has_left_serves_only_its_own_times() {
+    Backup old = backUpNewCluster();
+    own = new Catalog(new MemoryStore());
+    Backup newer = backUp();
+
+    assertWaits("to tidemark.backup.url", LATEST);
+    assertWaits("to tidemark.backup.url", order(NO_CLUSTER, newer.timeMs()));
+    assertEquals(old, start(order(NO_CLUSTER, old.timeMs())));
+  }
+
+  @Test
+  void a_store_that_outlasts_the_time_in_the_settings_does_not_undo_later_work() {
+    Backup old = backUpNewCluster();
+    own = new Catalog(new MemoryStore());
+    start(order(NO_CLUSTER, old.timeMs()));
+    backUp();
+
+    assertWaits("to tidemark.backup.url", LATEST);
+  }
+
+  @Test
+  void a_name_that_outlasts_the_time_in_the_settings_does_not_undo_later_work() {
+    Backup old = backUpNewCluster();
+    start(order(old.clusterId(), old.timeMs()));
+    Backup newer = backUp();
+
+    assertWaits("name it in", order(old.clusterId(), Long.MAX_VALUE));
+    assertEquals(newer, start(order(newer.clusterId(), Long.MAX_VALUE)));
+  }
+
+  @Test
+  void a_damaged_last_cut_is_not_skipped_but_an_earlier_time_works() {
+    Backup first = backUpNewCluster();
+    backUp();
+    store.store().put(store.store().list(first.clusterId() + "/cuts/", "", 2).get(1), List.of());
+
+    assertWaits("damaged", LATEST);
+    assertEquals(first, start(order(NO_CLUSTER, first.timeMs())));
+  }
+
+  @Test
   void a_forgotten_store_does_not_undo_later_work() {
     backUpNewCluster();
     own = new Catalog(new MemoryStore());
