@@ -129,6 +129,10 @@ final class DirectoryStore implements ObjectStore {
     return root.resolve(name).toString();
   }
 
+  boolean lacks(String folder) {
+    return Files.notExists(fileOf(folder));
+  }
+
   private Path fileOf(String name) {
     Path file = root.resolve(name).normalize();
     if (!file.startsWith(root)) {

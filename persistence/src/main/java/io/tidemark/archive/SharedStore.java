@@ -14,7 +14,8 @@ import java.util.function.Supplier;
  * topic would then delete their copies.
  *
  * <p>Each node writes the empty object {@code <cluster id>/nodes/<id>}. Writes and listings of the
- * cluster's folder fail unless the store has such an object of another node.
+ * cluster's folder fail unless the store has such an object of another node. A directory must also
+ * have that folder, once there are backups: a single node has no other sign of its mount.
  */
 public final class SharedStore implements ObjectStore {
   /** A count and not a time: a store that is slow for this node is slow for the others, too. */
@@ -26,6 +27,7 @@ public final class SharedStore implements ObjectStore {
   private final int self;
   private final Supplier<UUID> clusterId;
   private final BooleanSupplier hasOtherNodes;
+  private final BooleanSupplier hasBackups;
 
   /** Never set for a directory, because a mount can end at any time. */
   private volatile boolean isShared;
@@ -38,7 +40,12 @@ public final class SharedStore implements ObjectStore {
    * @param hasOtherNodes whether the metadata has another node with storage
    */
   public SharedStore(
-      ObjectStore store, int self, Supplier<UUID> clusterId, BooleanSupplier hasOtherNodes) {
+      ObjectStore store,
+      int self,
+      Supplier<UUID> clusterId,
+      BooleanSupplier hasOtherNodes,
+      BooleanSupplier hasBackups) {
+    this.hasBackups = hasBackups;
     this.store = store;
     this.self = self;
     this.clusterId = clusterId;
@@ -55,6 +62,7 @@ public final class SharedStore implements ObjectStore {
     if (isShared || cluster == null || !hasOtherNodes.getAsBoolean()) {
       return isShared;
     }
+    requireMount();
     String own = cluster + "/nodes/" + self;
     List<String> nodes = store.list(cluster + "/nodes/", "", Integer.MAX_VALUE);
     if (!nodes.contains(own)) {
@@ -65,8 +73,24 @@ public final class SharedStore implements ObjectStore {
     return hasOther;
   }
 
+  private void requireMount() {
+    String folder = clusterId.get() + "/";
+    if (store instanceof DirectoryStore directory
+        && hasBackups.getAsBoolean()
+        && directory.lacks(folder)) {
+      throw new ObjectStoreException(
+          "node %d misses the folder %s with the cluster's backups. Mount it, or correct tidemark.backup.url. To begin again in an empty store, create that folder"
+              .formatted(self, store.urlOf(folder)),
+          null);
+    }
+  }
+
   private void requireShared(String name) {
-    if (!name.startsWith(clusterId.get() + "/") || !hasOtherNodes.getAsBoolean()) {
+    if (!name.startsWith(clusterId.get() + "/")) {
+      return;
+    }
+    if (!hasOtherNodes.getAsBoolean()) {
+      requireMount();
       return;
     }
     // Read first: another thread may end the wait with a newer listing than this one has.

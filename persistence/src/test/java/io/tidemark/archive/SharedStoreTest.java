@@ -24,10 +24,15 @@ class SharedStoreTest {
   private static final String FOLDER = CLUSTER + "/orders-0/";
 
   @TempDir Path disk;
+  private boolean hasBackups;
 
   private SharedStore storeOf(int node, boolean hasOtherNodes) {
     return new SharedStore(
-        new DirectoryStore(disk.resolve("mount")), node, () -> CLUSTER, () -> hasOtherNodes);
+        new DirectoryStore(disk.resolve("mount")),
+        node,
+        () -> CLUSTER,
+        () -> hasOtherNodes,
+        () -> hasBackups);
   }
 
   @Test
@@ -93,7 +98,21 @@ class SharedStoreTest {
   private SharedStore storeOver(InvocationHandler calls) {
     Class<?>[] types = {ObjectStore.class};
     var store = (ObjectStore) Proxy.newProxyInstance(getClass().getClassLoader(), types, calls);
-    return new SharedStore(store, 1, () -> CLUSTER, () -> true);
+    return new SharedStore(store, 1, () -> CLUSTER, () -> true, () -> hasBackups);
+  }
+
+  @Test
+  void a_bare_mount_point_gets_no_objects_until_an_operator_creates_the_folder()
+      throws IOException {
+    hasBackups = true;
+    SharedStore alone = storeOf(1, false);
+
+    assertThrows(ObjectStoreException.class, () -> alone.put(FOLDER + "hidden", List.of()));
+    assertThrows(ObjectStoreException.class, storeOf(2, true)::announce);
+    Files.createDirectories(disk.resolve("mount").resolve(CLUSTER.toString()));
+    alone.put(FOLDER + "first", List.of());
+
+    assertEquals(List.of(FOLDER + "first"), alone.list(CLUSTER + "/", "", 10));
   }
 
   @Test

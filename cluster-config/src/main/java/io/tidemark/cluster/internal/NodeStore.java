@@ -64,7 +64,8 @@ final class NodeStore implements FencedStore.Host {
               () -> image().clusterId(),
               () ->
                   image().brokers().keySet().stream()
-                      .anyMatch(id -> id != settings.brokerId() && hasStorage(id)));
+                      .anyMatch(id -> id != settings.brokerId() && hasStorage(id)),
+              () -> image().backups().status().lastCompleteMs() > 0);
       fenced = new FencedStore(shared, this);
       archive =
           new NodeArchive(
