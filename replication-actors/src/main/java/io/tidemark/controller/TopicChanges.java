@@ -95,7 +95,7 @@ final class TopicChanges {
     if (problem == null
         && topic.config().tiering() != null
         && topic.withConfigs(configs).config().tiering() == null
-        && changes.image().backups().status().enabled()) {
+        && changes.image().backups().hasHadStore()) {
       problem =
           "tiering cannot be switched off, because old records may be only in the store. To keep all new records on the disks, set local.retention.bytes and local.retention.ms to -1";
     }

@@ -40,6 +40,11 @@ public record Backups(
     return !orders.isEmpty() || restore.cancelled();
   }
 
+  /** Stays true under a controller without {@code tidemark.backup.url}. */
+  public boolean hasHadStore() {
+    return status.enabled() || !writer.equals(StoreWriter.NONE);
+  }
+
   /** Returns whether timers, jobs and outboxes wait. */
   public boolean holdsWork() {
     return isClosed() || origin.rehearsal();

@@ -204,5 +204,9 @@ class AdministrationTest {
         ErrorCode.INVALID_CONFIG,
         new AlterTopicConfigs("orders", Map.of(), List.of("remote.storage.enable"), false));
     succeeds(set("local.retention.bytes", "-1"));
+
+    cluster.decide(BackupChanges.writer(it -> it.advancedTo(1)));
+    cluster.decide(BackupChanges.report(BackupStatus.OFF));
+    changesNothing(ErrorCode.INVALID_CONFIG, set("remote.storage.enable", "false"));
   }
 }
