@@ -101,7 +101,7 @@ public final class JournalProjection {
             journal.stores(),
             "projection/" + name,
             entityType,
-            JournalQueries.isAfterMigration(block),
+            Stores.isAfterMigration(block),
             it -> handler.apply(it).thenApply(done -> Done.getInstance()));
     JournalProjection projection = new JournalProjection(journal, name, entityType, handling);
     Behavior<Object> running =

@@ -88,7 +88,7 @@ public final class JournalQueries
   private final boolean skipsMigrated;
 
   JournalQueries(Stores stores, String pluginId) {
-    this.skipsMigrated = isAfterMigration(pluginId);
+    this.skipsMigrated = Stores.isAfterMigration(pluginId);
     this.system = stores.system();
     this.stores = stores;
     this.sources = new JournalSources(stores);
@@ -103,10 +103,6 @@ public final class JournalQueries
   /** The same for a further journal; see {@link ReplicatedJournal#get(ActorSystem, String)}. */
   public static JournalQueries get(ActorSystem<?> system, String block) {
     return new JournalQueries(ReplicatedJournal.get(system, block).stores(), block);
-  }
-
-  static boolean isAfterMigration(String pluginId) {
-    return pluginId.endsWith(".query-after-migration");
   }
 
   @Override

@@ -6,6 +6,7 @@ import akka.actor.typed.SupervisorStrategy;
 import akka.actor.typed.javadsl.Behaviors;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
+import scala.reflect.ClassTag;
 
 /**
  * What follows when an actor fails. Akka would just stop it, and leave a node that is alive and
@@ -65,7 +66,9 @@ public enum OnFailure {
                     }
                     return actor;
                   });
-          return Behaviors.supervise(reported).onFailure(Throwable.class, strategy);
+          // Behaviors.supervise(…).onFailure does the same, but its return type differs by version.
+          return akka.actor.typed.internal.Supervisor.apply(
+              reported, strategy, ClassTag.<Throwable>apply(Throwable.class));
         });
   }
 }

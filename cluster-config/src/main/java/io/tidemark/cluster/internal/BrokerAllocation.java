@@ -10,19 +10,21 @@ import akka.cluster.sharding.ShardCoordinator;
 import akka.dispatch.Futures;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
-import java.util.Collections;
-import java.util.Map;
-import java.util.Set;
 import java.util.function.Supplier;
 import scala.collection.immutable.IndexedSeq;
+import scala.collection.immutable.Map;
+import scala.collection.immutable.Set;
 import scala.concurrent.Future;
+import scala.jdk.javaapi.CollectionConverters;
 
 /**
  * Places each broker's replicas on the node that has their disk. A shard is one run of a broker:
  * {@code <broker>:<uid of its Akka system>}. The metadata says on which node the broker runs. While
  * it does not run, the shard has no place. On another node, its replicas would be empty.
+ *
+ * <p>It implements Scala's trait, because the methods of the base class for Java differ by version.
  */
-final class BrokerAllocation extends ShardCoordinator.AbstractShardAllocationStrategy {
+final class BrokerAllocation implements ShardCoordinator.ShardAllocationStrategy {
   private final Cluster cluster;
   private final Supplier<MetadataImage> image;
   private final ActorRef nowhere;
@@ -46,7 +48,7 @@ final class BrokerAllocation extends ShardCoordinator.AbstractShardAllocationStr
       Broker broker = image.get().brokers().get(Integer.valueOf(shardId.substring(0, colon)));
       long uid = Long.parseUnsignedLong(shardId.substring(colon + 1), 16);
       if (broker != null) {
-        for (ActorRef region : regions.keySet()) {
+        for (ActorRef region : CollectionConverters.asJava(regions).keySet()) {
           Address address = addressOf(region);
           if (hostPort(address).equals(broker.address()) && isUp(address, uid)) {
             return Futures.successful(region);
@@ -80,6 +82,6 @@ final class BrokerAllocation extends ShardCoordinator.AbstractShardAllocationStr
   @Override
   public Future<Set<String>> rebalance(
       Map<ActorRef, IndexedSeq<String>> regions, Set<String> inProgress) {
-    return Futures.successful(Collections.emptySet());
+    return Futures.successful(scala.collection.immutable.Set$.MODULE$.empty());
   }
 }

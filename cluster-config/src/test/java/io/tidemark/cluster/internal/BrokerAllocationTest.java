@@ -26,6 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import scala.collection.immutable.IndexedSeq;
 import scala.collection.immutable.Vector$;
+import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.FutureConverters;
 
 class BrokerAllocationTest {
@@ -109,7 +110,11 @@ class BrokerAllocationTest {
   @Test
   void rebalancing_never_moves_a_shard() {
     CompletionStage<Set<String>> moved =
-        FutureConverters.asJava(allocation.rebalance(regions, Set.of()));
+        FutureConverters.asJava(
+                allocation.rebalance(
+                    scala.collection.immutable.Map.from(CollectionConverters.asScala(regions)),
+                    CollectionConverters.asScala(Set.<String>of()).toSet()))
+            .thenApply(it -> CollectionConverters.asJava(it));
 
     assertEquals(Set.of(), moved.toCompletableFuture().join());
   }
@@ -136,7 +141,10 @@ class BrokerAllocationTest {
 
   private CompletableFuture<ActorRef> allocate(String broker, long uid) {
     return FutureConverters.asJava(
-            allocation.allocateShard(region(), broker + ":" + Long.toHexString(uid), regions))
+            allocation.allocateShard(
+                region(),
+                broker + ":" + Long.toHexString(uid),
+                scala.collection.immutable.Map.from(CollectionConverters.asScala(regions))))
         .toCompletableFuture();
   }
 

@@ -10,11 +10,19 @@ import io.tidemark.cluster.journal.StreamId;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import scala.Option;
 import scala.jdk.javaapi.CollectionConverters;
 
 /** Turns stored events into those of the application, through the journal's event adapters. */
 public final class Envelopes {
+  // <!-- akka -->
+  /** Those of Akka 2.6 have none. */
+  private static final boolean HAS_TAGS =
+      Stream.of(EventEnvelope.class.getMethods()).anyMatch(it -> it.getName().equals("tags"));
+
+  // <!-- /akka -->
+
   private final Payloads payloads;
   private final EventAdapters adapters;
 
@@ -55,6 +63,22 @@ public final class Envelopes {
 
   private static <E> EventEnvelope<E> envelope(
       StreamId id, StoredEvent stored, E event, Option<Object> metadata, Offset offset) {
+    // <!-- akka -->
+    if (HAS_TAGS) {
+      return new EventEnvelope<>(
+          offset,
+          id.persistenceId(),
+          stored.sequenceNr(),
+          Option.apply(event),
+          stored.timestamp(),
+          metadata,
+          id.entityType(),
+          id.slice(),
+          false,
+          "",
+          CollectionConverters.asScala(stored.tags()).<String>toSet());
+    }
+    // <!-- /akka -->
     return new EventEnvelope<>(
         offset,
         id.persistenceId(),
@@ -63,14 +87,7 @@ public final class Envelopes {
         stored.timestamp(),
         metadata,
         id.entityType(),
-        id.slice()
-        // <!-- akka -->
-        ,
-        false,
-        "",
-        CollectionConverters.asScala(stored.tags()).<String>toSet()
-        // <!-- /akka -->
-        );
+        id.slice());
   }
 
   /** With the sequence number as the offset. */

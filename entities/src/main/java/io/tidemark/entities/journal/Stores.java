@@ -194,4 +194,9 @@ public final class Stores {
         });
     return result;
   }
+
+  /** Whether the plugin's queries leave out migrated events. */
+  public static boolean isAfterMigration(String pluginId) {
+    return pluginId.endsWith(".query-after-migration");
+  }
 }
