@@ -10,7 +10,7 @@ object Cinema {
   def main(args: Array[String]): Unit = {
     val config = ConfigFactory.load()
     Tidemark.checkSettings(config)
-    val system = ActorSystem[Nothing](Behaviors.empty, "cinema", config)
+    val system = ActorSystem[Nothing](Behaviors.empty[Nothing], "cinema", config)
     Tidemark(system).refused.foreach(_ => system.terminate())(system.executionContext)
     Tidemark(system).joinCluster(() => system.terminate())
     Machines(system).init(Show.Type)

@@ -1,6 +1,7 @@
 package io.tidemark.machine;
 
 import io.tidemark.machine.codec.Changes;
+import io.tidemark.machine.codec.Enums;
 import io.tidemark.machine.codec.Types;
 import java.lang.reflect.Modifier;
 import java.util.HashMap;
@@ -86,7 +87,7 @@ record Handlers<E, S>(
   }
 
   private static Stream<Class<?>> classesOf(Class<?> type) {
-    if (type.isEnum() || type.isArray() || !Modifier.isAbstract(type.getModifiers())) {
+    if (Enums.isEnum(type) || type.isArray() || !Modifier.isAbstract(type.getModifiers())) {
       return Stream.of(type);
     }
     if (!type.isSealed()) {

@@ -223,9 +223,8 @@ public final class AkkaBindings {
     if (Types.isOfLibrary(raw) || type.isContainerType()) {
       return raw.getSimpleName() + (parts.isEmpty() ? "" : parts.toString());
     }
-    if (raw.isEnum()) {
-      Stream.of(raw.getEnumConstants()).forEach(it -> parts.add(((Enum<?>) it).name()));
-    } else if (seen.add(raw)) {
+    parts.addAll(Enums.constantsOf(raw).keySet());
+    if (!raw.isEnum() && seen.add(raw)) {
       Types.fieldsOf(raw)
           .forEach(it -> parts.add(it.getName() + ' ' + describe(Types.typeOf(it, type), seen)));
       Types.casesOf(raw).stream()

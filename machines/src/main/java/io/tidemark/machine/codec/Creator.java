@@ -1,9 +1,11 @@
 package io.tidemark.machine.codec;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import java.lang.invoke.MethodHandles;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Parameter;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -17,6 +19,9 @@ import java.util.stream.Stream;
  * @param fields in the order of these values
  */
 record Creator(List<Field> fields, Call call) {
+  /** A modifier that Java 17 does not name. */
+  private static final int ENUM = 0x4000;
+
   interface Call {
     Object with(Object[] values) throws ReflectiveOperationException;
   }
@@ -43,17 +48,32 @@ record Creator(List<Field> fields, Call call) {
             it -> {
               List<Field> named = type.isRecord() ? null : fieldsByName(it, all);
               if (it.getParameterCount() == 0 && !type.isRecord()) {
-                return new Creator(all, values -> filled(it.newInstance(), all, values));
+                return new Creator(
+                    all, values -> filled(callOf(it).with(new Object[0]), all, values));
               } else if (named != null) {
-                return new Creator(named, it::newInstance);
+                return new Creator(named, callOf(it));
               }
               return List.of(it.getParameterTypes()).equals(types)
-                  ? new Creator(all, it::newInstance)
+                  ? new Creator(all, callOf(it))
                   : null;
             })
         .filter(Objects::nonNull)
         .reduce((best, it) -> it.fields().size() > best.fields().size() ? it : best)
         .orElse(null);
+  }
+
+  /** Scala 3 marks each case of an enum as an enum, and reflection refuses to create those. */
+  private static Call callOf(Constructor<?> constructor) {
+    if ((constructor.getDeclaringClass().getModifiers() & ENUM) == 0) {
+      return constructor::newInstance;
+    }
+    return values -> {
+      try {
+        return MethodHandles.lookup().unreflectConstructor(constructor).invokeWithArguments(values);
+      } catch (Throwable e) {
+        throw new InvocationTargetException(e);
+      }
+    };
   }
 
   private static List<Field> fieldsByName(Constructor<?> constructor, List<Field> all) {

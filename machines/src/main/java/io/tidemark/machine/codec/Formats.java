@@ -100,7 +100,7 @@ final class Formats {
     Class<?> raw = Types.boxed(type.getRawClass());
     if (Scalar.ALL.containsKey(raw)) {
       return Scalar.ALL.get(raw);
-    } else if (raw.isEnum()) {
+    } else if (raw.isEnum() || isCase && Enums.isEnum(raw)) {
       return ofEnum(raw);
     } else if (!isCase && Types.isVague(raw)) {
       return cases(type, ofObject);
@@ -109,7 +109,8 @@ final class Formats {
     } else if (!Types.isOfLibrary(raw) && AnnotatedFormat.isChosenBy(raw)) {
       later.requireNoConversionIn(type);
       return new AnnotatedFormat(type);
-    } else if (!isCase && !Types.casesOf(raw).equals(List.of(raw))) {
+    } else if (!isCase && (Enums.isEnum(raw) || !Types.casesOf(raw).equals(List.of(raw)))) {
+      // An enum of Scala keeps its format when it gets its first case with parameters.
       Cases cases = cases(type, Cases.Others.NONE);
       Types.casesOf(raw).forEach(it -> ofCase(cases.declare(it).type()));
       return cases;
@@ -130,10 +131,7 @@ final class Formats {
   }
 
   private Scalar ofEnum(Class<?> type) {
-    Map<String, Object> byName = new HashMap<>();
-    for (Object constant : type.getEnumConstants()) {
-      byName.put(((Enum<?>) constant).name(), constant);
-    }
+    Map<String, Object> byName = Enums.constantsOf(type);
     for (Change change : later.ofFields(type)) {
       if (!(change instanceof Change.RenamedField it)
           || !byName.containsKey(it.to())

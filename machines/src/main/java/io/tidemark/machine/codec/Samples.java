@@ -51,9 +51,7 @@ final class Samples implements Format.Sampler {
   }
 
   static Stream<String> constantsOf(Class<?> type) {
-    return type.isEnum()
-        ? Stream.of(type.getEnumConstants()).map(it -> ((Enum<?>) it).name())
-        : Stream.empty();
+    return Enums.constantsOf(type).keySet().stream();
   }
 
   @Override

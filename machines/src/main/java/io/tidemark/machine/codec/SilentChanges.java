@@ -74,7 +74,7 @@ final class SilentChanges {
   }
 
   private static Stream<String> constantsOf(Change step) {
-    if (step instanceof Change.RenamedField it && it.type().isEnum()) {
+    if (step instanceof Change.RenamedField it && Enums.isEnum(it.type())) {
       return Stream.concat(Stream.of(it.from()), Samples.constantsOf(it.type()));
     }
     return step instanceof Change.Converted it ? Samples.constantsOf(it.from()) : Stream.empty();

@@ -34,10 +34,8 @@ public final class Types {
       new ClassValue<>() {
         @Override
         protected Class<?> computeValue(Class<?> type) {
-          Class<?> parent = type.getSuperclass();
-          if (parent != null && parent.isEnum()
-              || isTuple(type) && type.getName().endsWith("$sp")) {
-            return parent;
+          if (Enums.isOfConstant(type) || isTuple(type) && type.getName().endsWith("$sp")) {
+            return type.getSuperclass();
           }
           return Scalar.ALL.containsKey(type)
               ? type
@@ -90,7 +88,7 @@ public final class Types {
   }
 
   static boolean isAbstract(Class<?> type) {
-    return Modifier.isAbstract(type.getModifiers()) && !type.isEnum() && !type.isArray();
+    return Modifier.isAbstract(type.getModifiers()) && !Enums.isEnum(type) && !type.isArray();
   }
 
   /** Its fields are hidden, or may differ in the library's next release. */

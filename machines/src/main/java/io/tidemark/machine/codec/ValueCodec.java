@@ -80,7 +80,7 @@ public final class ValueCodec {
             type.getName());
       }
       if (changes.ofFields(type).contains(change)
-          && !type.isEnum()
+          && !Enums.isEnum(type)
           && !(ofNodes.get(changes.version()).ofCase(Types.of(type)) instanceof ObjectFormat)) {
         throw new Refusal("%s is not stored by its fields; use convert", type.getName());
       }

@@ -36,6 +36,7 @@ public enum Values {
         @Override
         protected Boolean computeValue(Class<?> type) {
           return Types.isOfLibrary(type)
+              || Enums.isEnum(type)
               || Stream.<Class<?>>iterate(type, Objects::nonNull, Class::getSuperclass)
                   .anyMatch(it -> it.getName().contains(".protobuf"))
               || !Types.fieldsOf(type).stream().allMatch(Field::trySetAccessible);

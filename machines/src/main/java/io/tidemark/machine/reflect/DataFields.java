@@ -11,7 +11,8 @@ public final class DataFields {
   /** A transient field is a cache, and so is a lazy value of Scala. */
   public static boolean holdsData(Field field) {
     return (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0
-        && !field.getName().startsWith("bitmap$")
+        && !field.getName().contains("bitmap$")
+        && !field.getName().contains("$lzy")
         && Stream.of(field.getDeclaringClass().getDeclaredMethods())
             .noneMatch(it -> it.getName().equals(field.getName() + "$lzycompute"));
   }

@@ -1,7 +1,7 @@
 package io.tidemark.scaladsl.internal
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo
-import com.fasterxml.jackson.core.Version
+import com.fasterxml.jackson.core.{JsonGenerator, Version}
 import com.fasterxml.jackson.databind._
 import com.fasterxml.jackson.databind.`type`.TypeFactory
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize
@@ -84,7 +84,7 @@ private object ScalaJson {
 
     private def hasCaseName(at: AnnotatedClass): Boolean =
       !at.hasAnnotation(classOf[JsonTypeInfo]) && !at.hasAnnotation(classOf[JsonDeserialize]) &&
-        ScalaTypes.isInSealedFamily(at.getRawType)
+        ScalaTypes.isInSealedFamily(at.getRawType) && ScalaTypes.enumOf(at.getRawType).isEmpty
 
     private def caseName(of: Class[_]): String = of.getSimpleName.stripSuffix("$")
   }
@@ -99,7 +99,26 @@ private object ScalaJson {
         throw new IllegalArgumentException(s"${bean.getBeanClass.getName} has no JSON form; store plain values instead")
       case _: UnknownSerializer if classOf[Product].isAssignableFrom(bean.getBeanClass) =>
         new ToEmptyObjectSerializer(bean.getBeanClass) {}
-      case _ => serializer
+      case _ => ofEnum(bean.getBeanClass, serializer)(_.writeString(_))
     }
+
+    override def modifyKeySerializer(
+        config: SerializationConfig,
+        key: JavaType,
+        bean: BeanDescription,
+        serializer: JsonSerializer[_]): JsonSerializer[_] = ofEnum(key.getRawClass, serializer)(_.writeFieldName(_))
+
+    /** Jackson would write `toString` for an enum of Scala 3, but it reads only the names of constants. */
+    private def ofEnum(of: Class[_], found: JsonSerializer[_])(write: (JsonGenerator, String) => Unit): JsonSerializer[_] =
+      ScalaTypes.enumOf(of) match {
+        case Some(family) if found.getClass.getName.startsWith("com.fasterxml.") =>
+          require(
+            ScalaTypes.casesOf(family) == List(family),
+            s"the enum ${family.getName} has no JSON form, because a case has parameters; use a sealed trait")
+          new JsonSerializer[Product] {
+            override def serialize(value: Product, out: JsonGenerator, all: SerializerProvider): Unit = write(out, value.productPrefix)
+          }
+        case _ => found
+      }
   }
 }

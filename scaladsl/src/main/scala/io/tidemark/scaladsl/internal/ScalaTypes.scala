@@ -4,14 +4,9 @@ import com.fasterxml.jackson.databind.JavaType
 import com.fasterxml.jackson.databind.`type`.TypeFactory
 import java.lang.reflect.Modifier
 import scala.jdk.CollectionConverters._
-import scala.reflect.runtime.{universe => scalac}
-import scala.reflect.{ScalaLongSignature, ScalaSignature}
 import scala.util.Try
 
-/**
- * The facts about a class that Scala's compiler knows, and Java's reflection does not. Scala's
- * reflection takes about a second to start, so each method first checks whether it needs it.
- */
+/** The facts about a class that Scala's compiler knows, and Java's reflection does not. */
 private[scaladsl] object ScalaTypes {
   private val Boxes: Map[String, Class[_]] = Map(
     "scala.Boolean" -> classOf[java.lang.Boolean],
@@ -23,57 +18,57 @@ private[scaladsl] object ScalaTypes {
     "scala.Long" -> classOf[java.lang.Long],
     "scala.Short" -> classOf[java.lang.Short])
 
-  /** The concrete classes of a sealed type; for any other class, only itself. */
+  private val Declarations = new ClassValue[Option[Declaration]] {
+    override def computeValue(of: Class[_]): Option[Declaration] =
+      if (isLibrary(of) || of.getClassLoader == null) None else Scala2Declaration.find(of).orElse(Scala3Declaration.find(of))
+  }
+
+  /** The concrete classes of a sealed type; for any other class, only itself. An enum stands for its constants. */
   def casesOf(of: Class[_]): List[Class[_]] =
     if (!isSealed(of)) List(of)
-    else {
-      val mirror = mirrorOf(of)
-      val direct = symbolOf(of).knownDirectSubclasses.toList.map(it => mirror.runtimeClass(it.asClass))
-      direct.flatMap(casesOf).distinct
-    }
+    else Declarations.get(of).get.subclasses.flatMap(it => if (it == of) List(of) else casesOf(it)).distinct
 
-  def isSealed(of: Class[_]): Boolean =
-    Modifier.isAbstract(of.getModifiers) && hasSignature(of) && Try(symbolOf(of).isSealed).getOrElse(false)
+  def isSealed(of: Class[_]): Boolean = Modifier.isAbstract(of.getModifiers) && !of.isEnum && Declarations.get(of).exists(_.isSealed)
 
   /** Whether the class is a sealed type of the application, or extends one. */
   def isInSealedFamily(of: Class[_]): Boolean =
     isSealed(of) || (Option(of.getSuperclass) ++ of.getInterfaces).exists(isInSealedFamily)
 
+  /** The enum of Scala 3 that the class is, or is a case of. */
+  def enumOf(of: Class[_]): Option[Class[_]] =
+    List[Class[_]](of, of.getSuperclass).find(it => it != null && it.getInterfaces.exists(_.getName == "scala.reflect.Enum"))
+
   /** The type of a field, with the primitive type arguments that the class file lacks. */
   def ofMember(owner: Class[_], name: String, erased: JavaType, types: TypeFactory): JavaType =
-    restore(owner, s"${owner.getName}.$name", erased, types) {
-      symbolOf(owner).toType.member(scalac.TermName(name)).typeSignature.finalResultType
-    }
+    restore(owner, s"${owner.getName}.$name", erased, types)(_.typeOf(name))
 
   /** The same for the type argument with which a class extends an interface. */
   def ofArgument(owner: Class[_], generic: Class[_], erased: JavaType, types: TypeFactory): JavaType =
-    restore(owner, s"The reply of ${owner.getName}", erased, types) {
-      symbolOf(owner).toType.baseType(mirrorOf(owner).classSymbol(generic)).typeArgs.last
-    }
+    restore(owner, s"The reply of ${owner.getName}", erased, types)(_.argumentOf(generic))
 
   /** Without its type, a number could come back as another kind of number, and a key as a string. */
   private def restore(owner: Class[_], what: String, erased: JavaType, types: TypeFactory)(
-      declared: => scalac.Type): JavaType = {
+      declared: Declaration => Declared): JavaType = {
     def unknown = new IllegalArgumentException(
       s"$what has a type argument that JSON cannot restore. Use a concrete type instead of Any. " +
-        "Outside of Scala 2, write java.lang.Long for Long, and so on")
+        "With Scala 3, keep the files .tasty in your jar")
 
-    def merge(seen: JavaType, actual: scalac.Type): JavaType =
+    def merge(seen: JavaType, actual: Declared): JavaType =
       if (seen.isJavaLangObject) {
-        Boxes.get(actual.typeSymbol.fullName).map(types.constructType(_)).getOrElse(throw unknown)
+        Boxes.get(actual.name).map(types.constructType(_)).getOrElse(throw unknown)
       } else if (!lacksArgument(seen)) {
         seen
-      } else if (partsOf(seen).size != actual.typeArgs.size) {
+      } else if (partsOf(seen).size != actual.arguments.size) {
         throw unknown
       } else {
-        val parts = partsOf(seen).zip(actual.typeArgs).map { case (part, its) => merge(part, its.dealias) }
+        val parts = partsOf(seen).zip(actual.arguments).map { case (part, its) => merge(part, its) }
         if (seen.isArrayType) types.constructArrayType(parts.head)
         else types.constructParametricType(seen.getRawClass, parts: _*).withHandlersFrom(seen)
       }
 
-    val isScala = hasSignature(owner) || classOf[Product].isAssignableFrom(owner)
+    val isScala = Declarations.get(owner).isDefined || classOf[Product].isAssignableFrom(owner)
     if (!lacksArgument(erased) || !isScala || isLibrary(owner)) erased
-    else merge(erased, Try(declared.dealias).getOrElse(throw unknown))
+    else merge(erased, Try(declared(Declarations.get(owner).get)).getOrElse(throw unknown))
   }
 
   private def partsOf(of: JavaType): List[JavaType] =
@@ -83,22 +78,4 @@ private[scaladsl] object ScalaTypes {
     partsOf(of).exists(it => it.isJavaLangObject || lacksArgument(it))
 
   def isLibrary(of: Class[_]): Boolean = of.getName.startsWith("scala.")
-
-  /** Scala 2 describes all classes of a file's outermost class in an annotation of that class. */
-  private def hasSignature(of: Class[_]): Boolean =
-    !isLibrary(of) && !of.getName.startsWith("java.") &&
-      Try(Class.forName(outermostName(of), false, of.getClassLoader)).toOption.exists { it =>
-        it.isAnnotationPresent(classOf[ScalaSignature]) || it.isAnnotationPresent(classOf[ScalaLongSignature])
-      }
-
-  private def outermostName(of: Class[_]): String = of.getName.takeWhile(_ != '$')
-
-  private def mirrorOf(of: Class[_]): scalac.Mirror = scalac.runtimeMirror(of.getClassLoader)
-
-  private def symbolOf(of: Class[_]): scalac.ClassSymbol = {
-    val symbol = mirrorOf(of).classSymbol(of)
-    // Its flags and subclasses are loaded only with its type.
-    symbol.typeSignature
-    symbol
-  }
 }
