@@ -26,9 +26,12 @@ final class CompletionCommand implements Callable<Integer> {
     CommandSpec root = spec.root();
     String home = System.getProperty("tidemark.home");
     if (home != null) {
-      // The start script runs Kafka's tools, so picocli does not know them yet.
+      // The start script runs Kafka's tools and the simulator, so picocli does not know them yet.
       for (String line : Files.readAllLines(Path.of(home, "tools/kafka/commands"))) {
         root.addSubcommand(line.substring(0, line.indexOf(' ')), CommandSpec.create());
+      }
+      if (Files.isDirectory(Path.of(home, "simulator"))) {
+        root.addSubcommand("simulate", CommandSpec.create());
       }
     }
     spec.commandLine().getOut().println(AutoComplete.bash(root.name(), root.commandLine()));
