@@ -58,6 +58,9 @@ final class FolderOwner {
   /** The state that the store has confirmed; null unless this cluster owns the folder. */
   private StoreWriter owned;
 
+  /** The number of the last mark that this owner has stored. */
+  private long written;
+
   private Map<Integer, Broker> admitted = Map.of();
   private long stopwatchOffset = Long.MIN_VALUE;
   private String rival;
@@ -112,6 +115,12 @@ final class FolderOwner {
   private void listed(Listing found) {
     Mark top = found.top();
     StoreWriter writer = writer();
+    if (owns() && top != null && top.number() < written) {
+      // The store went back in time. After a break in the ownership, no old object is trusted.
+      owned = null;
+      pause(1);
+      return;
+    }
     if (top != null
         && writer.knows(top)
         && top.term() == writer.mark().term()
@@ -187,7 +196,13 @@ final class FolderOwner {
         () -> {
           owned = writer();
           Mark mark = owned.mark();
-          write(it -> it.mark(mark, found), 2, () -> health.clear(Part.FOLDER));
+          write(
+              it -> it.mark(mark, found),
+              2,
+              () -> {
+                written = mark.number();
+                health.clear(Part.FOLDER);
+              });
         });
   }
 

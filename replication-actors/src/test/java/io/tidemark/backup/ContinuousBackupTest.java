@@ -164,6 +164,20 @@ class ContinuousBackupTest {
   }
 
   @Test
+  void a_store_that_went_back_in_time_is_noticed_before_the_scrub_comes() {
+    List<String> old = store.list("", "", Integer.MAX_VALUE);
+    commit(orders, orders);
+    run(3_000, cluster);
+
+    store.list("", "", Integer.MAX_VALUE).stream()
+        .filter(it -> !old.contains(it) && !it.contains("/cuts/"))
+        .forEach(store::delete);
+    run(4_000, cluster);
+
+    assertHas("missing", cluster.problem());
+  }
+
+  @Test
   void another_store_is_reported_until_it_has_a_backup() {
     cluster.ends.put(orders, 1L);
     store.list("", "", Integer.MAX_VALUE).forEach(store::delete);
