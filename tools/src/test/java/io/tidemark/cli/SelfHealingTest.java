@@ -251,7 +251,7 @@ class SelfHealingTest {
 
       await(admin.drainBroker(1));
       await(admin.drainBroker(2));
-      awaitStatus(3, "Node 1 is drained", "Node 2 is drained");
+      awaitStatus(3, "Node 1 is drained", "Node 2 is drained", "Node 3 names no other active node");
       load.report("during the drains");
       Tidemark withoutStorage = Tidemark.get(cluster.node(6));
       await(withoutStorage.client().createTopic("later", 6, 3, Map.of()));

@@ -25,6 +25,7 @@ import io.tidemark.cluster.journal.Journal;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.StorageException;
 import io.tidemark.journal.Storage;
+import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.RuntimeSettings;
 import io.tidemark.protocol.ControllerRequest.RegisterBroker;
@@ -257,10 +258,14 @@ public final class Node implements Extension {
     return view.awaitsVote();
   }
 
-  /** Whether this node would form a cluster of its own, if its directory were empty. */
-  public boolean formsQuorumAlone() {
-    return settings.bootstrap() == QuorumMember.Bootstrap.TOGETHER
-        && settings.voters().equals(List.of(address));
+  /** Whether this node would know no other node to ask, if its directory were empty. */
+  public boolean hasOutdatedVoters() {
+    List<String> others =
+        view.image().activeBrokers().stream()
+            .map(Broker::address)
+            .filter(it -> !it.equals(address))
+            .toList();
+    return !others.isEmpty() && others.stream().noneMatch(settings.voters()::contains);
   }
 
   /** How many voters run with the directory that has their vote. */

@@ -14,7 +14,7 @@ import java.util.Set;
  * @param groups those that it coordinates
  * @param silent the nodes that do not answer it
  * @param loaded the partitions of machines and of the journal that it could lead at once
- * @param formsQuorumAlone whether its settings would let it do that with an empty directory
+ * @param hasOutdatedVoters whether its settings name no other active node
  */
 public record NodeReport(
     long uptimeMs,
@@ -26,7 +26,7 @@ public record NodeReport(
     ClockSkew clock,
     List<BackgroundFailures.Failure> failures,
     Set<PartitionId> loaded,
-    boolean formsQuorumAlone) {
+    boolean hasOutdatedVoters) {
   /**
    * @param full whether the node rejects records for lack of space
    * @param flushMs mean time of the last flushes

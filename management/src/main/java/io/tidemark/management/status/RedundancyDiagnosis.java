@@ -63,10 +63,10 @@ final class RedundancyDiagnosis {
     view.peers()
         .forEach(
             (id, peer) -> {
-              if (peer.report() != null && peer.report().formsQuorumAlone()) {
+              if (peer.report() != null && peer.report().hasOutdatedVoters()) {
                 found.add(
                     Kind.VOTERS_OUTDATED.of(
-                        "Node %d names only itself in tidemark.controller.voters. With an empty directory, it forms a new cluster unless the others find it in time.",
+                        "Node %d names no other active node in tidemark.controller.voters. With an empty directory, it may not find the cluster, or form a new one.",
                         id));
               }
             });

@@ -93,7 +93,7 @@ public final class NodeReporter implements Extension {
                                 ClusterClock.get(system).skew(),
                                 BackgroundFailures.get(system).current(),
                                 Set.copyOf(node.standbys().loaded()),
-                                node.formsQuorumAlone())),
+                                node.hasOutdatedVoters())),
             ReportServer.executorOf(system));
   }
 

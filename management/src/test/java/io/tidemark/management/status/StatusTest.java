@@ -62,7 +62,7 @@ class StatusTest {
   private List<GroupLag> stalled = List.of();
   private int controller = 1;
   private Set<PartitionId> loaded = Set.of();
-  private boolean formsQuorumAlone;
+  private boolean hasOutdatedVoters;
 
   StatusTest() {
     for (int id = 1; id <= 3; id++) {
@@ -105,7 +105,7 @@ class StatusTest {
                 ClockSkew.NONE,
                 List.copyOf(failures),
                 loaded,
-                formsQuorumAlone),
+                hasOutdatedVoters),
             0));
   }
 
@@ -251,7 +251,7 @@ class StatusTest {
 
   @Test
   void the_first_node_of_a_grown_cluster_is_reminded_of_its_setting() {
-    formsQuorumAlone = true;
+    hasOutdatedVoters = true;
     reports(1, SOUND, WHOLE);
 
     assertEquals(Kind.VOTERS_OUTDATED, status().problems().get(0).kind());
@@ -312,7 +312,7 @@ class StatusTest {
                 ClockSkew.NONE,
                 List.copyOf(failures),
                 loaded,
-                formsQuorumAlone),
+                hasOutdatedVoters),
             0));
   }
 
@@ -473,7 +473,7 @@ class StatusTest {
                 ClockSkew.NONE,
                 List.copyOf(failures),
                 loaded,
-                formsQuorumAlone),
+                hasOutdatedVoters),
             4_000));
     assertEquals(
         List.of(new Event(5_000, Severity.WARNING, "Log a.seg on node 3 is damaged")),
