@@ -53,7 +53,9 @@ final class StoredQuorumLog implements AutoCloseable {
                 "tidemark.storage.directory",
                 directory.toString(),
                 "akka.actor.provider",
-                "local"));
+                "local",
+                "akka.logger-startup-timeout",
+                "60 s"));
     this.system = ActorSystem.create(behavior(), "quorum", own.withFallback(ConfigFactory.load()));
   }
 
