@@ -31,10 +31,14 @@ public final class PekkoEdition {
 
   /** These describe Akka, or are data that Akka wrote. */
   private static final Pattern KEPT =
-      Pattern.compile("docs/(how-to/pekko\\.md|adr/0001-.*|performance-log\\.md)|.*/resources/formats/.*");
+      Pattern.compile(
+          "docs/(how-to/pekko\\.md|reference/versions\\.md|adr/0001-.*|performance-log\\.md)|.*/resources/formats/.*");
 
   private static final Pattern ONLY_AKKA =
       Pattern.compile("<!-- akka -->.*?<!-- /akka -->", Pattern.DOTALL);
+
+  /** One build runs on all versions 1.x. Pekko 2 needs a build of its own. */
+  private static final String VERSION = System.getProperty("pekko.version", "1.7.0");
 
   private static final String PROJECTION_VERSION = "1.0.0";
 
@@ -42,8 +46,8 @@ public final class PekkoEdition {
   private static final Map<String, String> PROPERTIES =
       new TreeMap<>(
           Map.of(
-              "akka.version", "1.7.0",
-              "akka.tck.version", "1.7.0",
+              "akka.version", VERSION,
+              "akka.tck.version", VERSION,
               "akka.multi-node.version", "1.4.0",
               "akka.jdbc.version", "1.1.1",
               "akka.projection.version", PROJECTION_VERSION,
@@ -65,7 +69,7 @@ public final class PekkoEdition {
               "$1" + PROJECTION_VERSION),
           new Rule(
               "(akka-(?:bom|serialization-jackson)_2\\.13</artifactId>\\s*<version>)[\\d.]+",
-              "$1" + PROPERTIES.get("akka.version")),
+              "$1" + VERSION),
           new Rule(
               "(akka-management_2\\.13(:|</artifactId>\\s*<version>))[\\d.]+",
               "$1" + PROPERTIES.get("akka.management.version")),
@@ -90,6 +94,17 @@ public final class PekkoEdition {
           new Rule("AKKA", "PEKKO"),
           new Rule("Akka", "Pekko"),
           new Rule("(?<!tidemark-from-)akka(?!#)", "pekko"));
+
+  private static final List<Rule> RULES_OF_PEKKO_2 =
+      List.of(
+          // The methods of a persistence plugin return Java's stage instead of Scala's future.
+          new Rule(
+              "^( +)public Future<(.+)> (do\\w*Async\\w*\\([^{]*\\{)((?s:.*?))^\\1}",
+              "$1public java.util.concurrent.CompletionStage<$2> $3"
+                  + " java.util.function.Supplier<Future<$2>> body = () -> {$4"
+                  + "$1}; return scala.jdk.javaapi.FutureConverters.asJava(body.get()); }"),
+          // Akka lacks the replacements of the methods that it deprecates.
+          new Rule("-Xlint:all,", "$0-deprecation,"));
 
   private record Trap(Pattern files, Pattern text, String advice) {
     Trap(String files, String text, String advice) {
@@ -201,10 +216,19 @@ public final class PekkoEdition {
     if (path.equals("pom.xml")) {
       text = withProperties(text);
     }
-    for (Rule rule : RULES) {
-      text = rule.akka().matcher(text).replaceAll(rule.pekko());
+    text = apply(RULES, text);
+    if (!VERSION.startsWith("1.")) {
+      text = apply(RULES_OF_PEKKO_2, text);
     }
     files.put(path.replace("Akka", "Pekko").replace("akka", "pekko"), text.getBytes(UTF_8));
+  }
+
+  private static String apply(List<Rule> rules, String source) {
+    String text = source;
+    for (Rule rule : rules) {
+      text = rule.akka().matcher(text).replaceAll(rule.pekko());
+    }
+    return text;
   }
 
   private static boolean isBinary(byte[] content) {
