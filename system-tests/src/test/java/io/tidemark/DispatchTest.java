@@ -61,7 +61,11 @@ class DispatchTest {
           new Exemption(
               "EventStore JournalRecord",
               "they have no events",
-              "EventsDeleted SnapshotPart SnapshotRange State"),
+              "SnapshotPart SnapshotRange State"),
+          new Exemption(
+              "ReaderOffsets JournalRecord",
+              "they have neither whole events nor offsets",
+              "EventsDeleted Part SnapshotPart SnapshotRange"),
           new Exemption(
               "Replay JournalRecord",
               "they neither give nor delete events",
