@@ -7,6 +7,7 @@ import akka.actor.ActorCell;
 import akka.actor.ActorRef;
 import akka.actor.ActorRefWithCell;
 import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.ddata.FlagKey;
 import akka.cluster.ddata.Replicator;
@@ -102,6 +103,46 @@ class IncludedSettingsTest {
 
       assertEquals(2, starts.get());
       assertOnlyCoordinatorsRetrySoon(node.classicSystem());
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void the_entities_of_a_single_node_can_write_while_they_stop() {
+    String settings =
+        INCLUDES
+            + """
+        tidemark.entities.journal {
+          event-adapters.slow = "io.tidemark.entities.IncludedSettingsTest$Slow"
+          event-adapter-bindings."java.lang.String" = slow
+        }
+        """;
+    try (TidemarkTestKit kit = TidemarkTestKit.singleNode().withSettings(settings).start()) {
+      Notebook notebook = Notebook.of(kit.node(1), "last", "", "").write(1);
+      CompletableFuture<String> started = new CompletableFuture<>();
+      Behavior<String> entity =
+          Behaviors.receiveMessage(
+              it -> {
+                if (started.complete(it)) {
+                  return Behaviors.same();
+                }
+                // Together they take longer than a lease.
+                for (String event : List.of("a", "b", "c", "d")) {
+                  notebook.writeAsync(event).toCompletableFuture().get(10, TimeUnit.SECONDS);
+                }
+                return Behaviors.stopped();
+              });
+      var key = EntityTypeKey.create(String.class, "Last");
+      ClusterSharding.get(kit.node(1))
+          .init(Entity.of(key, context -> entity).withStopMessage("stop"));
+      ClusterSharding.get(kit.node(1)).entityRefFor(key, "1").tell("start");
+      result(started);
+
+      kit.stop(1);
+      kit.restart(1);
+
+      assertEquals(
+          List.of(1, "a", "b", "c", "d"), Notebook.of(kit.node(1), "last", "", "").recovered());
     }
   }
 

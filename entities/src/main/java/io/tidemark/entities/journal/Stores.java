@@ -52,6 +52,7 @@ public final class Stores {
 
     @Override
     public All createExtension(ActorSystem<?> system) {
+      EntitiesFirst.atShutdown(system);
       return new All(new ConcurrentHashMap<>());
     }
   }
