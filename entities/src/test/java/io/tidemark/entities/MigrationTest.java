@@ -123,17 +123,43 @@ class MigrationTest {
 
   @Test
   void a_late_run_brings_no_purged_entity_back() {
-    List<String> ids = List.of("Again|purged", "Again|used");
+    List<String> ids = List.of("Again|purged", "Again|later");
     ids.forEach(it -> old(it).write(1));
-    ids.forEach(id -> result(migrate(id, it -> {})));
-    Notebook.of("Again|used").write(2);
+    result(migrate("Again|purged", it -> {}));
+
     result(ReplicatedJournal.get(SharedNode.system).purge("Again|purged"));
+    result(migrate("Again|later", it -> {}));
 
     failureOf(
         JournalMigration.run(
             SharedNode.system, OLD, Plugins.TIDEMARK, Source.from(ids), Set.of(), it -> {}));
 
     assertEquals(List.of(), Notebook.of("Again|purged").recovered());
+  }
+
+  @Test
+  void a_run_after_the_finish_undoes_no_purge_snapshot_or_deletion_and_closes_nothing() {
+    AnyJournal old = AnyJournal.tidemark(() -> SharedNode.system, "retired");
+    AnyJournal own = AnyJournal.tidemark(old.node(), "adopted");
+    List.of("purged", "retained", "cleaned").forEach(it -> old.notebook(it).write(1, 2));
+    result(old.migrationTo(own).finish());
+    result(
+        ReplicatedJournal.get(own.system(), "adopted")
+            .stores()
+            .call(it -> it.events().purge("purged")));
+    result(
+        ReplicatedJournal.get(own.system(), "retired")
+            .stores()
+            .call(it -> it.events().purge("cleaned")));
+    own.notebook("retained").save("all").delete(1);
+    own.notebook("new").save("only");
+
+    assertSays(failureOf(old.migrationTo(own).finish()), "differ: 4", "keep the target");
+
+    assertEquals(List.of(), own.notebook("purged").recovered());
+    assertEquals(List.of("all"), own.notebook("retained").recovered());
+    assertEquals(List.of("only"), own.notebook("new").recovered());
+    assertEquals(List.of(1, 2), own.notebook("cleaned").write(3).recovered());
   }
 
   @Test

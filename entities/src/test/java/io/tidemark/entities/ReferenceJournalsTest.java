@@ -334,7 +334,8 @@ class ReferenceJournalsTest {
           "update event_journal set db_timestamp = '2020-01-01' where persistence_id = 'Cart|Aa'");
       assertEquals(List.of("totals"), result(migration.finish()).projections());
       old.notebook("Cart|BB").write(2).delete(2);
-      assertSays(failureOf(migration.finish()), "[totals] have not handled");
+      assertSays(
+          failureOf(old.migrationTo(newJournal(true)).finish()), "[totals] have not handled");
     } finally {
       postgres.sql("r2dbc", "truncate akka_projection_timestamp_offset_store");
     }

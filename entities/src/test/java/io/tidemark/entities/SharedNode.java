@@ -39,6 +39,8 @@ final class SharedNode implements BeforeAllCallback {
       old = ${tidemark.entities} { partitions = 1 }
       brief = ${old}
       left = ${old}
+      retired = ${old}
+      adopted = ${old}
       entered = ${old}
       leaving = ${old}
       inmem = ${akka.persistence.journal.inmem} { class = "io.tidemark.entities.MigrationTest$OldJournal" }

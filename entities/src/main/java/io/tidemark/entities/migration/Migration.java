@@ -56,7 +56,7 @@ public final class Migration {
   private final StoredJournal target;
   private final Check check;
   private final TargetWatch watch;
-  private final boolean mayRemove;
+  private final boolean hadOnlyCopies;
 
   /** The entities that the target may have, and those that the source's own query has listed. */
   private final Set<String> known = ConcurrentHashMap.newKeySet();
@@ -92,7 +92,7 @@ public final class Migration {
     } finally {
       target.disconnect();
     }
-    mayRemove = target.hasOnlyCopies(known);
+    hadOnlyCopies = target.hasOnlyCopies(known);
     if (plan.ids().isPresent()) {
       known.clear();
       known.addAll(plan.ids().get());
@@ -171,6 +171,7 @@ public final class Migration {
         source.setClosed(true);
         requireUnchanged(before);
       }
+      target.noteFinish(plan.ids().isEmpty());
       if (plan.ids().isEmpty()) {
         target.setClosed(false);
       }
@@ -213,10 +214,12 @@ public final class Migration {
   }
 
   private void round(Map<String, Version> versions, boolean isLast) {
+    boolean isInUse = target.isInUse(List.copyOf(versions.keySet()));
+    boolean mayRemove = hadOnlyCopies && !target.hasFinished();
     if (target instanceof SqlJournal) {
       // A database that an earlier migration has closed would refuse the copy, too.
       target.setClosed(false);
-    } else if (mayRemove && plan.ids().isEmpty()) {
+    } else if (hadOnlyCopies && !isInUse && plan.ids().isEmpty()) {
       target.setClosed(true);
     }
     known.addAll(versions.keySet());
@@ -229,9 +232,6 @@ public final class Migration {
     watch.requireUnchanged();
     watch.allow(changed);
     Map<String, String> failures = new ConcurrentSkipListMap<>();
-    // Once the application has continued an entity there, it may have purged the missing ones.
-    boolean isInUse =
-        changed.stream().anyMatch(id -> versions.containsKey(id) && target.isForeign(id));
     Copy copy =
         new Copy(
             check,
@@ -286,7 +286,7 @@ public final class Migration {
     if (!failures.isEmpty()) {
       throw new JournalException(
           ErrorCode.INVALID_RECORD,
-          "%s. Entities that differ: %d. If the application has already worked on the target, keep the target: it has the newer data. Otherwise, as after an edit of copied events, begin again with an empty target"
+          "%s. Entities that differ: %d. If the application has already worked on the target, keep the target: it has the newer data. Otherwise, as after a trial or an edit of copied events, begin again with an empty target"
               .formatted(
                   String.join(". ", failures.values().stream().limit(5).toList()),
                   failures.size()));

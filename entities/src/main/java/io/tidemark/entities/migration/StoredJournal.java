@@ -52,6 +52,19 @@ interface StoredJournal {
     return ids.isEmpty();
   }
 
+  /** Returns whether a copy of these entities could undo what the application has done here. */
+  default boolean isInUse(List<String> ids) {
+    return false;
+  }
+
+  /** Remembers that the application may now work with the copies, if it can. */
+  default void noteFinish(boolean hasAllEntities) {}
+
+  /** Returns whether it remembers a {@link #noteFinish}. */
+  default boolean hasFinished() {
+    return false;
+  }
+
   /** Lets the journal refuse or accept the writes of applications, if it can. */
   default void setClosed(boolean isClosed) {}
 

@@ -47,6 +47,7 @@ final class TidemarkJournal implements StoredJournal {
   private final Stores.Started started;
   private final MigrationStreams streams;
   private final PluginCalls plugins;
+  private final FinishedMigrations finished;
 
   /** What the copies have in place of a node: a negative hash of the source's name. */
   private final int origin;
@@ -77,6 +78,7 @@ final class TidemarkJournal implements StoredJournal {
             stores.block() + ".snapshot-store",
             stores.block() + ".state-store");
     this.origin = sourceName.hashCode() | Integer.MIN_VALUE;
+    this.finished = new FinishedMigrations(stores.system(), streams, origin);
     this.ends = new long[stores.journal().partitions()];
   }
 
@@ -168,6 +170,21 @@ final class TidemarkJournal implements StoredJournal {
   @Override
   public boolean hasOnlyCopies(Set<String> ids) {
     return ids.isEmpty() || hasCopies && foreign.isEmpty();
+  }
+
+  @Override
+  public boolean hasFinished() {
+    return !finished.isEmpty();
+  }
+
+  @Override
+  public boolean isInUse(List<String> ids) {
+    return ids.stream().anyMatch(this::isForeign) || finished.forbidCopyOf(ids);
+  }
+
+  @Override
+  public void noteFinish(boolean hasAllEntities) {
+    finished.add(hasAllEntities);
   }
 
   @Override
