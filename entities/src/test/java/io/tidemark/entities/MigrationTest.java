@@ -163,6 +163,24 @@ class MigrationTest {
   }
 
   @Test
+  void no_entity_recovers_from_an_unfinished_copy_or_from_the_journal_that_was_left() {
+    AnyJournal old = AnyJournal.tidemark(() -> SharedNode.system, "ahead");
+    AnyJournal own = AnyJournal.tidemark(old.node(), "behind");
+    var options = JournalMigration.Options.of(Set.of());
+    old.notebook("a").write(1);
+    result(old.states().upsertObject("a", 1, "first", ""));
+
+    result(old.migrationTo(own, options).catchUp());
+    assertSays(failureOf(own.states().getObject("a")), "has not finished");
+    assertSays(result(own.notebook("a").recoveryFailure()), "has not finished");
+
+    result(old.migrationTo(own, options).finish());
+    assertSays(result(old.notebook("a").recoveryFailure()), "moved to another");
+    assertEquals(1, result(old.migrationTo(own, options).finish()).states());
+    assertEquals(List.of(1), own.notebook("a").recovered());
+  }
+
+  @Test
   void an_entity_that_the_target_has_written_stays_as_it_is() {
     old("Twin|a").write(1, 2, 3).delete(2);
     Notebook.of("Twin|a").write("own");

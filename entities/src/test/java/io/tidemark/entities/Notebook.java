@@ -17,10 +17,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** A classic persistent actor that stores whatever it is given, and the way to call it. */
-record Notebook(ActorRef actor) {
+record Notebook(ActorRef actor, CompletionStage<Throwable> recoveryFailure) {
   private record Write(List<Object> events) {}
 
   private record Save(Object snapshot) {}
@@ -53,11 +54,13 @@ record Notebook(ActorRef actor) {
   }
 
   static Notebook of(ActorSystem<?> system, String id, String journal, String snapshots) {
+    CompletableFuture<Throwable> failure = new CompletableFuture<>();
     return new Notebook(
         ((ExtendedActorSystem) system.classicSystem())
             .systemActorOf(
-                Props.create(Pages.class, () -> new Pages(id, journal, snapshots)),
-                "notebook-" + UUID.randomUUID()));
+                Props.create(Pages.class, () -> new Pages(id, journal, snapshots, failure)),
+                "notebook-" + UUID.randomUUID()),
+        failure);
   }
 
   /** One atomic write. */
@@ -98,9 +101,11 @@ record Notebook(ActorRef actor) {
     private final String journal;
     private final String snapshots;
     private final List<Object> recovered = new ArrayList<>();
+    private final CompletableFuture<Throwable> failure;
     private ActorRef caller;
 
-    Pages(String id, String journal, String snapshots) {
+    Pages(String id, String journal, String snapshots, CompletableFuture<Throwable> failure) {
+      this.failure = failure;
       this.id = id;
       this.journal = journal;
       this.snapshots = snapshots;
@@ -168,6 +173,12 @@ record Notebook(ActorRef actor) {
 
     private void fail(Throwable cause) {
       answer(new akka.actor.Status.Failure(cause));
+    }
+
+    @Override
+    public void onRecoveryFailure(Throwable cause, scala.Option<Object> event) {
+      super.onRecoveryFailure(cause, event);
+      failure.complete(cause);
     }
 
     @Override

@@ -113,7 +113,8 @@ class ReferenceJournalsTest {
 
     changeAndCompare.accept(SEED, List.of(reference, own));
     killMigration(reference, copy);
-    assertSays(failureOf(copy.notebook("early").writeAsync(1)), "migration", "not finished");
+    assertSays(
+        failureOf(copy.states().upsertObject("early", 1, 1, "")), "migration", "not finished");
     changeAndCompare.accept(SEED + 1, List.of(reference, own));
     Map<String, Object> original = Answers.of(reference, isJdbc, true, SEED);
     result(reference.migrationTo(copy).finish());
@@ -247,7 +248,7 @@ class ReferenceJournalsTest {
     Throwable refusal = failureOf(migration.finish());
     assertAll(
         () -> assertSays(refusal, "differ: 5"),
-        () -> assertEquals(List.of("edited"), own.notebook("saved").recovered()),
+        () -> assertEquals("edited", own.calls().latestSnapshot("saved").orElseThrow().snapshot()),
         () -> assertEquals(Optional.of("edited"), own.calls().state("state").value()));
   }
 
@@ -313,7 +314,7 @@ class ReferenceJournalsTest {
     result(
         JournalMigration.of(old.system(), old.plugins(), own.plugins(), some, it -> {}).finish());
 
-    assertSays(failureOf(own.notebook("b").writeAsync(2)), "not finished");
+    assertSays(failureOf(own.states().upsertObject("b", 1, 2, "")), "not finished");
   }
 
   // <!-- akka -->

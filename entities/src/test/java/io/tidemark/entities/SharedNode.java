@@ -39,6 +39,8 @@ final class SharedNode implements BeforeAllCallback {
       old = ${tidemark.entities} { partitions = 1 }
       brief = ${old}
       left = ${old}
+      ahead = ${old}
+      behind = ${old}
       retired = ${old}
       adopted = ${old}
       entered = ${old}

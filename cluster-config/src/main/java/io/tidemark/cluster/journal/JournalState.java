@@ -184,7 +184,7 @@ public final class JournalState implements ReplicatedState {
     } else if (command instanceof Purge purge) {
       return purge(purge.persistenceId(), purge.stateTag());
     } else if (command instanceof JournalCommand.Recover it) {
-      return withPosition(true, headOf(it.key(), keyOf(it.key())));
+      return isClosed() ? closed() : withPosition(true, headOf(it.key(), keyOf(it.key())));
     } else if (command instanceof JournalCommand.Before it) {
       return log.timestamp() < it.deadlineMs() ? run(it.command()) : withPosition(false, Head.NONE);
     } else if (command instanceof Hold hold) {
@@ -197,18 +197,25 @@ public final class JournalState implements ReplicatedState {
     return new Result(accepted, head, log.nextOffset(), log.timestamp()).encode();
   }
 
+  private boolean isClosed() {
+    return holds.containsKey(HOLDS + MigrationStreams.HOLD)
+        || inFlight.containsKey(HOLDS + MigrationStreams.HOLD);
+  }
+
+  private static ByteBuffer closed() {
+    return Result.failure(
+        ErrorCode.INVALID_REQUEST,
+        "a migration into this journal has not finished, or its entities have moved to another one. Nothing was written. To use this journal, stop the application, and run the migration into it until it prints Done");
+  }
+
   private ByteBuffer append(Append append) {
     ByteBuffer key = keyOf(append.key());
     ByteBuffer failure = check(append.key(), key, append.entries());
     if (failure != null) {
       return failure;
     }
-    if (append.since() != MigrationStreams.SINCE
-        && (holds.containsKey(HOLDS + MigrationStreams.HOLD)
-            || inFlight.containsKey(HOLDS + MigrationStreams.HOLD))) {
-      return Result.failure(
-          ErrorCode.INVALID_REQUEST,
-          "a migration into this journal has not finished, or its entities have moved to another one. Nothing was written. To use this journal, stop the application, and run the migration into it until it prints Done");
+    if (append.since() != MigrationStreams.SINCE && isClosed()) {
+      return closed();
     }
     if (!purges.isEmpty() && isFromBeforePurge(append, StreamId.parse(key))) {
       return Result.failure(

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 
 /** A journal as a migration writes it: also while it is closed, and after any purge. */
 public record MigrationStreams(Streams streams) implements Streams {
-  /** While a partition has this hold, it accepts only a migration's appends. */
+  /** While a partition has this hold, it accepts no recovery, and only a migration's appends. */
   static final String HOLD = "migration";
 
   static final long SINCE = Long.MAX_VALUE;

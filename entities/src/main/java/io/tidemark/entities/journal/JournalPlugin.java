@@ -34,6 +34,9 @@ import java.util.concurrent.CompletionStage;
 public final class JournalPlugin extends AbstractActor {
   public static final String ID = "tidemark.entities.journal";
 
+  /** The names of a migration's actors begin with it. They can read a closed journal. */
+  public static final String MIGRATION = "tidemark-migration-";
+
   /** Akka's replay has no back-pressure. So the next page waits while so many are queued. */
   private static final int MAX_QUEUED_PAGES = 4;
 
@@ -121,8 +124,12 @@ public final class JournalPlugin extends AbstractActor {
     long from = request.fromSequenceNr();
     Recovery recovery = PermitsMailbox.recoveryOf(system, request.persistentActor());
     Incarnation actor = begin(request.persistentActor(), id);
+    boolean onlyReads = request.persistentActor().path().name().startsWith(MIGRATION);
     stores
-        .call(order, id, it -> actor.recover(it.events(), from - 1))
+        .call(
+            order,
+            id,
+            it -> onlyReads ? it.events().head(id) : actor.recover(it.events(), from - 1))
         .thenCompose(
             head ->
                 stores

@@ -34,6 +34,13 @@ public final class StateCalls {
                         .thenComposeAsync(state -> read(id, state), stores.serializers())));
   }
 
+  /** Unlike {@link #get}, it does not wait for changes in flight. */
+  public CompletionStage<GetObjectResult<Object>> peek(String id) {
+    return stores
+        .call(it -> it.states().get(id))
+        .thenComposeAsync(state -> read(id, state), stores.serializers());
+  }
+
   private CompletionStage<GetObjectResult<Object>> read(String id, Optional<State> state) {
     return state
         .flatMap(State::value)

@@ -25,6 +25,9 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.internal.Failures;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
+import io.tidemark.entities.journal.JournalPlugin;
+import io.tidemark.entities.journal.StateCalls;
+import io.tidemark.entities.journal.Stores;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -120,6 +123,17 @@ public final class PluginCalls {
   }
 
   public GetObjectResult<?> state(String id) {
+    // A closed journal refuses the plugin's own call, which is a recovery.
+    if (system
+        .settings()
+        .config()
+        .getString(journalId + ".class")
+        .equals(JournalPlugin.class.getName())) {
+      return await(
+          id,
+          stateStoreId,
+          new StateCalls(Stores.of(system, stateStoreId)).peek(id).toCompletableFuture());
+    }
     DurableStateStore<?> store =
         DurableStateStoreRegistry.get(system)
             .getDurableStateStoreFor(DurableStateStore.class, stateStoreId);
@@ -147,7 +161,7 @@ public final class PluginCalls {
         ((ExtendedActorSystem) system.classicSystem())
             .systemActorOf(
                 Props.create(Replies.class, () -> new Replies(result, last, receiver)),
-                "tidemark-migration-" + UUID.randomUUID());
+                JournalPlugin.MIGRATION + UUID.randomUUID());
     plugin.tell(request.apply(replies), replies);
     return last.cast(await(id, plugin.path().name(), result));
   }
