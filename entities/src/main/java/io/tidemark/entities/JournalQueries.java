@@ -22,7 +22,6 @@ import akka.persistence.query.typed.javadsl.LoadEventQuery;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.cluster.journal.JournalRecord;
-import io.tidemark.cluster.journal.LogPosition;
 import io.tidemark.cluster.journal.ScanFilter;
 import io.tidemark.cluster.journal.StoredEvent;
 import io.tidemark.cluster.journal.StreamId;
@@ -119,12 +118,10 @@ public final class JournalQueries
   private <E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> byId(
       String persistenceId, long from, long to, boolean live) {
     StreamId id = StreamId.Kind.EVENTS.of(persistenceId);
-    return sources.untilPurge(id, end -> byId(id, end, from, to, live));
-  }
-
-  private <E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> byId(
-      StreamId id, LogPosition end, long from, long to, boolean live) {
-    return sources.events(id, end, from, to, live).mapConcat(it -> envelopes.<E>numbered(id, it));
+    return sources.untilPurge(
+        id,
+        end ->
+            sources.events(id, end, from, to, live).mapConcat(it -> envelopes.<E>numbered(id, it)));
   }
 
   @Override
@@ -256,13 +253,18 @@ public final class JournalQueries
                         .load(id, range)
                         .thenApply(
                             found -> {
+                              long next = found.map(last -> last.sequenceNr() + 1).orElse(from);
+                              var rest =
+                                  sources
+                                      .eventsAfterSnapshot(events, end, next, to, live)
+                                      .mapConcat(stored -> envelopes.<E>numbered(events, stored));
                               if (found.isEmpty()) {
-                                return this.<E>byId(events, end, from, to, live);
+                                return rest;
                               }
                               long number = found.get().sequenceNr();
                               var first = envelopes.of(events, found.get(), transform);
                               return Source.single(first.apply(Offset.sequence(number)))
-                                  .concatLazy(this.<E>byId(events, end, number + 1, to, live));
+                                  .concatLazy(rest);
                             })));
   }
 

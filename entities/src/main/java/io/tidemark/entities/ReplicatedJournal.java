@@ -10,6 +10,7 @@ import akka.stream.javadsl.Source;
 import io.tidemark.cluster.journal.JournalRecord;
 import io.tidemark.cluster.journal.JournalRecord.SnapshotRange;
 import io.tidemark.cluster.journal.Replay;
+import io.tidemark.cluster.journal.SnapshotStore;
 import io.tidemark.cluster.journal.SnapshotStore.Snapshot;
 import io.tidemark.cluster.journal.StoredEvent;
 import io.tidemark.cluster.journal.StreamId;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
@@ -96,7 +98,8 @@ public final class ReplicatedJournal {
 
   /**
    * The state of an event-sourced entity at a past moment, by the clocks of its writers. If its
-   * first events are deleted, it starts from a snapshot that was saved before that moment.
+   * first events are deleted, or it began with a snapshot, it starts from a snapshot that was saved
+   * before that moment.
    *
    * @param eventHandler gets the events as the journal has them: after the event adapters of the
    *     configuration, but before that of a behavior
@@ -186,39 +189,62 @@ public final class ReplicatedJournal {
       this.handler = handler;
     }
 
+    @SuppressWarnings("unchecked")
     CompletionStage<S> of(Stores.Started started, Head head, S empty) {
-      Replay all = started.events().replay(id.persistenceId(), head, 1, Long.MAX_VALUE);
-      if (!all.hasNext()) {
-        return CompletableFuture.completedFuture(empty);
-      }
-      return all.next()
+      String entity = id.persistenceId();
+      Replay all = started.events().replay(entity, head, 1, Long.MAX_VALUE);
+      return JournalSources.of(all)
+          .runWith(Sink.headOption(), system)
           .thenCompose(
               first ->
-                  all.deletedTo() == 0
-                      ? fold(empty, Source.from(first).concat(JournalSources.of(all)))
-                      : fromSnapshot(started, head, all.deletedTo()));
-    }
-
-    @SuppressWarnings("unchecked")
-    private CompletionStage<S> fromSnapshot(Stores.Started started, Head head, long deletedTo) {
-      String entity = id.persistenceId();
-      String lost =
-          "Entity %s: its events up to %d are deleted, and no later snapshot is as old as %s"
-              .formatted(entity, deletedTo, moment);
-      return started
-          .snapshots()
-          .load(entity, new SnapshotRange(deletedTo, Long.MAX_VALUE, 0, moment.toEpochMilli()))
+                  first.filter(it -> it.sequenceNr() == 1).isPresent()
+                      ? started.snapshots().load(entity, new SnapshotRange(0, 0, 0, millis()))
+                      : insteadOfFirstEvents(started.snapshots(), all.deletedTo()))
           .thenComposeAsync(
               found -> {
-                Snapshot snapshot =
-                    found.orElseThrow(
-                        () -> new JournalException(ErrorCode.SNAPSHOT_NOT_FOUND, lost));
-                long from = snapshot.sequenceNr() + 1;
+                long from = found.map(Snapshot::sequenceNr).orElse(0L) + 1;
+                Replay rest = started.events().replay(entity, head, from, Long.MAX_VALUE);
                 return fold(
-                    (S) new Payloads(system).read(entity, snapshot.state()),
-                    JournalSources.of(started.events().replay(entity, head, from, Long.MAX_VALUE)));
+                    found
+                        .map(it -> (S) new Payloads(system).read(entity, it.state()))
+                        .orElse(empty),
+                    JournalSources.withoutGap(id, rest, from));
               },
               stores.serializers());
+    }
+
+    /** Empty for a new entity, or one whose first writes were rejected. */
+    private CompletionStage<Optional<Snapshot>> insteadOfFirstEvents(
+        SnapshotStore snapshots, long deletedTo) {
+      String entity = id.persistenceId();
+      String lost =
+          "Entity %s: %s, and no usable snapshot is as old as %s"
+              .formatted(
+                  entity,
+                  deletedTo > 0
+                      ? "its events up to %d are deleted".formatted(deletedTo)
+                      : "it has no event 1",
+                  moment);
+      return snapshots
+          .load(entity, new SnapshotRange(deletedTo, Long.MAX_VALUE, 0, millis()))
+          .thenCompose(
+              found ->
+                  found.isPresent()
+                      ? CompletableFuture.completedFuture(found)
+                      : snapshots
+                          .load(entity, SnapshotRange.ALL)
+                          .thenApply(
+                              later -> {
+                                if (deletedTo > 0 || later.isPresent()) {
+                                  throw new JournalException(ErrorCode.SNAPSHOT_NOT_FOUND, lost);
+                                }
+                                return found;
+                              }));
+    }
+
+    /** Unlike {@link Instant#toEpochMilli}, it takes {@link Instant#MAX}. */
+    private long millis() {
+      return TimeUnit.MILLISECONDS.convert(Duration.between(Instant.EPOCH, moment));
     }
 
     private CompletionStage<S> fold(S start, Source<StoredEvent, NotUsed> events) {

@@ -385,6 +385,17 @@ class JournalQueriesTest {
   }
 
   @Test
+  void a_query_by_id_leaves_no_gap_after_its_snapshot() {
+    Notebook retained = Notebook.of("Gap|1").write("a").save("a").write("b");
+    var query =
+        queries.currentEventsByPersistenceIdStartingFromSnapshot(
+            "Gap|1", 1, 9, it -> it.equals("a") ? retained.save("ab").delete(2).write("c") : it);
+
+    assertSays(failureOf(query.run(system)), "Gap|1", "up to 2 were deleted");
+    assertEquals(List.of("ab", "c"), all(query.map(it -> it.event())));
+  }
+
+  @Test
   void envelopes_have_their_tags() {
     Notebook.of("Typed|1").write(tagged("a", "typed"));
 

@@ -144,6 +144,20 @@ class ReplicatedJournalTest {
   }
 
   @Test
+  void the_past_of_an_entity_that_began_with_a_snapshot_begins_with_it() {
+    Notebook.of("seeded").save("A");
+    Notebook.of(SharedNode.system, "imported", "inmem", "").write("a").save("A");
+
+    for (String id : List.of("seeded", "imported")) {
+      assertEquals("A", result(journal.stateAt(id, Instant.MAX, "", String::concat)));
+      Notebook.of(id).write("b");
+      assertEquals("Ab", result(journal.stateAt(id, Instant.MAX, "", String::concat)));
+    }
+    assertSays(
+        failureOf(journal.stateAt("imported", Instant.EPOCH, "", String::concat)), "no event 1");
+  }
+
+  @Test
   void the_state_at_a_past_moment_comes_from_events_or_else_from_a_snapshot() {
     Notebook notebook = Notebook.of("past").write("a");
     Instant first = moment();

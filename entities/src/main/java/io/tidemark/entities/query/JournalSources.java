@@ -3,6 +3,7 @@ package io.tidemark.entities.query;
 import akka.NotUsed;
 import akka.japi.Pair;
 import akka.stream.javadsl.Source;
+import io.tidemark.cluster.journal.JournalRecord.SnapshotRange;
 import io.tidemark.cluster.journal.LogEntry;
 import io.tidemark.cluster.journal.LogPosition;
 import io.tidemark.cluster.journal.Replay;
@@ -22,6 +23,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 
 /** The histories of entities as sources. */
 public final class JournalSources {
@@ -30,6 +32,9 @@ public final class JournalSources {
 
   /** Most histories are read by then, and need no watch for a purge. */
   private static final Duration WATCH_AFTER = Duration.ofMillis(500);
+
+  private static final LongFunction<CompletionStage<Void>> ANY_DELETION =
+      deletedTo -> CompletableFuture.completedFuture(null);
 
   private final Stores stores;
 
@@ -89,6 +94,44 @@ public final class JournalSources {
    */
   public Source<StoredEvent, NotUsed> events(
       StreamId id, LogPosition end, long from, long to, boolean live) {
+    return events(id, end, from, to, live, ANY_DELETION);
+  }
+
+  /** The same for a reader that has found no snapshot in this range, and must not miss one. */
+  public Source<StoredEvent, NotUsed> eventsAfterSnapshot(
+      StreamId id, LogPosition end, long from, long to, boolean live) {
+    var range = new SnapshotRange(from, to, 0, Long.MAX_VALUE);
+    return events(
+        id,
+        end,
+        from,
+        to,
+        live,
+        deletedTo ->
+            stores
+                .call(it -> it.snapshots().load(id.persistenceId(), range))
+                .thenAccept(
+                    missed -> {
+                      if (missed.isPresent()) {
+                        throw overtaken(id, deletedTo);
+                      }
+                    }));
+  }
+
+  private static JournalException overtaken(StreamId id, long deletedTo) {
+    return new JournalException(
+        ErrorCode.INVALID_REQUEST,
+        "Entity %s: its events up to %d were deleted while they were read; read again"
+            .formatted(id.persistenceId(), deletedTo));
+  }
+
+  private Source<StoredEvent, NotUsed> events(
+      StreamId id,
+      LogPosition end,
+      long from,
+      long to,
+      boolean live,
+      LongFunction<CompletionStage<Void>> onDeleted) {
     return later(
         it ->
             it.events()
@@ -103,9 +146,12 @@ public final class JournalSources {
                               .flatMapConcat(records -> records)
                               .mapConcat(entry -> List.of());
                       Source<StoredEvent, NotUsed> stored =
-                          of(it.events()
-                                  .replay(id.persistenceId(), head, from, to)
-                                  .withPageBytes(PAGE_BYTES))
+                          of(
+                                  it.events()
+                                      .replay(id.persistenceId(), head, from, to)
+                                      .withPageBytes(PAGE_BYTES),
+                                  from,
+                                  onDeleted)
                               .merge(purge, true);
                       return live && head.number() < to && from <= to
                           ? stored.concatLazy(eventsOf(newer, from, to))
@@ -142,11 +188,30 @@ public final class JournalSources {
 
   /** Run it only once. */
   public static Source<StoredEvent, NotUsed> of(Replay replay) {
+    return of(replay, 1, ANY_DELETION);
+  }
+
+  /** The same, but it fails if an event from this number on is deleted. */
+  public static Source<StoredEvent, NotUsed> withoutGap(StreamId id, Replay replay, long from) {
+    return of(replay, from, deletedTo -> CompletableFuture.failedFuture(overtaken(id, deletedTo)));
+  }
+
+  /**
+   * @param onDeleted precedes each page if the replay lacks its first events
+   */
+  private static Source<StoredEvent, NotUsed> of(
+      Replay replay, long from, LongFunction<CompletionStage<Void>> onDeleted) {
     return Source.<Replay, List<StoredEvent>>unfoldAsync(
             replay,
             it ->
                 it.hasNext()
-                    ? it.next().thenApply(events -> Optional.of(Pair.create(it, events)))
+                    ? it.next()
+                        .thenCompose(
+                            events ->
+                                it.deletedTo() < Math.max(1, from)
+                                    ? CompletableFuture.completedFuture(events)
+                                    : onDeleted.apply(it.deletedTo()).thenApply(done -> events))
+                        .thenApply(events -> Optional.of(Pair.create(it, events)))
                     : CompletableFuture.completedFuture(Optional.empty()))
         .mapConcat(events -> events);
   }
