@@ -98,7 +98,8 @@ final class BrokerLiveness {
           "broker %d is fenced, or its lease is revoked; other nodes may do its work",
           broker.id());
     }
-    if (sessions.isStale(broker.id(), nowNanos)) {
+    // After its hand-over, no heartbeat reports its progress. Its entities still need the lease.
+    if (!broker.shuttingDown() && sessions.isStale(broker.id(), nowNanos)) {
       return refuse(
           ErrorCode.STALE_BROKER_EPOCH,
           "broker %d reads no new metadata; check its link from the controller",

@@ -93,6 +93,21 @@ class BrokerLivenessTest {
   }
 
   @Test
+  void a_broker_that_shuts_down_keeps_its_lease_although_its_last_heartbeat_was_behind() {
+    long behind = controller.image.nextOffset() - 1;
+    controller.ask(
+        new Heartbeat(1, controller.epoch(1), behind, true, List.of(), ClockReading.NONE));
+
+    for (int second = 0; second < 10; second++) {
+      assertEquals(ErrorCode.NONE, controller.error(new ConfirmSession(1, new UUID(1, 1))));
+      controller.tickAt(controller.now + SECOND);
+    }
+
+    controller.tickAt(controller.now + 2 * SECOND);
+    assertTrue(broker(1).isSilent());
+  }
+
+  @Test
   void a_revoked_lease_is_never_confirmed_again() {
     controller.die(1);
     controller.ask(revocation(1, 2));
