@@ -90,7 +90,7 @@ public final class ParkedTimers {
   /**
    * Starts a parked timer's next attempt now, and does not wait for its result.
    *
-   * @return false if the machine has no such timer, or it is not parked
+   * @return false if the machine has no such timer, or it is neither parked nor due
    */
   public CompletionStage<Boolean> retry(String machineId, String key) {
     return change(Operation.RETRY_TIMER, machineId, key);

@@ -287,7 +287,10 @@ final class DueTimers implements DueCalls.Owner {
     require(discards || call.operation() == Operation.RETRY_TIMER, call);
     ByteBuffer key = TimerRecord.keyOf(call.id(), call.key());
     Due due = uncommitted.containsKey(key) ? null : timers.find(key);
-    boolean isFound = due != null && mayBeParked(due) && !runner.isBehind(call.id(), call.key());
+    boolean isFound =
+        due != null
+            && (mayBeParked(due) || (!discards && isDueTimer(due)))
+            && !runner.isBehind(call.id(), call.key());
     if (isFound && discards) {
       cancel(key);
       runner.discarded(call.id(), call.key());
@@ -303,6 +306,11 @@ final class DueTimers implements DueCalls.Owner {
   /** An earlier leader may have parked a timer that this one has not tried yet. */
   private boolean mayBeParked(Due due) {
     return due.failures() > 0 || (due.offset() < firstOffset && due.atMs() <= nowMs(due.kind()));
+  }
+
+  /** A job learns from a retry that its run was not discarded, also before its timer has failed. */
+  private boolean isDueTimer(Due due) {
+    return !due.isCall() && due.atMs() <= nowMs(due.kind());
   }
 
   ByteBuffer list(MachineCall call) {

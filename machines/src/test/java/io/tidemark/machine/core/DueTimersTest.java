@@ -186,4 +186,15 @@ class DueTimersTest {
     leader.pass(10);
     assertEquals(List.of(), leader.fired);
   }
+
+  /** A job would take the answer "false" for a discard, and skip its failed run. */
+  @Test
+  void a_retry_finds_a_due_timer_before_its_first_attempt() {
+    leader.tick(10);
+    start(1, 0);
+
+    var retry = new MachineCall(MachineCall.Operation.RETRY_TIMER, "m0", "t", Payload.NONE);
+
+    assertEquals("true", MachineReply.decode(leader.due.change(retry)).value().type());
+  }
 }
