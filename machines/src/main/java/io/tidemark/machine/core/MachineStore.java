@@ -29,6 +29,12 @@ final class MachineStore<S> implements MachineLoads.Receiver {
   /** Each comparison holds a snapshot's bytes. */
   private static final int MAX_COMPARISONS = 2;
 
+  /** A partition with fewer is not what fills the memory. */
+  private static final int ASSURED_MACHINES = 1_000;
+
+  /** For work without a client. It exceeds that of messages, so that their backlog can run. */
+  private static final int OVERDRAFT_FRACTION = 2;
+
   final EmptyStates<S> empty;
   private final MachineLogic<S> logic;
   private final StateHost host;
@@ -136,8 +142,13 @@ final class MachineStore<S> implements MachineLoads.Receiver {
   }
 
   /** A new machine needs an entry in the index sooner or later. */
-  void requireRoom() {
-    if (!indexMemory.hasRoom(index.growthFor(heap.size() + 1))) {
+  void requireRoom(boolean isOfClient) {
+    boolean fits =
+        isOfClient
+            ? indexMemory.hasRoom(index.growthFor(heap.size() + 1))
+            : size() < ASSURED_MACHINES
+                || indexMemory.hasRoom(-indexMemory.limit() / OVERDRAFT_FRACTION);
+    if (!fits) {
       throw new CallFailure(ErrorCode.MEMORY_FULL, indexMemory.refusal());
     }
   }

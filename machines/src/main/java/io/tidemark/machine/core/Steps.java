@@ -89,12 +89,7 @@ final class Steps<S> implements WorkRunner.Leader<S> {
     if (isOfClient && !changes.isEmpty() && changes.stream().anyMatch(due::addsCall)) {
       requireRoom();
     }
-    if (isOfClient && tip.offset() < 0 && !outcome.events().isEmpty() && !outcome.isEmpty()) {
-      store.requireRoom();
-    }
-    if (isOfClient) {
-      parts.lists.requireRoom(outcome.entries());
-    }
+    requireIndexRoom(tip, outcome, isOfClient);
     // A deletion frees more than its key takes.
     if (key != null && !(outcome.isEmpty() && tip.offset() >= 0)) {
       parts.keys.requireRoom();
@@ -131,6 +126,16 @@ final class Steps<S> implements WorkRunner.Leader<S> {
     List<MachineLogic.Message> all = new ArrayList<>(outcome.messages());
     all.add(new MachineLogic.Message(received.type(), request.from(), result, false));
     return all;
+  }
+
+  private void requireIndexRoom(MachineState<S> tip, Outcome<S> outcome, boolean isOfClient) {
+    boolean isNew = tip.offset() < 0 && !outcome.events().isEmpty() && !outcome.isEmpty();
+    if (isNew) {
+      store.requireRoom(isOfClient);
+    }
+    if (isOfClient) {
+      parts.lists.requireRoom(outcome.entries());
+    }
   }
 
   private void requireRoom() {

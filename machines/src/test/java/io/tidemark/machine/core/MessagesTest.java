@@ -337,6 +337,25 @@ class MessagesTest {
   }
 
   @Test
+  void messages_stop_creating_machines_at_a_full_memory_and_all_run_with_more() {
+    leaders.memory = new MemoryBudget(256 << 10);
+    b.update(types.get("b").withList("all", it -> true));
+    for (int i = 0; i < 2_500; i++) {
+      a.command("x", new Announce(i + "y".repeat(200)));
+      leaders.pass(i % 100 == 0 ? 50 : 0);
+    }
+    leaders.pass(1_000);
+    assertTrue(b.status().machines() < 1_500, b.status().machines() + " machines");
+    assertTrue(b.status().oldestParked().reason().contains("no memory"));
+
+    leaders.memory = MemoryBudget.unlimited();
+    b.restart();
+    leaders.pass(20_000);
+    assertSettled();
+    assertEquals(2_500, b.status().machines());
+  }
+
+  @Test
   void messages_that_multiply_stop_at_a_full_memory_and_all_run_after_the_fix() {
     int[] left = {10_000};
     leaders.memory = new MemoryBudget(256 << 10);
