@@ -109,7 +109,8 @@ public final class Migration {
    * returned to the former empty state was deleted, so it counts as new.
    *
    * <p>A machine that returns to the new empty state is deleted only when all replicas have a later
-   * version than this one. Until then, a roll-back finds its state.
+   * version than this one. Before that, it loses its events, but keeps its ID and that state for a
+   * roll-back.
    *
    * @param former the former empty state, in today's classes
    */

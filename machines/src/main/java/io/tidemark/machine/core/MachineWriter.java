@@ -72,19 +72,12 @@ final class MachineWriter<S> {
   }
 
   void appendDeletion(MachineState<S> empty) {
-    if (mayReplaceEvents(ahead.get(empty.id()))) {
-      saves.remove(empty.id());
-      append(empty, null, List.of());
-    } else {
-      problems.note(
-          empty.id(),
-          "it is empty, but stays on the disks: version %d has written some of its events. Delete it again with that version, or a higher one"
-              .formatted(ahead.get(empty.id()).otherVersion()));
-    }
+    saves.remove(empty.id());
+    append(empty, null, List.of());
   }
 
   /** Newer code may compute more from the same events, and its callers have seen that (M17). */
-  private boolean mayReplaceEvents(MachineState<S> tip) {
+  boolean mayReplaceEvents(MachineState<S> tip) {
     return tip.otherVersion() < logic.settings().version();
   }
 
@@ -133,7 +126,7 @@ final class MachineWriter<S> {
     }
   }
 
-  private void snapshot(MachineState<S> tip, long room) {
+  void snapshot(MachineState<S> tip, long room) {
     if (saves.containsKey(tip.id())) {
       return;
     }

@@ -1,6 +1,7 @@
 package io.tidemark.machine.core;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.machine.core.Erasure.Replacement;
 import io.tidemark.standby.StateHost;
 import io.tidemark.standby.StateLog;
 import java.nio.ByteBuffer;
@@ -35,6 +36,7 @@ final class Steps<S> implements WorkRunner.Leader<S> {
   private final MachineStore<S> store;
   private final StateLog log;
   private final WorkRunner<S> runner;
+  private final Erasure<S> erasure;
   private final long firstRevision;
 
   Steps(MachineParts<S> parts, StateLog log) {
@@ -45,7 +47,8 @@ final class Steps<S> implements WorkRunner.Leader<S> {
     this.log = log;
     this.firstRevision = host.hosting().firstRevision();
     this.writer = new MachineWriter<>(logic, host, log, parts.problems);
-    this.runner = new WorkRunner<>(parts, this, log);
+    this.erasure = new Erasure<>(parts, writer, log);
+    this.runner = new WorkRunner<>(parts, this, erasure, log);
     this.due = new DueTimers(host, log, parts.stopwatch, parts.timers, runner);
     this.sender = new MessageSender(parts.sender, log);
     WorkSearch search = new WorkSearch(parts.timers, due, parts.outgoing, sender, log);
@@ -105,8 +108,9 @@ final class Steps<S> implements WorkRunner.Leader<S> {
       room = parts.keys.append(key, command, outcome.reply(), room, log);
     }
     if (outcome.isEmpty()) {
-      store.empty.noteDeletion(log);
-      writer.appendDeletion(store.empty.of(tip.id()));
+      erasure.appendTombstone(tip.id());
+    } else if (outcome.replacement() == Replacement.SNAPSHOT) {
+      writer.snapshot(after, room);
     } else if (!outcome.events().isEmpty()) {
       writer.snapshotIfDue(after, room);
     }
@@ -150,16 +154,19 @@ final class Steps<S> implements WorkRunner.Leader<S> {
 
   /**
    * @param states the state after each event
-   * @param isEmpty whether the last one is the empty state
    */
   private record Outcome<S>(
       List<Payload> events,
       List<MachineState<S>> states,
-      boolean isEmpty,
+      Replacement replacement,
       List<ListRecord> entries,
       List<TimerRecord> timers,
       List<MachineLogic.Message> messages,
-      ByteBuffer reply) {}
+      ByteBuffer reply) {
+    boolean isEmpty() {
+      return replacement == Replacement.TOMBSTONE;
+    }
+  }
 
   /** The leader applies the serialized events, as its followers will. */
   private Outcome<S> decide(MachineState<S> tip, Payload command) {
@@ -189,7 +196,7 @@ final class Steps<S> implements WorkRunner.Leader<S> {
     for (int i = 0; i < decision.calls().size(); i++) {
       changes.add(CallRecords.of(tip.id(), decision.calls().get(i), parts.stopwatch.read()));
     }
-    boolean isEmpty = !states.isEmpty() && store.empty.mayDelete(after.state(), context.version());
+    Replacement replacement = states.isEmpty() ? Replacement.NONE : erasure.plan(after, changes);
     ByteBuffer reply = MachineReply.of(decision.reply().apply(after.state()));
     List<ListRecord> entries = List.of();
     if (!states.isEmpty()) {
@@ -197,7 +204,7 @@ final class Steps<S> implements WorkRunner.Leader<S> {
       store.requireIntact(after);
     }
     return new Outcome<>(
-        decision.events(), states, isEmpty, entries, changes, decision.messages(), reply);
+        decision.events(), states, replacement, entries, changes, decision.messages(), reply);
   }
 
   /** A character takes at most 3 bytes. */

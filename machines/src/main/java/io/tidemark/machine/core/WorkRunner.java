@@ -25,10 +25,12 @@ final class WorkRunner<S> implements DueTimers.Runner, MessageReceiver.Runner {
 
   private final MachineParts<S> parts;
   private final Leader<S> leader;
+  private final Erasure<S> erasure;
   private final StateLog log;
   private final ParkedMessages parked;
 
-  WorkRunner(MachineParts<S> parts, Leader<S> leader, StateLog log) {
+  WorkRunner(MachineParts<S> parts, Leader<S> leader, Erasure<S> erasure, StateLog log) {
+    this.erasure = erasure;
     this.parts = parts;
     this.leader = leader;
     this.log = log;
@@ -81,6 +83,10 @@ final class WorkRunner<S> implements DueTimers.Runner, MessageReceiver.Runner {
       Received message = ParkedMessages.read(timer);
       run(timer.id(), key, message.envelope().payload(), timer.cancellation(), message);
       parked.removeFirst(timer.id(), key, log);
+    } else if (key.equals(Erasure.TIMER)) {
+      parts.guard.requireAllowed(nameOf(timer.id(), key));
+      erasure.finish(leader.newest(timer.id()));
+      leader.appendTimer(timer.cancellation());
     } else {
       run(timer.id(), key, timer.timer().command(), timer.cancellation(), null);
     }

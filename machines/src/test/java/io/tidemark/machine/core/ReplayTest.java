@@ -58,16 +58,4 @@ class ReplayTest {
     assertTrue(failuresLeft > 90, failuresLeft + " left");
     assertEquals(ErrorCode.MACHINE_UNAVAILABLE, partition.run("m0", new Add(1)).error());
   }
-
-  @Test
-  void a_deletion_that_must_keep_the_events_of_a_higher_version_is_reported() {
-    partition.lead(counter.withVersion(2));
-    partition.run("m", new Add(1));
-    partition.commit();
-    partition.lead(counter);
-
-    partition.run("m", new Add(-1));
-
-    assertTrue(partition.host.status().problems().toString().contains("stays on the disks"));
-  }
 }
