@@ -3,11 +3,13 @@ package io.tidemark.client;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.ManualTime;
 import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.dispatch.ApplicationDispatcher;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -59,5 +61,17 @@ class SpawnerTest {
     var failure = assertThrows(ExecutionException.class, () -> spawn().get(30, TimeUnit.SECONDS));
 
     assertEquals(IllegalStateException.class, failure.getCause().getClass());
+  }
+
+  /** On two cores, the JDK's default executor starts a thread for each task. */
+  @Test
+  void a_start_completes_in_the_pool_of_the_application() throws Exception {
+    Semaphore pause = new Semaphore(0);
+    kit.system().executionContext().execute(pause::acquireUninterruptibly);
+    CompletableFuture<String> thread = new CompletableFuture<>();
+    spawn().thenRun(() -> thread.complete(Thread.currentThread().getName()));
+    pause.release();
+
+    assertTrue(thread.get(30, TimeUnit.SECONDS).contains(ApplicationDispatcher.ID));
   }
 }

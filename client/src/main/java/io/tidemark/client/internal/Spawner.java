@@ -7,12 +7,13 @@ import akka.actor.typed.PostStop;
 import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
+import io.tidemark.dispatch.ApplicationDispatcher;
+import io.tidemark.dispatch.ElasticPool;
 import io.tidemark.supervision.OnFailure;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 
 /**
  * Spawns a client's actors. Thread-safe.
@@ -30,6 +31,7 @@ public final class Spawner {
 
   private final String systemName;
   private final Props props;
+  private final ElasticPool.Lane results;
   private final ActorRef<Spawn<?>> parent;
   private final Set<CompletableFuture<?>> pending = ConcurrentHashMap.newKeySet();
   private volatile boolean hasEnded;
@@ -44,6 +46,7 @@ public final class Spawner {
   public Spawner(ActorSystem<?> system, String name, Props props) {
     this.systemName = system.name();
     this.props = props;
+    this.results = ApplicationDispatcher.pool(system).newLane();
     Behavior<Spawn<?>> behavior =
         Behaviors.receive(
             (context, spawn) -> {
@@ -76,7 +79,7 @@ public final class Spawner {
       parent.tell(new Spawn<>(behavior, own, started));
     }
     // On another thread, because the application's code must not block the parent.
-    return started.thenApplyAsync(Function.identity());
+    return results.deliver(started.copy());
   }
 
   private void fail(CompletableFuture<?> start) {
