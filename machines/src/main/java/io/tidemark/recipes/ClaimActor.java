@@ -84,6 +84,7 @@ final class ClaimActor {
   }
 
   private void answered(long token) {
+    lock.isTaken = token == LockMachine.NO_TOKEN;
     claim.answered(token, lock.now());
     if (claim.isTooSlow()) {
       rejection =

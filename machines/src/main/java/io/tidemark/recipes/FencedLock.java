@@ -29,6 +29,9 @@ public final class FencedLock {
   volatile long heldUntil;
   volatile long token;
 
+  /** The last answer said that another claim has the lock. */
+  volatile boolean isTaken;
+
   /** A job must record its run before another node gets the lock, or that node repeats it. */
   volatile boolean isOfRun;
 

@@ -114,7 +114,15 @@ public final class Locks implements Extension {
    */
   public CompletionStage<Optional<FencedLock>> tryAcquire(String name, Duration timeToLive) {
     FencedLock lock = claim(name, timeToLive, timeToLive.dividedBy(RENEWALS), false, callers);
-    return lock.awaited(pool.deliver(outcome(lock)));
+    // A shutdown also ends the claim, and says nothing about the lock.
+    return lock.awaited(
+        pool.deliver(
+            outcome(lock)
+                .thenCompose(
+                    it ->
+                        lock.isTaken
+                            ? CompletableFuture.completedFuture(it)
+                            : lock.granted.thenApply(token -> it))));
   }
 
   static CompletionStage<Optional<FencedLock>> outcome(FencedLock lock) {
