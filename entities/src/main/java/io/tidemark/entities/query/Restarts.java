@@ -11,6 +11,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 import io.tidemark.entities.journal.Stores;
 import io.tidemark.supervision.BackgroundFailures;
+import io.tidemark.supervision.Supervisor;
 import java.time.Duration;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -33,7 +34,9 @@ public final class Restarts {
     return Source.<T, NotUsed>fromMaterializer(
             (materializer, attributes) -> {
               BackgroundFailures failures = BackgroundFailures.get(materializer.system());
-              return RestartSource.withBackoff(BACKOFF, () -> attempt(what, source, failures))
+              return RestartSource.withBackoff(
+                      BACKOFF,
+                      () -> attempt(what, source, failures, Supervisor.get(materializer.system())))
                   .watchTermination(
                       (started, ended) -> {
                         ended.whenComplete((done, failure) -> failures.clear(what));
@@ -61,13 +64,13 @@ public final class Restarts {
   }
 
   private static <T> Source<T, ?> attempt(
-      String what, Supplier<Source<T, ?>> source, BackgroundFailures failures) {
+      String what, Supplier<Source<T, ?>> source, BackgroundFailures failures, Supervisor node) {
     return Source.lazySource(() -> source.get().mapMaterializedValue(it -> NotUsed.getInstance()))
         .watchTermination(
             (started, ended) ->
                 ended.whenComplete(
                     (done, failure) -> {
-                      if (failure != null && !isShutdown(failure)) {
+                      if (failure != null && !node.isEnding() && !isShutdown(failure)) {
                         LOG.warn("{} has failed, and restarts at its offset", what, failure);
                         failures.reportBriefly(what, failure);
                       }
