@@ -35,6 +35,18 @@ public final class Effect<E, S, R> {
     }
   }
 
+  /** Counts the events and actions that one run of a handler has put into any builder. */
+  static final class Tally {
+    int parts;
+
+    void requireAllIn(Effect<?, ?, ?> returned) {
+      if (parts > returned.events.size() + returned.actions.size()) {
+        throw new IllegalStateException(
+            "this handler would lose an event, a message, a call or a timer that is not in the effect which it returns. Build only that effect. Each method returns a new builder, so write effect = effect.send(...)");
+      }
+    }
+  }
+
   final List<E> events;
   final List<Action> actions;
   final Function<S, R> reply;
@@ -47,7 +59,7 @@ public final class Effect<E, S, R> {
 
   /**
    * An effect without a reply: a result needs none. Each method returns a new builder; continue
-   * with that one. Using the earlier one again fails the command.
+   * with that one. A handler fails unless its effect has all that it has put into builders.
    *
    * @param <E> type of the events
    * @param <S> type of the state
@@ -57,9 +69,10 @@ public final class Effect<E, S, R> {
 
     private final List<E> events;
     private final List<Action> actions;
-    private boolean isExtended;
+    private final Tally tally;
 
-    Builder(List<E> events, List<Action> actions) {
+    Builder(List<E> events, List<Action> actions, Tally tally) {
+      this.tally = tally;
       this.events = events;
       this.actions = actions;
     }
@@ -149,18 +162,10 @@ public final class Effect<E, S, R> {
     }
 
     private Builder<E, S> with(Action action) {
-      requireNewest();
-      isExtended = true;
+      tally.parts++;
       List<Action> more = new ArrayList<>(actions);
       more.add(action);
-      return new Builder<>(events, more);
-    }
-
-    private void requireNewest() {
-      if (isExtended) {
-        throw new IllegalStateException(
-            "this effect would lose a message, a call or a timer, because each method returns a new builder; write effect = effect.send(...)");
-      }
+      return new Builder<>(events, more, tally);
     }
 
     /**
@@ -168,7 +173,6 @@ public final class Effect<E, S, R> {
      * @param <R> type of the reply
      */
     public <R> Effect<E, S, R> thenReply(Function<S, R> reply) {
-      requireNewest();
       return new Effect<>(events, actions, reply);
     }
   }

@@ -11,6 +11,7 @@ import java.util.List;
  * @param <S> type of the state
  */
 public final class Effects<E, S> {
+  final Effect.Tally tally = new Effect.Tally();
   private final MachineLogic.Context context;
 
   Effects(MachineLogic.Context context) {
@@ -24,7 +25,8 @@ public final class Effects<E, S> {
 
   /** Stores all of these events or none, and applies them in order. */
   public Effect.Builder<E, S> persistAll(List<? extends E> events) {
-    return new Effect.Builder<>(List.copyOf(events), List.of());
+    tally.parts += events.size();
+    return new Effect.Builder<>(List.copyOf(events), List.of(), tally);
   }
 
   /** Stores no event. Use it for only timers, messages or calls. */

@@ -160,19 +160,26 @@ final class TypedLogic<E, S> implements TypeLogic<S> {
   @Override
   public Decision<S> decide(S state, Payload command, Context context) {
     Object message = decodeCall(command);
+    Effects<E, S> effects = new Effects<>(context);
     if (message instanceof Answered it) {
       Effect<E, S, Payload> effect =
           find(handlers.results(), "Result", it.request())
-              .apply(state, it.request(), it.reply(), new Effects<>(context))
+              .apply(state, it.request(), it.reply(), effects)
               .thenReply(after -> Payload.NONE);
+      effects.tally.requireAllIn(effect);
       return encode(effect.events, effect.actions, effect.reply);
     }
     Effect<E, S, ?> effect =
-        find(handlers.commands(), "Command", message).apply(state, message, new Effects<>(context));
+        find(handlers.commands(), "Command", message).apply(state, message, effects);
     return encode(
         effect.events,
         effect.actions,
-        after -> repliesTo(message).encode(effect.reply.apply(after)));
+        after -> {
+          Object reply = effect.reply.apply(after);
+          // Only now, because that function may use a builder, too.
+          effects.tally.requireAllIn(effect);
+          return repliesTo(message).encode(reply);
+        });
   }
 
   private Decision<S> encode(

@@ -461,6 +461,28 @@ class CallsTest {
   }
 
   @Test
+  void a_handler_that_drops_a_builder_fails() {
+    record Drop(boolean isEvent) implements Command<String, Boolean> {}
+    orders.update(
+        type()
+            .onCommand(
+                Drop.class,
+                (all, it, e) -> {
+                  if (it.isEvent()) {
+                    e.persist(new Noted("dropped"));
+                  } else {
+                    e.none().send(type(), "b", new Expire());
+                  }
+                  return e.persist(new Noted("kept")).thenReply(after -> true);
+                }));
+    leaders.pass(100);
+
+    assertEquals(ErrorCode.HANDLER_FAILED, orders.command("a", new Drop(false)).error());
+    assertTrue(orders.command("a", new Drop(true)).reason().contains("would lose"));
+    assertEnds("", 0);
+  }
+
+  @Test
   void a_client_cannot_send_a_result() {
     Payload forged = new Result(0, Result.OUTSIDE, Payload.NONE, Payload.NONE).toCommand();
 
