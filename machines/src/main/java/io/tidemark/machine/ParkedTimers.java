@@ -99,7 +99,8 @@ public final class ParkedTimers {
   /**
    * Removes a parked timer for good. Its command never runs.
    *
-   * @return false if the machine has no such timer, or it is not parked
+   * @param key as {@link #list} shows it
+   * @return false if the machine has no such timer, or it has not failed on the current leader
    */
   public CompletionStage<Boolean> discard(String machineId, String key) {
     return change(Operation.DISCARD_TIMER, machineId, key);

@@ -62,7 +62,6 @@ final class DueTimers implements DueCalls.Owner {
   private final Runner runner;
   private final TimerReads reads;
   private final DueCalls calls;
-  private final long firstOffset;
 
   /** The last one of each key. */
   private final Map<ByteBuffer, Change> uncommitted = new HashMap<>();
@@ -76,7 +75,6 @@ final class DueTimers implements DueCalls.Owner {
       StateHost host, StateLog log, Stopwatch stopwatch, MachineTimers timers, Runner runner) {
     this.host = host;
     this.log = log;
-    this.firstOffset = log.nextOffset();
     this.stopwatch = stopwatch;
     this.timers = timers;
     this.runner = runner;
@@ -285,11 +283,13 @@ final class DueTimers implements DueCalls.Owner {
   ByteBuffer change(MachineCall call) {
     boolean discards = call.operation() == Operation.DISCARD_TIMER;
     require(discards || call.operation() == Operation.RETRY_TIMER, call);
-    ByteBuffer key = TimerRecord.keyOf(call.id(), call.key());
+    String name = Parked.timerKey(call.key());
+    ByteBuffer key = TimerRecord.keyOf(call.id(), name);
     Due due = uncommitted.containsKey(key) ? null : timers.find(key);
     boolean isFound =
         due != null
-            && (mayBeParked(due) || (!discards && isDueTimer(due)))
+            && call.key().equals(Parked.shownKey(name, due.offset()))
+            && (due.failures() > 0 || (!discards && isDueTimer(due)))
             && !runner.isBehind(call.id(), call.key());
     if (isFound && discards) {
       cancel(key);
@@ -301,11 +301,6 @@ final class DueTimers implements DueCalls.Owner {
       timers.move(key, due, due.movedTo(0, due.failures()));
     }
     return MachineReply.of(new Payload(String.valueOf(isFound), Parts.NONE));
-  }
-
-  /** An earlier leader may have parked a timer that this one has not tried yet. */
-  private boolean mayBeParked(Due due) {
-    return due.failures() > 0 || (due.offset() < firstOffset && due.atMs() <= nowMs(due.kind()));
   }
 
   /** A job learns from a retry that its run was not discarded, also before its timer has failed. */

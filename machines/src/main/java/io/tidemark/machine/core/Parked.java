@@ -15,12 +15,26 @@ import java.util.List;
  */
 public record Parked(String id, String key, String command, long attempts, String reason) {
 
-  /** Names the work that is stored as a timer with this key. */
+  /**
+   * The key that operators see. That of a call ends with its record's offset, because an annulment
+   * or a result may replace the call before an operator discards it.
+   */
+  static String shownKey(String timerKey, long offset) {
+    return CallRecords.isKey(timerKey) ? timerKey + "@" + offset : timerKey;
+  }
+
+  static String timerKey(String shownKey) {
+    return CallRecords.isKey(shownKey) ? shownKey.replaceFirst("@\\d+$", "") : shownKey;
+  }
+
+  /** Names the work that is shown with this key. */
   public static String nameOf(String key) {
     if (ParkedMessages.isKey(key)) {
       return "received message";
     }
-    return CallRecords.isKey(key) ? "call '" + CallRecords.keyOf(key) + "'" : "timer '" + key + "'";
+    return CallRecords.isKey(key)
+        ? "call '" + CallRecords.keyOf(timerKey(key)) + "'"
+        : "timer '" + key + "'";
   }
 
   /** Writes the first ones, as far as they fit. */

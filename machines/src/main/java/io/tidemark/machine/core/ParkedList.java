@@ -39,7 +39,7 @@ final class ParkedList {
             ? new Parked("?", "?", "?", attempts, lastReason)
             : new Parked(
                 timer.id(),
-                timer.timer().key(),
+                Parked.shownKey(timer.timer().key(), due.offset()),
                 timer.timer().command().type(),
                 attempts,
                 lastReason);

@@ -85,7 +85,7 @@ record WorkSearch(
     }
 
     private Work describe(TimerRecord timer, Record record) {
-      String key = timer.timer().key();
+      String key = Parked.shownKey(timer.timer().key(), offset);
       if (ParkedMessages.isKey(key)) {
         Received message = ParkedMessages.read(timer);
         Payload it = message.envelope().payload();

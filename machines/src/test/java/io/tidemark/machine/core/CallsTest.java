@@ -1,6 +1,7 @@
 package io.tidemark.machine.core;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
@@ -14,6 +15,7 @@ import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.RestoreState;
 import io.tidemark.protocol.SessionResponse;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -303,15 +305,46 @@ class CallsTest {
   void discarding_a_parked_call_spares_the_call_that_has_replaced_it() {
     hasBug = true;
     act("a", it -> it.call("card", new Mail()));
-    leaders.pass(100);
-    String key = orders.status().oldestParked().key();
-    hasBug = false;
+    String key = parkedKey();
     charge("a");
+    assertFalse(discard(key));
 
-    orders.call(new MachineCall(MachineCall.Operation.DISCARD_TIMER, "a", key, Payload.NONE));
-    answer(0, "paid");
+    orders.elect();
+    leaders.pass(100);
+    assertFalse(discard(key));
 
-    assertEnds("paid", 1);
+    charges.get(1).completeExceptionally(new IllegalStateException("down"));
+    String own = parkedKey();
+    assertFalse(discard(key));
+    assertEquals("call 'card'", Parked.nameOf(own));
+    assertEquals(
+        own,
+        MachineView.decode(orders.read(MachineView.request("a", -1)).value()).work().get(0).key());
+    assertTrue(discard(own));
+    assertEnds("", 2);
+  }
+
+  @Test
+  void a_new_leader_discards_no_timer_that_it_has_not_tried() {
+    act("a", it -> it.startTimerAt("deadline", new Expire(), Instant.EPOCH));
+    leaders.setRehearsal(true);
+    leaders.pass(100);
+    orders.elect();
+    leaders.pass(100);
+
+    assertFalse(discard("deadline"));
+    leaders.setRehearsal(false);
+    assertEnds("expired", 0);
+  }
+
+  private String parkedKey() {
+    leaders.pass(100);
+    return orders.status().oldestParked().key();
+  }
+
+  private boolean discard(String key) {
+    var call = new MachineCall(MachineCall.Operation.DISCARD_TIMER, "a", key, Payload.NONE);
+    return Boolean.parseBoolean(orders.call(call).value().type());
   }
 
   @Test
