@@ -277,8 +277,8 @@ public final class TidemarkAdmin {
   }
 
   /**
-   * Deletes a group's offsets. Fails with {@link GroupException} when it has members, or does not
-   * exist.
+   * Deletes a group's offsets. Fails with {@link GroupException} when it has members, belongs to an
+   * outbox, or does not exist.
    */
   public CompletionStage<Void> deleteGroup(String groupId) {
     return pool.deliver(groups.delete(groupId));

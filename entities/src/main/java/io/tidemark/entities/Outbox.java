@@ -233,6 +233,13 @@ public final class Outbox {
                 return Patterns.after(
                     REMOVE_PAUSE, log.system(), () -> deleteGroup(log, attempts - 1));
               }
+              if (error == ErrorCode.INVALID_REQUEST && attempts > 1) {
+                // The group is idle, but its offsets protect it from an operator's clean-up.
+                return log.client()
+                    .thenCompose(it -> it.admin().deleteGroupOffsets(log.group(), log.topic()))
+                    .handle((done, failed) -> attempts - 1)
+                    .thenCompose(left -> deleteGroup(log, left));
+              }
               return error == ErrorCode.GROUP_ID_NOT_FOUND
                   ? CompletableFuture.completedFuture(Done.getInstance())
                   : CompletableFuture.failedFuture(failure);

@@ -6,11 +6,13 @@ import io.tidemark.coordinator.TopicPartitions;
 import io.tidemark.coordinator.group.GroupRecord.OffsetsDeleted;
 import io.tidemark.protocol.ConsumerProtocol;
 import io.tidemark.protocol.GroupRequest.DeleteOffsets;
+import io.tidemark.protocol.GroupRequests;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.GroupResponse.DescribedConsumer;
 import io.tidemark.protocol.GroupResponse.Done;
 import io.tidemark.protocol.GroupResponse.Failed;
 import io.tidemark.protocol.GroupResponse.GroupDescribed;
+import io.tidemark.protocol.PartitionId;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -60,8 +62,21 @@ final class GroupAdministration {
     if (group.hasMembers() || !group.pending.isEmpty()) {
       return notEmpty(group);
     }
+    if (group.id.startsWith(GroupRequests.OUTBOX_PREFIX) && hasLiveOffsets(group)) {
+      return new Failed(
+          ErrorCode.INVALID_REQUEST,
+          "without group '%s', its outbox would publish events twice; use Outbox.remove"
+              .formatted(group.id));
+    }
     groups.delete(group);
     return new Done(ErrorCode.NONE);
+  }
+
+  /** Those in deleted topics protect nothing, and no client can name them. */
+  private boolean hasLiveOffsets(Group group) {
+    Set<UUID> read =
+        group.offsets.keySet().stream().map(PartitionId::topicId).collect(Collectors.toSet());
+    return groups.topics().values().stream().anyMatch(it -> read.contains(it.id()));
   }
 
   GroupResponse deleteOffsets(DeleteOffsets request) {

@@ -369,7 +369,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void the_offsets_of_an_outbox_never_expire() {
+  void the_offsets_of_an_outbox_outlast_the_expiry_and_the_deletion_of_empty_groups() {
     coordinator.commit("", 0, 1, 5);
     List<CommittedOffset> stored = offsets();
     String outbox = GroupRequests.OUTBOX_PREFIX + "orders";
@@ -377,6 +377,7 @@ class GroupCoordinatorTest {
     coordinator.pass(1);
 
     coordinator.pass(2 * RETENTION_MS);
+    coordinator.ask(new GroupRequest.DeleteGroup(outbox));
 
     assertEquals(stored, ((OffsetsFetched) coordinator.ask(new FetchOffsets(outbox))).offsets());
   }
