@@ -98,7 +98,11 @@ final class Connection implements ClientMemory.Holder {
   }
 
   boolean isFull() {
-    return exchanges.size() >= MAX_IN_FLIGHT || login != null || deferred != null;
+    Exchange last = exchanges.peekLast();
+    return exchanges.size() >= MAX_IN_FLIGHT
+        || login != null
+        || deferred != null
+        || (last != null && last.holdsBackLater());
   }
 
   boolean isIdle() {

@@ -75,6 +75,7 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
   private final Set<Connection> throttled = new HashSet<>();
 
   private final HeldRequests held = new HeldRequests();
+  private final ArrivingRequests arriving = new ArrivingRequests();
   private final KeyRotation keys;
 
   /** Each belongs to a request in flight, and these are limited. */
@@ -268,7 +269,8 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
   long incompleteBytes(Connection connection) {
     KafkaChannel channel = channelOf(connection);
     NetworkReceive receive = channel == null ? null : channel.currentReceive();
-    return receive != null && receive.memoryAllocated() ? receive.payload().capacity() : 0;
+    long bytes = receive != null && receive.memoryAllocated() ? receive.payload().capacity() : 0;
+    return arriving.hoardedBytes(connection.id(), bytes, memory.isOutOfMemory(), System.nanoTime());
   }
 
   void fail(Connection connection, String reason) {
@@ -280,6 +282,7 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
   }
 
   private void received(NetworkReceive receive) {
+    arriving.arrived(receive.source());
     Connection connection = connections.get(receive.source());
     if (connection == null || channelOf(connection) == null) {
       release(receive);
@@ -366,9 +369,9 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
     }
     Runnable worked = work.take(parsed.heapBytes(), System.nanoTime());
     Exchange exchange = connection.begin(() -> release(receive), worked);
-    muteOrUnmute(connection);
     try {
       held.handleOrHold(connection.id(), router.route(parsed, exchange));
+      muteOrUnmute(connection);
     } catch (RuntimeException e) {
       worked.run();
       fail(connection, e.toString());
@@ -439,6 +442,7 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
       greeting.remove(connection);
       throttled.remove(connection);
       held.closed(id);
+      arriving.closed(id, System.nanoTime());
       connection.end();
       if (deferred.remove(connection)) {
         release(connection.deferred.receive());

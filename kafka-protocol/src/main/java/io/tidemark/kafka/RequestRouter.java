@@ -231,6 +231,10 @@ final class RequestRouter {
             Caller.Kind.CLIENT,
             context.principal().getName(),
             context.clientAddress.getHostAddress());
+    if (request instanceof ProduceRequest produce && produce.acks() == 0) {
+      // It may have to wait for room at its leader.
+      exchange.holdBackLater();
+    }
     return new HeldRequests.Request(
         starting.awaitedBy(request),
         System.nanoTime(),

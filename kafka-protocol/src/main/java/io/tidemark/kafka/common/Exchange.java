@@ -14,6 +14,7 @@ public final class Exchange {
   private final Runnable done;
   private final Runnable release;
   private Send answer;
+  private boolean mustNotBeOvertaken;
   private volatile Outcome outcome = Outcome.OPEN;
 
   public Exchange(Runnable done, Runnable release) {
@@ -43,6 +44,15 @@ public final class Exchange {
 
   public boolean isAnswered() {
     return outcome != Outcome.OPEN;
+  }
+
+  /** The connection's next request is read only after this one's end. For the loop's thread. */
+  public void holdBackLater() {
+    mustNotBeOvertaken = true;
+  }
+
+  public boolean holdsBackLater() {
+    return mustNotBeOvertaken && !isAnswered();
   }
 
   public boolean isSilent() {

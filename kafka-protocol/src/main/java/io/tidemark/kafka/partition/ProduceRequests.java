@@ -3,6 +3,7 @@ package io.tidemark.kafka.partition;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.kafka.common.Countdown;
 import io.tidemark.kafka.common.Exchange;
 import io.tidemark.kafka.common.Topics;
@@ -15,9 +16,11 @@ import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.security.Caller;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
@@ -54,10 +57,12 @@ public final class ProduceRequests {
   private static final long MAX_RATIO = 64;
 
   /**
-   * With acks=0, such a batch stays in flight until it is written. So a producer that is faster
-   * than the disk waits, and the leader need not drop its records.
+   * With acks=0, such a batch stays in flight until it is written, which leaves room for others.
    */
-  private static final int PACED_BYTES = 4 << 10;
+  private static final int PACED_BYTES = 256 << 10;
+
+  private static final long FIRST_PAUSE_MS = 10;
+  private static final long LONGEST_PAUSE_MS = 500;
 
   private static final int HEADER_BYTES = 61;
   private static final int ATTRIBUTES = 21;
@@ -157,8 +162,9 @@ public final class ProduceRequests {
         continue;
       }
       allowance -=
-          broker.produce(
+          send(
               caller,
+              request.acks() == 0 ? FIRST_PAUSE_MS : 0,
               new io.tidemark.protocol.ProduceRequest(
                   write.partition(),
                   -1,
@@ -180,6 +186,36 @@ public final class ProduceRequests {
                 answers.answered();
               });
     }
+  }
+
+  /**
+   * A client with acks=0 cannot repeat what a full leader has refused, so the port does. That ends
+   * with the leadership at the latest.
+   *
+   * @param pauseMs before the next attempt; 0 for none
+   * @return the decompressed bytes
+   */
+  private int send(
+      Caller caller,
+      long pauseMs,
+      io.tidemark.protocol.ProduceRequest write,
+      Consumer<ProduceResponse> answer) {
+    return broker.produce(
+        caller,
+        write,
+        written -> {
+          if (pauseMs > 0
+              && written.error() == ErrorCode.REQUEST_TIMED_OUT
+              && write.transaction() == null) {
+            broker.await(
+                Map.of(),
+                IsolationLevel.READ_UNCOMMITTED,
+                Duration.ofMillis(pauseMs),
+                over -> send(caller, Math.min(2 * pauseMs, LONGEST_PAUSE_MS), write, answer));
+          } else {
+            answer.accept(written);
+          }
+        });
   }
 
   private static Errors refusal(ProduceRequest request) {

@@ -191,7 +191,7 @@ class ResponseVersionsTest {
   @ParameterizedTest
   @MethodSource("produces")
   void a_large_batch_without_acks_stays_in_flight_until_it_is_written(short version) {
-    produce(version, 0, 16 << 10);
+    produce(version, 0, 256 << 10);
 
     assertEquals(Acks.LEADER, ((io.tidemark.protocol.ProduceRequest) broker.asked).acks());
   }
