@@ -100,6 +100,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
       @OptionalField boolean legacy)
       implements GroupRequest {
     private static final long NO_VERSION = -1;
+    private static final long FIRST_SEQUENCE = -1;
 
     public CommitOffsets {
       instanceId = Objects.requireNonNullElse(instanceId, "");
@@ -125,6 +126,19 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
     public static CommitOffsets ofKafka(
         String groupId, String memberId, int generation, List<CommittedOffset> offsets) {
       return new CommitOffsets(groupId, memberId, generation, NO_VERSION, 0, offsets);
+    }
+
+    /**
+     * Where a group begins in a topic. It needs no membership, and has no effect if the group has
+     * an offset in that topic.
+     */
+    public static CommitOffsets first(String groupId, List<CommittedOffset> offsets) {
+      return new CommitOffsets(groupId, "", 0, 0, FIRST_SEQUENCE, offsets);
+    }
+
+    /** Whether {@link #first} has made it. */
+    public boolean beginsTopic() {
+      return sequence == FIRST_SEQUENCE;
     }
 
     /** Whether {@link #ofKafka} has made it. */

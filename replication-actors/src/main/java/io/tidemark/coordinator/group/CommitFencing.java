@@ -25,7 +25,9 @@ final class CommitFencing {
       return refuseAsKafka(group, commit, inTransaction);
     }
     if (commit.memberId().isEmpty()) {
-      return inTransaction || !group.hasMembers() ? null : unknown(group.id, "");
+      return inTransaction || commit.beginsTopic() || !group.hasMembers()
+          ? null
+          : unknown(group.id, "");
     }
     Group.Member member = group.members.get(commit.memberId());
     if (member == null

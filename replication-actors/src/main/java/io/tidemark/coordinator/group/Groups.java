@@ -339,13 +339,22 @@ final class Groups {
       member.commitSequence = commit.sequence();
     }
 
+    if (commit.beginsTopic() && hasBegun(group, commit.offsets())) {
+      return new Done(ErrorCode.NONE);
+    }
     put(group, commit.offsets());
     log.append(() -> committed(group, commit.offsets()));
-    if (!group.pending.isEmpty()) {
+    if (!group.pending.isEmpty() && !commit.beginsTopic()) {
       group.pending.replaced(commit.offsets());
       pendingChanged(group, List.of());
     }
     return new Done(ErrorCode.NONE);
+  }
+
+  private static boolean hasBegun(Group group, List<CommittedOffset> first) {
+    Set<UUID> ids = first.stream().map(it -> it.partition().topicId()).collect(Collectors.toSet());
+    return group.offsets.values().stream()
+        .anyMatch(it -> it.offset() >= 0 && ids.contains(it.partition().topicId()));
   }
 
   /** Null for an unknown group. */

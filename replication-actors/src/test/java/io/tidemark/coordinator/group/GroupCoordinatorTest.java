@@ -490,4 +490,17 @@ class GroupCoordinatorTest {
     assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, small.join("c").error());
     assertFalse(small.last.containsKey("c"));
   }
+
+  @Test
+  void a_first_commit_needs_no_membership_and_counts_once_for_a_topic() {
+    coordinator.join("a");
+    var ends = List.of(new CommittedOffset(partition(0), 7, -1));
+    var later =
+        List.of(new CommittedOffset(partition(0), 9, -1), new CommittedOffset(partition(1), 9, -1));
+
+    assertEquals(ErrorCode.NONE, coordinator.ask(CommitOffsets.first(GROUP, ends)).error());
+    assertEquals(ErrorCode.NONE, coordinator.ask(CommitOffsets.first(GROUP, later)).error());
+
+    assertEquals(ends, offsets());
+  }
 }
