@@ -33,11 +33,13 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
   private final int dueSize;
   private final int fullSize;
   private final Duration interval;
+  private final boolean allowsGaps;
 
   CommitBatcher(CommitterSettings settings) {
     this.dueSize = settings.maxBatch();
     this.fullSize = MAX_GROWTH * dueSize;
     this.interval = settings.maxInterval();
+    this.allowsGaps = settings.allowsGaps();
   }
 
   @Override
@@ -48,6 +50,12 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
   @Override
   public GraphStageLogic createLogic(Attributes attributes) {
     return new Logic();
+  }
+
+  private static IllegalStateException gapBefore(CommittableOffset offset) {
+    return new IllegalStateException(
+        "%s has reached the Committer without the offset before it, so its commit could skip a record. Pass on each offset in order: use mapAsync, not mapAsyncUnordered. If the stream keeps the order and drops messages on purpose, use CommitterSettings.withGapsAllowed"
+            .formatted(offset));
   }
 
   private final class Logic extends TimerGraphStageLogic {
@@ -63,7 +71,12 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
           new AbstractInOutHandler() {
             @Override
             public void onPush() {
-              add(grab(in));
+              CommittableOffset offset = grab(in);
+              if (allowsGaps || !offset.followsGap()) {
+                add(offset);
+              } else {
+                onUpstreamFailure(gapBefore(offset));
+              }
             }
 
             @Override

@@ -11,13 +11,21 @@ public final class CommittableOffset implements Committable {
   private final long offset;
   private final CommittedOffset next;
   private final ConsumerHandle consumer;
+  private final OffsetOrder order;
+  private final long number;
 
   CommittableOffset(
-      TopicPartition partition, long offset, CommittedOffset next, ConsumerHandle consumer) {
+      TopicPartition partition,
+      long offset,
+      CommittedOffset next,
+      ConsumerHandle consumer,
+      OffsetOrder order) {
     this.partition = partition;
     this.offset = offset;
     this.next = next;
     this.consumer = consumer;
+    this.order = order;
+    this.number = order.next();
   }
 
   public TopicPartition partition() {
@@ -37,6 +45,14 @@ public final class CommittableOffset implements Committable {
     return consumer;
   }
 
+  boolean followsGap() {
+    return order.hasGapBefore(number);
+  }
+
+  void pass() {
+    order.pass(number);
+  }
+
   /** A cheap check by identity. If it is true, both offsets belong to the same partition. */
   boolean isOfSameFeed(CommittableOffset other) {
     return consumer == other.consumer && next.partition() == other.next.partition();
@@ -44,6 +60,7 @@ public final class CommittableOffset implements Committable {
 
   @Override
   public CompletionStage<Done> commit() {
+    pass();
     return consumer.commit(List.of(next));
   }
 

@@ -35,6 +35,7 @@ public final class CommittableOffsetBatch implements Committable {
     private @Nullable CommittableOffset furthestOfRun;
 
     void add(CommittableOffset offset) {
+      offset.pass();
       size++;
       if (furthestOfRun == null || !offset.isOfSameFeed(furthestOfRun)) {
         endRun();

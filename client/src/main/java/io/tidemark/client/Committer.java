@@ -12,6 +12,9 @@ import java.util.concurrent.CompletionStage;
  * meanwhile go into the next batch. Delivery is at-least-once: after a failure, records without a
  * committed offset are read again. When the stream fails or is cancelled, the open batch is still
  * committed.
+ *
+ * <p>The stream fails if a partition's offsets come out of order or with a gap; see {@link
+ * CommitterSettings#withGapsAllowed}.
  */
 public final class Committer {
   private Committer() {}

@@ -18,8 +18,10 @@ public final class CommitterSettings {
 
   private final Config config;
   private final CommitterConfig checked;
+  private final boolean allowsGaps;
 
-  private CommitterSettings(Config config) {
+  private CommitterSettings(Config config, boolean allowsGaps) {
+    this.allowsGaps = allowsGaps;
     this.config = config;
     this.checked = new CommitterConfig(config);
   }
@@ -33,7 +35,7 @@ public final class CommitterSettings {
    * @param config must contain all settings of {@code tidemark.committer}
    */
   public static CommitterSettings create(Config config) {
-    return new CommitterSettings(Objects.requireNonNull(config, "config"));
+    return new CommitterSettings(Objects.requireNonNull(config, "config"), false);
   }
 
   /**
@@ -41,13 +43,28 @@ public final class CommitterSettings {
    * times as many while the previous commit is in progress.
    */
   public CommitterSettings withMaxBatch(int offsets) {
-    return create(config.withValue("max-batch", ConfigValueFactory.fromAnyRef(offsets)));
+    return new CommitterSettings(
+        config.withValue("max-batch", ConfigValueFactory.fromAnyRef(offsets)), allowsGaps);
   }
 
   /** Commits after this time even if the batch is not full; 1 ms to 1 h. */
   public CommitterSettings withMaxInterval(Duration interval) {
     long millis = Objects.requireNonNull(interval, "max-interval").toMillis();
-    return create(config.withValue("max-interval", ConfigValueFactory.fromAnyRef(millis + " ms")));
+    return new CommitterSettings(
+        config.withValue("max-interval", ConfigValueFactory.fromAnyRef(millis + " ms")),
+        allowsGaps);
+  }
+
+  /**
+   * For a stream that keeps the order but drops messages, as {@code filter} and a resuming
+   * supervision do. A missing offset then counts as done.
+   */
+  public CommitterSettings withGapsAllowed() {
+    return new CommitterSettings(config, true);
+  }
+
+  boolean allowsGaps() {
+    return allowsGaps;
   }
 
   int maxBatch() {

@@ -129,6 +129,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private final GroupMember member;
   private final Executor listening;
   private final TopicSearch search;
+  private final FirstOffsets first;
   private final String groupId;
 
   /** Whether the consumer needs a group coordinator. */
@@ -183,6 +184,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
             ? List.copyOf(subscribed.topics())
             : List.of();
     this.search = new TopicSearch(topics);
+    this.first = new FirstOffsets(settings);
     MemberSettings own =
         new MemberSettings(
             groupId,
@@ -485,7 +487,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
         partition,
         topicId,
         start,
-        new PartitionFeed.Shared(handle, setup.memory(), byHand, setup.commits() != Commits.NONE));
+        new PartitionFeed.Shared(
+            handle, setup.memory(), first, byHand, setup.commits() != Commits.NONE));
   }
 
   private void offer(PartitionFeed feed) {

@@ -141,6 +141,11 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
       switch (settings.badRecords()) {
         case SKIP -> badRecords.skipped(failure);
         case DEAD_LETTER -> {
+          if (record.topic().equals(settings.deadLetterTopic())) {
+            // Each copy would be read and copied again, until the disk is full.
+            badRecords.skipped(failure);
+            return true;
+          }
           awaitsDeadLetter = true;
           badRecords
               .send(record, failure)

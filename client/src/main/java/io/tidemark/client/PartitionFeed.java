@@ -1,5 +1,7 @@
 package io.tidemark.client;
 
+import static java.util.Objects.requireNonNull;
+
 import akka.NotUsed;
 import akka.japi.Pair;
 import akka.stream.KillSwitches;
@@ -13,7 +15,6 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.PartitionId;
-import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -49,13 +50,21 @@ final class PartitionFeed {
    * @param byHand whether its partitions were assigned by hand, and not by a group
    * @param commits whether it commits offsets
    */
-  record Shared(ConsumerHandle consumer, FetchMemory memory, boolean byHand, boolean commits) {}
+  record Shared(
+      ConsumerHandle consumer,
+      FetchMemory memory,
+      FirstOffsets first,
+      boolean byHand,
+      boolean commits) {}
 
   private final TopicPartition partition;
-  private final boolean commits;
   private final TidemarkClient client;
   private final ConsumerSettings<?, ?> settings;
   private final ConsumerHandle consumer;
+  private final FirstOffsets first;
+
+  /** Whether its group commits, and has {@code offset-reset = latest}. */
+  private final boolean skipsOnce;
 
   /** Whether positions of this feed are stored with its topic's ID, so that it must not change. */
   private final boolean keepsTopic;
@@ -81,6 +90,7 @@ final class PartitionFeed {
   private final AtomicReference<Place> emitted = new AtomicReference<>(NOTHING);
 
   private volatile Place end = NOTHING;
+  private volatile OffsetOrder order = new OffsetOrder();
 
   /** For {@link FetchedRecords#markingGaps}; −1 before the first fetch. */
   private final AtomicLong expected = new AtomicLong(-1);
@@ -100,8 +110,12 @@ final class PartitionFeed {
     this.fetchMaxBytes = settings.fetchMaxBytes();
     this.memory = shared.memory();
     this.consumer = shared.consumer();
-    this.commits = shared.commits();
-    this.keepsTopic = (shared.byHand() && commits) || stored != null;
+    this.first = shared.first();
+    this.skipsOnce =
+        shared.commits()
+            && assigned != null
+            && settings.offsetReset() == ConsumerSettings.OffsetReset.LATEST;
+    this.keepsTopic = (shared.byHand() && shared.commits()) || stored != null;
     this.kill = KillSwitches.shared(partition.toString());
   }
 
@@ -113,8 +127,8 @@ final class PartitionFeed {
     return start;
   }
 
-  /** The application has handled the records before it. Only the consumer's actor calls this. */
-  void handled(CommittedOffset next) {
+  /** The application has handled the records before it. */
+  synchronized void handled(CommittedOffset next) {
     if (!(start instanceof Start.At at)
         || next.isBeyond(new CommittedOffset(next.partition(), at.offset(), at.lastEpoch()))) {
       start = new Start.At(next.offset(), next.leaderEpoch());
@@ -168,7 +182,8 @@ final class PartitionFeed {
         partition,
         record.offset(),
         new CommittedOffset(id, record.nextOffset(), record.leaderEpoch()),
-        consumer);
+        consumer,
+        order);
   }
 
   PartitionOffset forTransaction(ConsumerRecord<?, ?> record) {
@@ -197,6 +212,7 @@ final class PartitionFeed {
   private Source<Fetched, NotUsed> fetches(PartitionReader reader) {
     FetchMemory.Share share = memory.open();
     expected.set(-1);
+    order = new OffsetOrder();
     return Source.completionStage(begin(reader, start))
         .flatMapConcat(
             place ->
@@ -222,35 +238,51 @@ final class PartitionFeed {
     }
     CompletionStage<Long> offset;
     if (start instanceof Start.Since since) {
+      // The end comes first. Otherwise it could lie behind a record that the search has just
+      // missed.
       offset =
           reader
-              .firstSince(since.time())
+              .latest()
               .thenCompose(
-                  found ->
-                      found.isPresent()
-                          ? CompletableFuture.completedFuture(found.getAsLong())
-                          : reader.latest());
+                  last -> reader.firstSince(since.time()).thenApply(found -> found.orElse(last)));
     } else if (start instanceof Start.Earliest) {
       offset = reader.earliest();
     } else if (start instanceof Start.Latest) {
       offset = reader.latest();
     } else if (start instanceof Start.Uncommitted) {
       offset =
-          byPolicy(reader, new NoOffsetForPartitionException(partition))
-              .thenCompose(this::commitFirst);
+          skipsOnce
+              ? firstOfGroup(reader)
+              : byPolicy(reader, new NoOffsetForPartitionException(partition));
     } else {
       throw new IllegalArgumentException("unknown start " + start);
     }
-    return offset.thenApply(found -> new Place(found, -1));
+    return offset.thenApply(this::begunAt);
   }
 
-  /** The latest offset moves on. Without a commit, the next member would skip records. */
-  private CompletionStage<Long> commitFirst(long offset) {
-    return commits
-            && assigned != null
-            && settings.offsetReset() == ConsumerSettings.OffsetReset.LATEST
-        ? consumer.commit(List.of(new CommittedOffset(id, offset, -1))).thenApply(done -> offset)
-        : CompletableFuture.completedFuture(offset);
+  /** The log's end moves on, so a second run must not look for it again. */
+  private synchronized Place begunAt(long offset) {
+    if (start instanceof Start.Latest) {
+      start = new Start.At(offset, -1);
+    }
+    return new Place(offset, -1);
+  }
+
+  private CompletionStage<Long> firstOfGroup(PartitionReader reader) {
+    return first
+        .of(partition.topic(), requireNonNull(assigned), this::isStopped)
+        .thenApply(offsets -> offsets.get(partition.partition()))
+        .thenCompose(
+            own -> own == null ? reader.earliest() : CompletableFuture.completedFuture(own));
+  }
+
+  /** The jump is not committed. One to the end would go further with each restart. */
+  private CompletionStage<Long> nearest(PartitionReader reader, long missing) {
+    return reader
+        .earliest()
+        .thenCompose(
+            earliest ->
+                missing < earliest ? CompletableFuture.completedFuture(earliest) : reader.latest());
   }
 
   private CompletionStage<Long> byPolicy(PartitionReader reader, RuntimeException otherwise) {
@@ -323,7 +355,7 @@ final class PartitionFeed {
           new Place(next, truncated.lastEpoch()));
     }
     if (failure instanceof OffsetOutOfRangeException outOfRange) {
-      return byPolicy(reader, outOfRange)
+      return (skipsOnce ? nearest(reader, from.offset()) : byPolicy(reader, outOfRange))
           .thenCompose(
               next ->
                   tell(

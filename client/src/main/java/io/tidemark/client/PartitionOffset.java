@@ -16,10 +16,21 @@ public final class PartitionOffset {
   /** From 1, among the offsets of its feed. */
   final long number;
 
+  private boolean hasRecords;
+
   PartitionOffset(CommittableOffset read, Counts counts) {
     this.read = read;
     this.counts = counts;
     this.number = counts.emitted.incrementAndGet();
+  }
+
+  synchronized void claim() {
+    if (hasRecords) {
+      throw new IllegalStateException(
+          "produce was called twice for the message at %s. A transaction could end between its records, and lose the later ones. Pass all of them to one call of produce(List)"
+              .formatted(this));
+    }
+    hasRecords = true;
   }
 
   public TopicPartition partition() {

@@ -190,6 +190,10 @@ public final class TidemarkClient {
     return readers.open(partition.topic(), partition.partition(), source, null);
   }
 
+  GroupCoordinatorClient groups() {
+    return new GroupCoordinatorClient(nodes, retrier);
+  }
+
   ClusterNodes nodes() {
     return nodes;
   }
@@ -224,8 +228,7 @@ public final class TidemarkClient {
 
   /** Returns the API for administration: groups, replicas, and the controller quorum's voters. */
   public TidemarkAdmin admin() {
-    GroupAdmin groups =
-        new GroupAdmin(system, metadata, readers, new GroupCoordinatorClient(nodes, retrier));
+    GroupAdmin groups = new GroupAdmin(system, metadata, readers, groups());
     CompactionAdmin compaction = new CompactionAdmin(system, nodes, spawner, readers, apiTimeout);
     return new TidemarkAdmin(nodes, metadata, readers, groups, compaction, apiTimeout, pool);
   }

@@ -44,8 +44,15 @@ public final class Transactional {
       return produce(List.of(result));
     }
 
-    /** This message results in any number of records. Use an empty list to filter it out. */
+    /**
+     * This message results in any number of records. Use an empty list to filter it out.
+     *
+     * @throws IllegalStateException when it has resulted in records before
+     */
     public <L, W> Envelope<L, W> produce(List<ProducerRecord<L, W>> results) {
+      if (!results.isEmpty()) {
+        partitionOffset.claim();
+      }
       return new Envelope<>(List.copyOf(results), partitionOffset);
     }
   }

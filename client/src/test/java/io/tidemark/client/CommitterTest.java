@@ -29,6 +29,7 @@ class CommitterTest {
   private static final UUID TOPIC = new UUID(7, 7);
 
   private final Committers committers = new Committers();
+  private final OffsetOrder order = new OffsetOrder();
   private ActorTestKit kit;
   private TidemarkClient client;
   private TestProbe<ConsumerActor.Command> consumer;
@@ -62,7 +63,7 @@ class CommitterTest {
 
   private CommittableOffset read(int partition, long offset) {
     return new CommittableOffset(
-        new TopicPartition("orders", partition), offset, behind(partition, offset), handle);
+        new TopicPartition("orders", partition), offset, behind(partition, offset), handle, order);
   }
 
   @Test
@@ -169,5 +170,18 @@ class CommitterTest {
     stages.get(1).ended();
 
     assertTrue(committers.haveEnded());
+  }
+
+  @Test
+  void a_stream_that_allows_gaps_commits_past_dropped_messages() {
+    Source.range(0, 2)
+        .map(offset -> read(0, offset))
+        .drop(2)
+        .runWith(
+            Committer.sink(CommitterSettings.create(client).withGapsAllowed().withMaxBatch(5)),
+            kit.system());
+
+    assertEquals(
+        List.of(behind(0, 2)), consumer.expectMessageClass(ConsumerActor.Commit.class).offsets());
   }
 }

@@ -36,6 +36,7 @@ class DeserializeStageTest {
         new PartitionFeed.Shared(
             new ConsumerHandle(null, new CompletableFuture<>(), settings, null),
             memory,
+            new FirstOffsets(settings),
             true,
             true));
   }

@@ -6,6 +6,7 @@ import akka.actor.typed.javadsl.Behaviors;
 import io.tidemark.channel.DataChannels;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.ListOffsetsRequest;
 import io.tidemark.protocol.ListOffsetsResponse;
@@ -17,8 +18,10 @@ import io.tidemark.wire.ReplicaMessage.Reply;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 
 /**
  * A broker in the client's own actor system that knows one topic of one partition, tells offsets,
@@ -37,9 +40,15 @@ final class ScriptedBroker {
   /** How many questions find it not ready, as a broker is that has just started. */
   final AtomicInteger notReady = new AtomicInteger();
 
+  volatile ToLongFunction<ListOffsetsRequest.Position> offsets =
+      it -> it == ListOffsetsRequest.Position.EARLIEST ? 3 : 8;
+
+  /** The offset of the first fetch. */
+  final CompletableFuture<Long> fetched = new CompletableFuture<>();
+
   ScriptedBroker(ActorSystem<?> system) {
     this.address = "127.0.0.1:" + system.address().getPort().orElseThrow();
-    DataChannels.get(system).listen(ScriptedBroker::list);
+    DataChannels.get(system).listen(this::list);
     system.systemActorOf(
         Behaviors.<Void>setup(
             context -> {
@@ -93,11 +102,14 @@ final class ScriptedBroker {
         ID);
   }
 
-  private static void list(Ask ask) {
+  private void list(Ask ask) {
+    if (ask.request() instanceof FetchRequest fetch) {
+      fetched.complete(fetch.fetchOffset());
+    }
     if (!(ask.request() instanceof ListOffsetsRequest request)) {
       return;
     }
-    long offset = request.position() == ListOffsetsRequest.Position.EARLIEST ? 3 : 8;
+    long offset = offsets.applyAsLong(request.position());
     ask.replyTo()
         .tell(new Reply(ask.requestId(), ListOffsetsResponse.of(offset, new CurrentLeader(ID, 1))));
   }

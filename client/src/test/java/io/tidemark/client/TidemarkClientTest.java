@@ -20,7 +20,9 @@ import io.tidemark.common.IsolationLevel;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.ListOffsetsRequest;
 import io.tidemark.protocol.ListOffsetsRequest.Position;
+import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.AskController;
@@ -442,5 +444,34 @@ class TidemarkClientTest {
     ended.shutdownTestKit();
 
     assertMessageContains(failureOf(IllegalStateException.class, late.reader(TOPIC, 0)), "'ended'");
+  }
+
+  @Test
+  void a_consumer_since_a_time_gets_a_record_that_arrives_during_its_search() throws Exception {
+    ActorTestKit own = ActorTestKit.create("client", FakeBroker.config(""));
+    try {
+      var growing = new ScriptedBroker(own.system());
+      var end = new AtomicInteger(8);
+      growing.offsets =
+          position -> {
+            int before = end.getAndSet(9);
+            return position == ListOffsetsRequest.Position.LATEST ? before : -1;
+          };
+      var settings =
+          ConsumerSettings.create(
+              TidemarkClient.connectByRemoting(own.system(), List.of(growing.address())),
+              Deserializer.string(),
+              Deserializer.string());
+
+      Consumer.plainSource(
+              settings,
+              Subscriptions.assignmentOffsetsForTimes(
+                  Map.of(new TopicPartition(ScriptedBroker.TOPIC, 0), Instant.EPOCH)))
+          .run(own.system());
+
+      assertEquals(8, get(growing.fetched));
+    } finally {
+      own.shutdownTestKit();
+    }
   }
 }

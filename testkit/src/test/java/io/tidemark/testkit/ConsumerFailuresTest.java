@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
+import io.tidemark.client.CommittableOffset;
+import io.tidemark.client.Committer;
+import io.tidemark.client.CommitterSettings;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.Producer;
@@ -20,6 +23,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -49,11 +54,15 @@ class ConsumerFailuresTest {
   }
 
   private void write(String... values) {
+    write(0, values);
+  }
+
+  private void write(int partition, String... values) {
     var producer =
         Producer.create(
             ProducerSettings.create(KIT.client(), Serializer.string(), Serializer.string()));
     for (String value : values) {
-      await(producer.send(new ProducerRecord<>(name, 0, LONG_AGO, null, value, List.of())));
+      await(producer.send(new ProducerRecord<>(name, partition, LONG_AGO, null, value, List.of())));
     }
     await(producer.close());
   }
@@ -62,7 +71,7 @@ class ConsumerFailuresTest {
   @ValueSource(booleans = {false, true})
   void a_group_that_began_at_the_end_skips_nothing_at_its_second_start(boolean transactional) {
     write("1");
-    var latest = numbers().withOffsetReset(ConsumerSettings.OffsetReset.LATEST);
+    var latest = latest();
     var values =
         transactional
             ? Transactional.source(latest, Subscriptions.topics(name))
@@ -118,5 +127,110 @@ class ConsumerFailuresTest {
         List.of(6_000, 9_800), letters.stream().map(it -> it.value().remaining()).toList());
     assertEquals(List.of(5, 0), letters.stream().map(it -> it.headers().size()).toList());
     assertTrue(letters.stream().allMatch(it -> it.timestamp() > LONG_AGO));
+  }
+
+  private ConsumerSettings<String, Integer> latest() {
+    return numbers().withOffsetReset(ConsumerSettings.OffsetReset.LATEST);
+  }
+
+  private int firstValue(ConsumerSettings<String, Integer> settings) {
+    return await(
+            Consumer.committableSource(
+                    settings.withDrainTimeout(Duration.ofMillis(100)), Subscriptions.topics(name))
+                .initialTimeout(Duration.ofSeconds(20))
+                .runWith(Sink.head(), KIT.system()))
+        .record()
+        .value();
+  }
+
+  private void commitZero() {
+    await(KIT.client().admin().setGroupOffsets(name, Map.of(new TopicPartition(name, 0), 0L)));
+  }
+
+  @Test
+  void a_group_that_began_at_the_end_reads_all_of_an_added_partition() {
+    commitZero();
+    await(KIT.client().admin().createPartitions(name, 2, List.of()));
+    write(1, "7");
+
+    assertEquals(7, firstValue(latest()));
+  }
+
+  @Test
+  void a_group_that_began_at_the_end_reads_all_that_the_retention_has_left() {
+    commitZero();
+    write("1", "2");
+    await(KIT.client().admin().deleteRecords(name, 0, 1));
+
+    assertEquals(2, firstValue(latest()));
+  }
+
+  @Test
+  void the_second_run_of_a_source_from_the_end_begins_where_the_first_did() {
+    var running =
+        Consumer.committablePartitionedSource(
+                numbers().withDrainTimeout(Duration.ofMillis(100)),
+                Subscriptions.assignmentFromLatest(new TopicPartition(name, 0)))
+            .toMat(Sink.queue(), Keep.both())
+            .run(KIT.system());
+    var source = await(running.second().pull()).orElseThrow().second();
+    long[] offsets = new long[2];
+
+    for (int run = 0; run < 2; run++) {
+      var head = source.runWith(Sink.head(), KIT.system()).toCompletableFuture();
+      while (!head.isDone()) {
+        write("1");
+      }
+      offsets[run] = await(head).record().offset();
+    }
+
+    assertEquals(offsets[0], offsets[1]);
+    await(running.first().shutdown());
+  }
+
+  @Test
+  void an_overtaken_record_is_not_committed() {
+    write("1", "2", "3", "4");
+
+    var running =
+        Consumer.committableSource(numbers(), Subscriptions.topics(name))
+            .mapAsyncUnordered(
+                2,
+                it ->
+                    it.record().value() == 2
+                        ? new CompletableFuture<CommittableOffset>()
+                        : CompletableFuture.completedFuture(it.committableOffset()))
+            .take(2)
+            .toMat(Committer.sink(CommitterSettings.create(KIT.client())), Keep.both())
+            .run(KIT.system());
+
+    assertFails("mapAsyncUnordered", running.second());
+    await(running.first().isShutdown());
+    assertEquals(2, firstValue(numbers()));
+  }
+
+  @Test
+  void the_records_of_one_message_cannot_be_split_among_transactions() {
+    write("1");
+    var result = new ProducerRecord<String, String>(name, "2");
+
+    assertFails(
+        "produce was called twice",
+        Transactional.source(numbers(), Subscriptions.topics(name))
+            .mapConcat(it -> List.of(it.produce(result), it.produce(result)))
+            .runWith(Sink.head(), KIT.system()));
+  }
+
+  private static void assertFails(String reason, CompletionStage<?> stream) {
+    String failure = await(stream.handle((result, thrown) -> String.valueOf(thrown)));
+    assertTrue(failure.contains(reason), failure);
+  }
+
+  @Test
+  void a_dead_letter_is_not_copied_to_its_own_topic() {
+    write("x", "1");
+
+    assertEquals(1, firstValue(numbers().withDeadLetterTopic(name)));
+    assertEquals(2, await(await(KIT.client().reader(name, 0)).latest()));
   }
 }
