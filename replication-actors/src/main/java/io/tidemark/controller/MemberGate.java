@@ -145,9 +145,17 @@ public final class MemberGate {
         && own.agreesWith(by)
         && me.voterAddresses().contains(by.address())
         && rejecting.add(by.address())
-        && 2 * rejecting.size() >= me.voterAddresses().size()) {
+        && 2 * rejecting.size() >= me.voterAddresses().size()
+        && !canOutvoteRejecting()) {
       parts.directory().rejected(reason);
     }
+  }
+
+  /** The settings of a grown cluster may name only its first node, which can lose its disk. */
+  private boolean canOutvoteRejecting() {
+    List<String> recorded = parts.quorum().voters().stream().map(Voter::address).toList();
+    boolean isAtHome = recorded.contains(me.address()) || recorded.containsAll(rejecting);
+    return isAtHome && 2 * recorded.stream().filter(rejecting::contains).count() < recorded.size();
   }
 
   private boolean admits(NodeIdentity peer, boolean wasAsked, Consumer<String> rejected) {

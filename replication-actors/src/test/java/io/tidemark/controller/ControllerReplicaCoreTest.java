@@ -48,6 +48,7 @@ class ControllerReplicaCoreTest {
   private ControllerReplicaCore core;
   private long now;
   private long generation;
+  private boolean hasGivenUp;
 
   private interface Surroundings extends ControllerPort, ControllerPort.Network, MemberDirectory {}
 
@@ -116,6 +117,7 @@ class ControllerReplicaCoreTest {
       case "read" -> reads.add(disk.read(disk.state(), (long) with[0], (long) with[1], 1 << 20));
       case "controllerMoved" -> announced.add(with[0]);
       case "clusterId" -> {}
+      case "rejected" -> hasGivenUp = true;
       case "greet" -> greeted.add(with[0]);
       case "generation" -> {
         return generation;
@@ -248,5 +250,22 @@ class ControllerReplicaCoreTest {
 
     hearFrom(peer(0, "host3:1", "host2:1"), false);
     assertEquals(new UUID(7, 7), core.gate().self().cluster());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"host1:1, host2:1, false", "host1:1, successor:1, false", "other:1, other:2, true"})
+  void the_only_voter_of_the_settings_ends_no_node_whose_quorum_can_outvote_it(
+      String own, String recorded, boolean givesUp) {
+    disk.put(
+        new LogEvent.VotersRecorded(
+            List.of(
+                new Voter(1, new UUID(1, 0), own),
+                new Voter(2, new UUID(2, 1), recorded),
+                new Voter(3, new UUID(3, 0), "host3:1"))));
+    startWith("host2:1");
+
+    core.gate().rejected(peer(0, "host2:1", "host2:1"), "belongs to another cluster");
+
+    assertEquals(givesUp, hasGivenUp);
   }
 }
