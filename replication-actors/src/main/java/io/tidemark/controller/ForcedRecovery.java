@@ -59,15 +59,16 @@ public final class ForcedRecovery {
         MetadataSnapshot.of(recover(image, log.voters(), survivor.id())));
   }
 
-  /** The metadata of a copy as a cluster of its own, which has no backups yet. */
+  /**
+   * The metadata of a copy as a cluster of its own, which has no backups yet. It is a rehearsal,
+   * because the original has the same timers, calls and jobs.
+   */
   public static MetadataImage forked(MetadataImage image, UUID cluster) {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(image);
     changes.add(new MetadataRecord.ClusterNamed(cluster));
     changes.add(new MetadataRecord.BackupsChanged(BackupStatus.OFF));
     // A restore must not take it for the successor of the original's ancestors.
-    changes.add(
-        new MetadataRecord.OriginChanged(
-            Origin.NONE.with(RestoreOrder.NONE, image.backups().origin().rehearsal())));
+    changes.add(new MetadataRecord.OriginChanged(Origin.NONE.with(RestoreOrder.NONE, true)));
     changes.add(new MetadataRecord.StoreWriterChanged(StoreWriter.NONE));
     return changes.image();
   }

@@ -169,4 +169,11 @@ class RestoreOrdersTest {
 
     assertFalse(backups().holdsWork());
   }
+
+  @Test
+  void a_fork_holds_its_work_like_a_rehearsal() {
+    restore(ORDER);
+
+    assertTrue(ForcedRecovery.forked(cluster.image, new UUID(8, 8)).backups().holdsWork());
+  }
 }

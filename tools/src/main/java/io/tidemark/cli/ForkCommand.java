@@ -115,7 +115,7 @@ final class ForkCommand implements Callable<Integer> {
       }
     }
     System.out.printf(
-        "%s now belong to cluster %s.%nFor each other copy, run: tidemark quorum fork --force --into %2$s DIR%nThen start all nodes, with their own addresses in tidemark.controller.voters.%n",
+        "%s now belong to cluster %s.%nFor each other copy, run: tidemark quorum fork --force --into %2$s DIR%nThen start all nodes, with their own addresses in tidemark.controller.voters.%nTimers, calls, jobs and outboxes wait until you run 'tidemark restore --finish' there.%n",
         directories, cluster);
     return 0;
   }
