@@ -56,6 +56,7 @@ public final class BackupCore {
   private final Restores restores;
   private final TopicDeletions deletions;
   private final OrderedRestore ordered;
+  private final OriginalWatch original;
   private final Map<UUID, Call> calls = new LinkedHashMap<>();
 
   /** The checks that run or wait. An equal check joins them. */
@@ -75,6 +76,7 @@ public final class BackupCore {
 
     this.restores = new Restores(port, rounds, settings);
     this.ordered = new OrderedRestore(port, restores, settings);
+    this.original = new OriginalWatch(port, settings);
     this.cuts =
         new ContinuousBackup(port, rounds, settings, () -> checks.isEmpty() && restores.isIdle());
     this.deletions = new TopicDeletions(port, rounds, settings, cuts::last, cuts::take);
@@ -221,6 +223,7 @@ public final class BackupCore {
       ordered.step();
       restores.step();
     }
+    original.step();
     cuts.step();
   }
 

@@ -34,6 +34,7 @@ final class ContinuousBackup {
   private final Merges merges;
   private final Scrub scrub;
   private final CutAttempt.Experience experience = new CutAttempt.Experience();
+  private boolean wasRehearsal;
   private boolean cutting;
   private long cutAt;
 
@@ -162,6 +163,12 @@ final class ContinuousBackup {
       pending.distrustBefore(attempts + 1);
       return;
     }
+    boolean isRehearsal = port.image().backups().origin().rehearsal();
+    if (wasRehearsal && !isRehearsal) {
+      // Until a backup says so, the next restore would take the original's older one.
+      hurry();
+    }
+    wasRehearsal = isRehearsal;
     RestoreState restore = port.image().backups().restore();
     if (!cutting
         && port.nowMs() >= cutAt

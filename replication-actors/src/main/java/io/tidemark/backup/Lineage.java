@@ -28,7 +28,14 @@ record Lineage(List<Member> members) {
     }
 
     UUID root() {
-      return origin.exists() ? origin.root() : id();
+      return origin.root().equals(RestoreOrder.NO_CLUSTER) ? id() : origin.root();
+    }
+
+    boolean isRehearsalBefore(Member other) {
+      return origin.rehearsal()
+          && !other.origin.rehearsal()
+          && root().equals(other.root())
+          && last.timeMs() < other.last.timeMs();
     }
 
     /** Whether it went on after the other's last backup, and before this time. */
@@ -43,13 +50,13 @@ record Lineage(List<Member> members) {
 
     @Override
     public String toString() {
-      return id() + " until " + last.time();
+      return id() + (origin.rehearsal() ? " (a rehearsal)" : "") + " until " + last.time();
     }
   }
 
   /**
-   * Reads the last backup of each cluster. Rehearsals and clusters without topics do not count.
-   * Blocks.
+   * Reads the last backup of each cluster. Clusters without topics and planned rehearsals do not
+   * count. Another rehearsal may have served the users, if it has outlived its relatives. Blocks.
    *
    * @param skipsUnreadable only if the cluster is already chosen
    */
@@ -80,12 +87,16 @@ record Lineage(List<Member> members) {
         }
       }
     }
-    return new Lineage(members);
+    return new Lineage(
+        members.stream().filter(it -> members.stream().noneMatch(it::isRehearsalBefore)).toList());
   }
 
   private static boolean counts(MetadataImage image) {
     boolean hasHadTopics = !image.topicsById().isEmpty() || !image.deletedTopics().isEmpty();
-    return hasHadTopics && !image.backups().holdsWork();
+    Origin origin = image.backups().origin();
+    return hasHadTopics
+        && !image.backups().isClosed()
+        && !(origin.rehearsal() && origin.order().rehearsal());
   }
 
   /** The origin of a cluster that restores this cut now. */
@@ -132,12 +143,17 @@ record Lineage(List<Member> members) {
     return members.stream()
         .filter(
             it ->
-                members.stream().noneMatch(other -> other.origin().replaced().contains(it.last())))
+                members.stream()
+                    .noneMatch(
+                        other ->
+                            !other.origin().rehearsal()
+                                && other.origin().replaced().contains(it.last())))
         .toList();
   }
 
   private Member onlyHead(RestoreOrder order) {
-    List<Member> heads = heads();
+    List<Member> heads =
+        heads().stream().filter(it -> !(order.rehearsal() && it.origin().rehearsal())).toList();
     if (heads.size() == 1) {
       return heads.get(0);
     }
@@ -155,7 +171,7 @@ record Lineage(List<Member> members) {
     return heads.stream().anyMatch(it -> it.id().equals(order.clusterId()))
         ? null
         : heads.stream()
-            .filter(it -> order.asksSameAs(it.origin().order()))
+            .filter(it -> !it.origin().rehearsal() && order.asksSameAs(it.origin().order()))
             .findFirst()
             .orElse(null);
   }

@@ -59,7 +59,7 @@ final class OriginalCheck {
           if (runs) {
             port.report(
                 true,
-                "The original cluster still writes to the store, so this restore is a rehearsal. To replace the original, stop it, and run 'tidemark restore --finish' here");
+                "The original cluster still writes to the store, so this restore is a rehearsal. It lacks the original's later records. To replace the original, back it up, stop it, and restore again");
           }
           done.run();
         },

@@ -35,7 +35,6 @@ class OrderedRestoreTest extends QuietPort {
   private final Catalog store = new Catalog(new MemoryStore());
   private Catalog own = store;
   private boolean isAway;
-  private String failure;
   private long clusters;
   private BackupCore core;
 
@@ -62,11 +61,6 @@ class OrderedRestoreTest extends QuietPort {
     ControllerResponse response = decision.decide(changes);
     image = changes.image();
     answer.accept(response);
-  }
-
-  @Override
-  public void setFailure(String work, String reason) {
-    failure = reason;
   }
 
   private void add(MetadataRecord record) {
@@ -262,5 +256,17 @@ class OrderedRestoreTest extends QuietPort {
     backUp();
 
     assertWaits("used before", LATEST);
+  }
+
+  @Test
+  void an_unplanned_rehearsal_that_has_outlived_its_original_is_not_dropped_unasked() {
+    Backup original = backUpNewCluster();
+    start(LATEST);
+    Backup moved = backUp(image.clusterId(), image.backups().origin().with(LATEST, true));
+
+    assertWaits("several clusters", LATEST);
+    assertEquals(moved, start(order(moved.clusterId(), Long.MAX_VALUE)));
+    assertEquals(original, start(new RestoreOrder("/store", NO_CLUSTER, Long.MAX_VALUE, true)));
+    assertEquals(backUp(original.clusterId(), Origin.NONE), start(LATEST));
   }
 }

@@ -13,6 +13,7 @@ import java.util.function.Function;
 class QuietPort implements BackupPort {
   MetadataImage image = MetadataImage.EMPTY;
   long nowMs;
+  String failure;
 
   @Override
   public MetadataImage image() {
@@ -57,5 +58,7 @@ class QuietPort implements BackupPort {
   }
 
   @Override
-  public void setFailure(String work, String reason) {}
+  public void setFailure(String work, String reason) {
+    failure = reason;
+  }
 }

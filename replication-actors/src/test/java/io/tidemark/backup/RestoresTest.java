@@ -4,6 +4,7 @@ import static io.tidemark.backup.ScriptedCluster.assertHas;
 import static io.tidemark.backup.ScriptedCluster.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.archive.MemoryStore;
@@ -12,6 +13,7 @@ import io.tidemark.common.Backup;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.BackupTask;
 import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.Origin;
 import io.tidemark.protocol.RestoreOrder;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -133,5 +135,39 @@ class RestoresTest {
 
     assertTrue(copy.image.backups().restore().running());
     assertEquals(runs, copy.image.backups().origin().rehearsal());
+  }
+
+  private MetadataRecord restoredFromProduction(boolean isRehearsal) {
+    UUID id = production.image.clusterId();
+    var order = new RestoreOrder("shared", RestoreOrder.NO_CLUSTER, LATEST, false);
+    return new MetadataRecord.OriginChanged(
+        new Origin(id, id, 3_000, List.of(), order, isRehearsal));
+  }
+
+  @Test
+  void the_end_of_a_rehearsal_is_backed_up_at_once() {
+    other.settings = new BackupSettings(true, 3_600_000, 7_200_000, 7_200_000, 200, 1_000, "");
+    other.apply(restoredFromProduction(true));
+    other.newController();
+    run(5_000, other);
+    int before = other.backups().size();
+
+    other.apply(restoredFromProduction(false));
+    run(5_000, other);
+
+    assertEquals(before + 1, other.backups().size());
+  }
+
+  @Test
+  void an_original_that_returns_after_the_restore_is_reported_while_it_runs() {
+    other.apply(restoredFromProduction(false));
+    run(5_000, other);
+    assertNull(other.failure);
+
+    run(5_000, other, production);
+    assertHas("runs again", String.valueOf(other.failure));
+
+    run(130_000, other);
+    assertNull(other.failure);
   }
 }
