@@ -113,7 +113,7 @@ public enum ErrorCode {
   PREFERRED_LEADER_NOT_AVAILABLE(80, false),
   /** The group or the coordinator already has the maximum number of members. */
   GROUP_MAX_SIZE_REACHED(81, false),
-  /** A newer static member has the same instance ID. */
+  /** A newer static member has the same instance ID, or another node keeps this broker ID. */
   FENCED_INSTANCE_ID(82, false),
   /** No replica of the partition runs. */
   ELIGIBLE_LEADERS_NOT_AVAILABLE(83, false),

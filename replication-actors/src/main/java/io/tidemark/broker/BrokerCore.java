@@ -78,7 +78,7 @@ public class BrokerCore {
   private long resignAt;
   private long createInternalAt;
   private boolean leaves;
-  private String lastRefusal = "";
+  private ControllerResponse lastRefusal;
 
   @SuppressWarnings("this-escape") // The parts only keep the methods, and call them later.
   public BrokerCore(Setup setup) {
@@ -285,11 +285,12 @@ public class BrokerCore {
   private void reportRejection(ControllerResponse response, List<BrokerEffect> out) {
     if (response instanceof ControllerResponse.Failed refusal
         && lifecycle.phase() == BrokerLifecycle.Phase.REGISTERING
-        && !refusal.message().equals(lastRefusal)
+        && !refusal.equals(lastRefusal)
         && (refusal.error() == ErrorCode.INCONSISTENT_CLUSTER_ID
             || refusal.error() == ErrorCode.UNSUPPORTED_VERSION
+            || refusal.error() == ErrorCode.FENCED_INSTANCE_ID
             || refusal.error() == ErrorCode.DUPLICATE_BROKER_REGISTRATION)) {
-      lastRefusal = refusal.message();
+      lastRefusal = refusal;
       out.add(new Report(true, "the controller rejects this broker: " + refusal.message()));
       if (refusal.error() != ErrorCode.DUPLICATE_BROKER_REGISTRATION) {
         out.add(new BrokerEffect.Refused(refusal.error(), refusal.message()));

@@ -67,8 +67,14 @@ final class BrokerRegistration {
     }
     boolean sameData = known == null || known.directoryId().equals(request.directoryId());
     if (!sameData && !known.fenced() && sessions.isValid(id, nowNanos)) {
+      // Only a new directory is refused for good. One with data may be the rightful owner of the
+      // ID.
+      boolean isFinal =
+          request.clusterId() == null
+              && !request.address().equals(known.address())
+              && sessions.outlasts(id, request.incarnation(), nowNanos);
       return refuse(
-          ErrorCode.DUPLICATE_BROKER_REGISTRATION,
+          isFinal ? ErrorCode.FENCED_INSTANCE_ID : ErrorCode.DUPLICATE_BROKER_REGISTRATION,
           "broker %d is already running at %s with directory %s; stop that broker, or use another id for this one",
           id,
           known.address(),

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 
 /**
  * The time of each broker's last heartbeat. It is not in the log: a new controller gives all
@@ -21,6 +22,7 @@ final class BrokerSessions {
   private final long timeoutNanos;
   private final Map<Integer, Session> sessions = new HashMap<>();
   private final Map<Integer, Progress> progress = new HashMap<>();
+  private final Map<Integer, Rival> rivals = new HashMap<>();
   private long ranAt;
   private long pausedNanos;
 
@@ -71,7 +73,25 @@ final class BrokerSessions {
         && nowNanos - pausedNanos - last.nanos() > timeoutNanos / 2 * 3;
   }
 
+  private record Rival(UUID incarnation, long sinceNanos) {}
+
+  /**
+   * Notes another process that wants this broker's ID. Returns whether the broker has sent
+   * heartbeats for a whole session since, so that the other one is no replacement.
+   */
+  boolean outlasts(int brokerId, UUID incarnation, long nowNanos) {
+    long now = nowNanos - pausedNanos;
+    Rival rival = rivals.get(brokerId);
+    if (rival == null || now - rival.sinceNanos() > 3 * timeoutNanos) {
+      rival = new Rival(incarnation, now);
+      rivals.put(brokerId, rival);
+    }
+    return rival.incarnation().equals(incarnation)
+        && sessions.get(brokerId).lastHeartbeatNanos() - rival.sinceNanos() > timeoutNanos;
+  }
+
   void forget(int brokerId) {
+    rivals.remove(brokerId);
     progress.remove(brokerId);
     sessions.remove(brokerId);
   }

@@ -31,6 +31,9 @@ public interface MemberDirectory {
   /** The cluster that the settings name will never accept this directory. */
   void rejected(String reason);
 
+  /** Another node runs with the broker ID of this new directory. Fails this one for good. */
+  void idIsTaken(String reason);
+
   /** The node's other messages and its connections use this check from now on. */
   void identityChanged(ClusterCheck check);
 }

@@ -122,8 +122,24 @@ public final class MemberGate {
   /** The answer to a request of this member. */
   public void answered(NodeIdentity from, QuorumInput answer) {
     if (admits(from, true, reason -> {})) {
+      if (answer instanceof QuorumInput.HelloAnswered it && leadsWithOwnId(it.response())) {
+        parts
+            .directory()
+            .idIsTaken(
+                "broker %d is already running at %s; use another id for this one"
+                    .formatted(me.self(), from.address()));
+      }
       deliver(from, answer);
     }
+  }
+
+  /** No member follows a leader with its own ID, so that controller cannot refuse it. */
+  private boolean leadsWithOwnId(HelloResponse other) {
+    return parts.directory().clusterId() == null
+        && other.id() == me.self()
+        && other.leaderId() == me.self()
+        && !other.directoryId().equals(me.directoryId())
+        && !other.address().equals(me.address());
   }
 
   /** Another member has refused a request. */

@@ -11,6 +11,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.ControllerInput.Activated;
 import io.tidemark.controller.ControllerInput.Deactivated;
+import io.tidemark.metadata.BrokerFixtures;
 import io.tidemark.protocol.ClockReading;
 import io.tidemark.protocol.ControllerRequest.BrokerDied;
 import io.tidemark.protocol.ControllerRequest.ConfirmSession;
@@ -223,6 +224,22 @@ class ControllerCoreTest {
         ErrorCode.DUPLICATE_BROKER_REGISTRATION, controller.register(1, 2, true, 9).error());
     controller.now += 3 * SECOND;
     assertEquals(ErrorCode.NONE, controller.register(1, 2, true, 9).error());
+  }
+
+  @Test
+  void a_new_node_is_refused_for_good_when_the_owner_of_its_id_goes_on_for_a_session() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    var copy =
+        BrokerFixtures.registration(
+            1, new UUID(1, 2), new UUID(9, 0), null, "other:1", 0, "", 1 << 20, true, List.of());
+
+    for (int tenths = 0; tenths <= 20; tenths++) {
+      assertEquals(ErrorCode.DUPLICATE_BROKER_REGISTRATION, controller.register(copy).error());
+      controller.now += SECOND / 10;
+      controller.beat(1);
+    }
+
+    assertEquals(ErrorCode.FENCED_INSTANCE_ID, controller.register(copy).error());
   }
 
   @Test

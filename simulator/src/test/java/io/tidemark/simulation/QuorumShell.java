@@ -265,6 +265,11 @@ final class QuorumShell implements ControllerPort, MemberDirectory {
   }
 
   @Override
+  public void idIsTaken(String reason) {
+    rejected(reason);
+  }
+
+  @Override
   public void identityChanged(ClusterCheck check) {
     identity = check;
   }

@@ -130,6 +130,7 @@ public final class Node implements Extension {
     this.storage = Storage.get(system);
     this.disk = new DiskReports(settings, storage);
     this.directory = new NodeDirectory(system, storage.directory(), refusal);
+    directory.requireNoDuplicate();
     List<PartitionId> lost = LostReplicas.in(storage, settings.brokerId());
     UniqueAddress unique = Cluster.get(system).selfMember().uniqueAddress();
     this.incarnation = new UUID(UUID.randomUUID().getMostSignificantBits(), unique.longUid());
@@ -459,6 +460,8 @@ public final class Node implements Extension {
   private void wasRefused(BrokerEffect.Refused refused) {
     if (refused.error() == ErrorCode.UNSUPPORTED_VERSION) {
       supervisor.fail(refused.reason());
+    } else if (refused.error() == ErrorCode.FENCED_INSTANCE_ID) {
+      directory.idIsTaken(refused.reason());
     } else {
       refusal.completeAsync(refused::reason, system.executionContext());
     }

@@ -5,11 +5,18 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
 import io.tidemark.controller.MemberDirectory;
 import io.tidemark.journal.directory.StorageDirectory;
+import io.tidemark.journal.files.DurableFiles;
+import io.tidemark.log.Voter;
 import io.tidemark.quorum.ClusterCheck;
 import io.tidemark.supervision.BackgroundFailures;
+import io.tidemark.supervision.Supervisor;
 import io.tidemark.version.FeatureLevel;
 import io.tidemark.wire.SystemIdentity;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -22,12 +29,14 @@ import org.slf4j.LoggerFactory;
 final class NodeDirectory implements MemberDirectory {
   private static final Logger LOG = LoggerFactory.getLogger(NodeDirectory.class);
   private static final long TIME_STEP_MS = 600_000;
+  private static final String DUPLICATE = "duplicate-id";
 
   private final ActorSystem<?> system;
   private final StorageDirectory directory;
   private final AtomicBoolean writing = new AtomicBoolean();
   private final AtomicBoolean writingLevel = new AtomicBoolean();
   private final AtomicBoolean writingTime = new AtomicBoolean();
+  private final AtomicBoolean isDuplicate = new AtomicBoolean();
   private final SystemIdentity identity;
   private final CompletableFuture<String> refusal;
   private volatile long generation;
@@ -123,6 +132,45 @@ final class NodeDirectory implements MemberDirectory {
   @Override
   public void identityChanged(ClusterCheck check) {
     identity.nodeChanged(check);
+  }
+
+  /** Without the mark, a supervisor would restart this node until the owner of its ID is down. */
+  @Override
+  public void idIsTaken(String reason) {
+    alone(
+        isDuplicate,
+        () -> {
+          try {
+            DurableFiles.replace(directory.path().resolve(DUPLICATE), ByteBuffer.allocate(0));
+          } catch (IOException e) {
+            LOG.error("Cannot note in {} that its broker ID is taken", directory.path(), e);
+          }
+          Supervisor.get(system).fail(reason);
+        });
+  }
+
+  void requireNoDuplicate() {
+    Path mark = directory.path().resolve(DUPLICATE);
+    if (clusterId() == null && Files.exists(mark)) {
+      throw new IllegalStateException(
+          "Another node was running with this tidemark.broker.id. Give this node a new ID and an empty directory. If it replaces the other one, stop that, and delete "
+              + mark);
+    }
+  }
+
+  /** The only voter has no controller that could give its vote back. */
+  void checkVote(List<Voter> voters, int self) {
+    String work = "The election of a controller";
+    if (voters.size() == 1
+        && voters.get(0).id() == self
+        && !voters.get(0).directoryId().equals(directory.directoryId())) {
+      BackgroundFailures.get(system)
+          .report(
+              work,
+              "its directory has a new ID, as after the loss of meta.properties. Put that file back. If you cannot, and no other node votes, run 'tidemark quorum recover'");
+    } else {
+      BackgroundFailures.get(system).clear(work);
+    }
   }
 
   /** Stores a higher level. Call it for each new image, which repeats a write that has failed. */

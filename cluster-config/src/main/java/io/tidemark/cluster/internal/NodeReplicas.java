@@ -179,7 +179,10 @@ final class NodeReplicas {
             place(QUORUM_JOURNAL),
             directory,
             broker,
-            (voters, image) -> view.votersChanged(voters, image, directoryId),
+            (voters, image) -> {
+              view.votersChanged(voters, image, directoryId);
+              directory.checkVote(voters, settings.brokerId());
+            },
             controller -> BackupActor.create(backups, controller)));
   }
 
