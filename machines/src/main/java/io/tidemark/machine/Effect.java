@@ -1,5 +1,6 @@
 package io.tidemark.machine;
 
+import io.tidemark.machine.codec.Types;
 import io.tidemark.machine.core.CallRecords;
 import io.tidemark.machine.core.MachineCall;
 import java.time.Duration;
@@ -35,15 +36,32 @@ public final class Effect<E, S, R> {
     }
   }
 
-  /** Counts the events and actions that one run of a handler has put into any builder. */
+  /** The events and actions that one run of a handler has put into any builder. */
   static final class Tally {
-    int parts;
+    final List<Object> parts = new ArrayList<>();
 
+    /** An unused alternative fails too, because it looks like a forgotten {@code return}. */
     void requireAllIn(Effect<?, ?, ?> returned) {
-      if (parts > returned.events.size() + returned.actions.size()) {
+      if (parts.size() > returned.events.size() + returned.actions.size()) {
+        List<Object> lost = new ArrayList<>(parts);
+        returned.events.forEach(lost::remove);
+        returned.actions.forEach(lost::remove);
         throw new IllegalStateException(
-            "this handler would lose an event, a message, a call or a timer that is not in the effect which it returns. Build only that effect. Each method returns a new builder, so write effect = effect.send(...)");
+            "this handler would lose the %s, which is not in the effect that it returns. To keep it, write effect = effect.send(...), and one persistAll for all events. If it is an unused alternative, do not build it. Decide first: validate and catch before you build, and replace orElse with orElseGet"
+                .formatted(nameOf(lost.get(0))));
       }
+    }
+
+    private static String nameOf(Object part) {
+      if (part instanceof Send it) {
+        return "message " + Types.classOf(it.command()).getSimpleName();
+      } else if (part instanceof Outside it) {
+        return (it.call() == null ? "cancellation of " : "") + "call '%.50s'".formatted(it.key());
+      } else if (part instanceof Timer it) {
+        return (it.command() == null ? "cancellation of " : "")
+            + "timer '%.50s'".formatted(it.key());
+      }
+      return "event " + Types.classOf(part).getSimpleName();
     }
   }
 
@@ -59,7 +77,8 @@ public final class Effect<E, S, R> {
 
   /**
    * An effect without a reply: a result needs none. Each method returns a new builder; continue
-   * with that one. A handler fails unless its effect has all that it has put into builders.
+   * with that one. A handler fails unless its effect has all that it has put into builders. So
+   * build no unused alternative.
    *
    * @param <E> type of the events
    * @param <S> type of the state
@@ -162,7 +181,7 @@ public final class Effect<E, S, R> {
     }
 
     private Builder<E, S> with(Action action) {
-      tally.parts++;
+      tally.parts.add(action);
       List<Action> more = new ArrayList<>(actions);
       more.add(action);
       return new Builder<>(events, more, tally);

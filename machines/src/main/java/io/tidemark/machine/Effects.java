@@ -25,8 +25,9 @@ public final class Effects<E, S> {
 
   /** Stores all of these events or none, and applies them in order. */
   public Effect.Builder<E, S> persistAll(List<? extends E> events) {
-    tally.parts += events.size();
-    return new Effect.Builder<>(List.copyOf(events), List.of(), tally);
+    List<E> all = List.copyOf(events);
+    tally.parts.addAll(all);
+    return new Effect.Builder<>(all, List.of(), tally);
   }
 
   /** Stores no event. Use it for only timers, messages or calls. */

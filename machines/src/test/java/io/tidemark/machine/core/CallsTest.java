@@ -484,7 +484,7 @@ class CallsTest {
           return it;
         };
 
-    assertTrue(act("a", ignoresBuilder).reason().contains("would lose"));
+    assertTrue(act("a", ignoresBuilder).reason().contains("would lose the call 'mail'"));
     assertTrue(
         act("a", it -> ignoresBuilder.apply(it).cancelTimer("t")).reason().contains("would lose"));
     assertTrue(
@@ -494,7 +494,7 @@ class CallsTest {
   }
 
   @Test
-  void a_handler_that_drops_a_builder_fails() {
+  void a_handler_that_drops_a_builder_fails_with_the_name_of_the_lost_part() {
     record Drop(boolean isEvent) implements Command<String, Boolean> {}
     orders.update(
         type()
@@ -511,7 +511,8 @@ class CallsTest {
     leaders.pass(100);
 
     assertEquals(ErrorCode.HANDLER_FAILED, orders.command("a", new Drop(false)).error());
-    assertTrue(orders.command("a", new Drop(true)).reason().contains("would lose"));
+    assertTrue(orders.command("a", new Drop(false)).reason().contains("the message Expire"));
+    assertTrue(orders.command("a", new Drop(true)).reason().contains("would lose the event Noted"));
     assertEnds("", 0);
   }
 
