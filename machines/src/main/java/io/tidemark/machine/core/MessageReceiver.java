@@ -121,7 +121,8 @@ final class MessageReceiver {
     }
     if (it.messages.stream().anyMatch(one -> ParkedMessages.bytesOf(one) > host.maxBytes())) {
       return SessionResponse.failed(
-          ErrorCode.MESSAGE_TOO_LARGE, "a message is too large; raise its max.message.bytes");
+          ErrorCode.MESSAGE_TOO_LARGE,
+          "a message is too large; raise Akka's frame size on all nodes");
     }
     String full = host.diskFull();
     return full == null ? null : SessionResponse.failed(ErrorCode.DISK_FULL, full);
