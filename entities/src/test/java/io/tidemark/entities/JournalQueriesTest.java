@@ -114,6 +114,14 @@ class JournalQueriesTest {
   }
 
   @Test
+  void an_error_in_an_event_adapter_fails_only_its_query() {
+    Notebook.of("Unlinked|1").write(Notebook.Twice.UNREADABLE);
+    var query = JournalQueries.get(system).currentEventsByPersistenceId("Unlinked|1", 0, 1);
+
+    assertSays(failureOf(query.run(system)), "Unlinked|1", "Removed");
+  }
+
+  @Test
   void ranges_of_slices_have_each_event_once_and_reject_an_offset_of_a_narrower_range() {
     List<String> ids =
         IntStream.range(0, 12).mapToObj(it -> "Sliced|" + it * 7919).sorted().toList();

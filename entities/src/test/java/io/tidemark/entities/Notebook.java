@@ -33,6 +33,8 @@ record Notebook(ActorRef actor, CompletionStage<Throwable> recoveryFailure) {
 
   /** Stores a Long as it is, and reads it back as two strings. */
   public static final class Twice implements EventAdapter {
+    static final long UNREADABLE = Long.MIN_VALUE;
+
     @Override
     public String manifest(Object event) {
       return "v2";
@@ -45,6 +47,9 @@ record Notebook(ActorRef actor, CompletionStage<Throwable> recoveryFailure) {
 
     @Override
     public EventSeq fromJournal(Object event, String manifest) {
+      if (event.equals(UNREADABLE)) {
+        throw new NoClassDefFoundError("Removed");
+      }
       return EventSeq.create(manifest + ":" + event + "a", manifest + ":" + event + "b");
     }
   }

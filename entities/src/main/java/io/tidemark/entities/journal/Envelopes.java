@@ -2,11 +2,14 @@ package io.tidemark.entities.journal;
 
 import akka.persistence.Persistence;
 import akka.persistence.journal.EventAdapters;
+import akka.persistence.journal.EventSeq;
 import akka.persistence.query.Offset;
 import akka.persistence.query.typed.EventEnvelope;
 import io.tidemark.cluster.journal.SnapshotStore;
 import io.tidemark.cluster.journal.StoredEvent;
 import io.tidemark.cluster.journal.StreamId;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -37,11 +40,24 @@ public final class Envelopes {
     String entity = id.persistenceId();
     Object event = payloads.read(entity, stored.payload());
     Option<Object> metadata = payloads.readMetadata(entity, stored.metadata());
-    var adapted = adapters.get(event.getClass()).fromJournal(event, stored.adapterManifest());
+    var adapted = adapt(entity, event, stored);
     return CollectionConverters.asJava(adapted.events()).stream()
         .<Function<Offset, EventEnvelope<E>>>map(
             it -> offset -> envelope(id, stored, (E) it, metadata, offset))
         .toList();
+  }
+
+  /** In a stream, an {@link Error} would end the JVM. */
+  private EventSeq adapt(String entity, Object event, StoredEvent stored) {
+    try {
+      return adapters.get(event.getClass()).fromJournal(event, stored.adapterManifest());
+    } catch (Error e) {
+      throw new JournalException(
+          ErrorCode.INVALID_RECORD,
+          "Entity %s: the event adapter fails at event %d. The record is intact; fix the adapter (%s)"
+              .formatted(entity, stored.sequenceNr(), e),
+          e);
+    }
   }
 
   /** A snapshot in the place of the events up to it. */
