@@ -14,6 +14,8 @@ import akka.cluster.ddata.Replicator;
 import akka.cluster.sharding.typed.javadsl.ClusterSharding;
 import akka.cluster.sharding.typed.javadsl.Entity;
 import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
+import akka.cluster.typed.ClusterSingleton;
+import akka.cluster.typed.SingletonActor;
 import akka.dispatch.Envelope;
 import akka.persistence.journal.WriteEventAdapter;
 import com.typesafe.config.Config;
@@ -27,6 +29,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The files that an application includes must not break Akka's other features. */
 class IncludedSettingsTest {
@@ -106,9 +110,10 @@ class IncludedSettingsTest {
     }
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
   @Tag("long")
-  void the_entities_of_a_single_node_can_write_while_they_stop() {
+  void the_entities_of_a_single_node_can_write_while_they_stop(boolean isSingleton) {
     String settings =
         INCLUDES
             + """
@@ -132,10 +137,16 @@ class IncludedSettingsTest {
                 }
                 return Behaviors.stopped();
               });
-      var key = EntityTypeKey.create(String.class, "Last");
-      ClusterSharding.get(kit.node(1))
-          .init(Entity.of(key, context -> entity).withStopMessage("stop"));
-      ClusterSharding.get(kit.node(1)).entityRefFor(key, "1").tell("start");
+      if (isSingleton) {
+        ClusterSingleton.get(kit.node(1))
+            .init(SingletonActor.of(entity, "last").withStopMessage("stop"))
+            .tell("start");
+      } else {
+        var key = EntityTypeKey.create(String.class, "Last");
+        ClusterSharding.get(kit.node(1))
+            .init(Entity.of(key, context -> entity).withStopMessage("stop"));
+        ClusterSharding.get(kit.node(1)).entityRefFor(key, "1").tell("start");
+      }
       result(started);
 
       kit.stop(1);

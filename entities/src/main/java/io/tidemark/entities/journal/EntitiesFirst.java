@@ -1,21 +1,28 @@
 package io.tidemark.entities.journal;
 
 import akka.Done;
+import akka.actor.ActorRef;
+import akka.actor.ActorRefWithCell;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import akka.cluster.Cluster;
 import akka.cluster.MemberStatus;
 import akka.cluster.sharding.ClusterSharding;
+import akka.cluster.sharding.ClusterShardingGuardian;
 import akka.cluster.sharding.ShardRegion;
+import akka.cluster.singleton.ClusterSingletonManager;
 import akka.pattern.Patterns;
+import akka.stream.javadsl.Source;
 import io.tidemark.cluster.internal.ReplicaShards;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Stops the sharded entities of a single node before it gives up its partitions and its lease. No
- * other node could take the entities' last writes.
+ * Stops the sharded entities and singletons of a single node before it gives up its partitions and
+ * its lease. No other node could take the entities' last writes.
  */
 final class EntitiesFirst {
   private static final String PHASE = "tidemark-stop-entities";
@@ -36,6 +43,7 @@ final class EntitiesFirst {
         || cluster.state().members().size() > 1) {
       return CompletableFuture.completedFuture(Done.getInstance());
     }
+    ActorRef root = cluster.system().provider().rootGuardian();
     ClusterSharding sharding = ClusterSharding.get(system);
     return Payloads.all(
             sharding.getShardTypeNames().stream()
@@ -47,6 +55,29 @@ final class EntitiesFirst {
                             timeout,
                             ShardRegion.gracefulShutdownInstance()))
                 .toList())
+        .thenCompose(stopped -> Payloads.all(stopSingletons(system, root).toList()))
         .thenApply(stopped -> Done.getInstance());
+  }
+
+  /** Only a manager knows the stop message. The shard coordinators must continue. */
+  private static Stream<CompletionStage<Done>> stopSingletons(ActorSystem<?> system, ActorRef top) {
+    if (!(top instanceof ActorRefWithCell parent) || is(parent, ClusterShardingGuardian.class)) {
+      return Stream.empty();
+    }
+    Stream<ActorRef> children = CollectionConverters.asJavaCollection(parent.children()).stream();
+    if (!is(parent, ClusterSingletonManager.class)) {
+      return children.flatMap(it -> stopSingletons(system, it));
+    }
+    parent.tell(
+        akka.cluster.singleton.ClusterSingletonManager$Internal$HandOverToMe$.MODULE$,
+        ActorRef.noSender());
+    // The manager's other child has no name.
+    return children
+        .filter(it -> !it.path().name().startsWith("$"))
+        .map(it -> Source.never().watch(it).run(system).exceptionally(ended -> Done.getInstance()));
+  }
+
+  private static boolean is(ActorRefWithCell actor, Class<?> type) {
+    return type.isAssignableFrom(actor.underlying().props().actorClass());
   }
 }
