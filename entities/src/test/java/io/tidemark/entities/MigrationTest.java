@@ -181,6 +181,30 @@ class MigrationTest {
   }
 
   @Test
+  void a_late_run_does_not_open_a_journal_whose_entities_have_moved_on() {
+    AnyJournal first = AnyJournal.tidemark(() -> SharedNode.system, "first");
+    AnyJournal second = AnyJournal.tidemark(first.node(), "second");
+    AnyJournal third = AnyJournal.tidemark(first.node(), "third");
+    first.notebook("a").write(1);
+    result(first.migrationTo(second).finish());
+    result(second.migrationTo(third, JournalMigration.Options.of(Set.of())).finish());
+
+    assertSays(failureOf(first.migrationTo(second).finish()), "moved on");
+    assertSays(result(second.notebook("a").recoveryFailure()), "moved to another");
+  }
+
+  @Test
+  void a_run_that_other_entities_in_the_target_will_fail_copies_nothing() {
+    AnyJournal stray = AnyJournal.tidemark(() -> SharedNode.system, "stray");
+    AnyJournal own = AnyJournal.tidemark(stray.node(), "occupied");
+    stray.notebook("a").write(1);
+    own.notebook("b").write(2);
+
+    assertSays(failureOf(stray.migrationTo(own).finish()), "Entity b");
+    assertEquals(List.of(), own.notebook("a").recovered());
+  }
+
+  @Test
   void an_entity_that_the_target_has_written_stays_as_it_is() {
     old("Twin|a").write(1, 2, 3).delete(2);
     Notebook.of("Twin|a").write("own");

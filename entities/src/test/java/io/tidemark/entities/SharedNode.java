@@ -45,6 +45,11 @@ final class SharedNode implements BeforeAllCallback {
       adopted = ${old}
       entered = ${old}
       leaving = ${old}
+      first = ${old}
+      second = ${old}
+      third = ${old}
+      stray = ${old}
+      occupied = ${old}
       inmem = ${akka.persistence.journal.inmem} { class = "io.tidemark.entities.MigrationTest$OldJournal" }
       tidemark.entities.journal {
         event-adapters.twice = "io.tidemark.entities.Notebook$Twice"

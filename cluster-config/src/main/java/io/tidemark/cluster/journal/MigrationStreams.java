@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 /** A journal as a migration writes it: also while it is closed, and after any purge. */
 public record MigrationStreams(Streams streams) implements Streams {
   /** While a partition has this hold, it accepts no recovery, and only a migration's appends. */
-  static final String HOLD = "migration";
+  public static final String HOLD = "migration";
 
   static final long SINCE = Long.MAX_VALUE;
 

@@ -36,6 +36,11 @@ record FinishedMigrations(ActorSystem<?> system, MigrationStreams streams, int o
             it -> Stages.await(system, streams.run(it, new Append(key(), ANY, ANY, ANY, note))));
   }
 
+  boolean movedAllBefore(int partition, long offset) {
+    Head note = noteIn(partition);
+    return note.number() == ALL_ENTITIES && note.offset() < offset;
+  }
+
   boolean isEmpty() {
     return partitions().allMatch(it -> noteIn(it).offset() < 0);
   }

@@ -92,6 +92,11 @@ public final class Migration {
     } finally {
       target.disconnect();
     }
+    if (target instanceof TidemarkJournal own && own.wasLeftAfterFinish()) {
+      throw Refusals.ofSettings(
+          "This migration has finished before, and the entities have since moved on from %s. Migrate from the journal that has them now, into an empty target",
+          target.name());
+    }
     hadOnlyCopies = target.hasOnlyCopies(known);
     if (plan.ids().isPresent()) {
       known.clear();
@@ -214,7 +219,9 @@ public final class Migration {
   }
 
   private void round(Map<String, Version> versions, boolean isLast) {
-    boolean isInUse = target.isInUse(List.copyOf(versions.keySet()));
+    known.addAll(versions.keySet());
+    // Without a list, the target's own entities will fail the check, so a copy would only harm it.
+    boolean isInUse = target.isInUse(List.copyOf(plan.ids().isEmpty() ? known : versions.keySet()));
     boolean mayRemove = hadOnlyCopies && !target.hasFinished();
     if (target instanceof SqlJournal) {
       // A database that an earlier migration has closed would refuse the copy, too.
@@ -222,7 +229,6 @@ public final class Migration {
     } else if (hadOnlyCopies && !isInUse && plan.ids().isEmpty()) {
       target.setClosed(true);
     }
-    known.addAll(versions.keySet());
     List<String> changed =
         known.stream()
             .filter(

@@ -8,6 +8,7 @@ import io.tidemark.cluster.journal.JournalCommand;
 import io.tidemark.cluster.journal.JournalCommand.Entry;
 import io.tidemark.cluster.journal.JournalRecord;
 import io.tidemark.cluster.journal.JournalRecord.State;
+import io.tidemark.cluster.journal.JournalState;
 import io.tidemark.cluster.journal.LargeValues;
 import io.tidemark.cluster.journal.MigrationStreams;
 import io.tidemark.cluster.journal.Replay;
@@ -19,6 +20,7 @@ import io.tidemark.cluster.journal.StreamId;
 import io.tidemark.entities.journal.Stores;
 import io.tidemark.stream.StreamLink;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -40,6 +42,8 @@ final class TidemarkJournal implements StoredJournal {
   /** The offsets of projections are durable states, and mean nothing in another journal. */
   private static final String OWN_STATES = ReaderOffsets.PROJECTION;
 
+  private static final ByteBuffer CLOSED =
+      StandardCharsets.UTF_8.encode(JournalState.HOLDS + MigrationStreams.HOLD);
   private static final int PAGE_BYTES = 32 << 10;
   private static final int MAX_COMMANDS = 250;
 
@@ -56,6 +60,7 @@ final class TidemarkJournal implements StoredJournal {
   private final long[] ends;
   private final Map<String, Long> purgedAt = new ConcurrentHashMap<>();
   private final Set<String> foreign = ConcurrentHashMap.newKeySet();
+  private final Map<Integer, Long> closedAt = new HashMap<>();
   private ReaderOffsets readers = new ReaderOffsets();
   private boolean hasCopies;
 
@@ -121,6 +126,9 @@ final class TidemarkJournal implements StoredJournal {
 
   private void note(ConsumerRecord<ByteBuffer, ByteBuffer> record, Map<String, Version> all) {
     readers.note(record);
+    if (CLOSED.equals(record.key())) {
+      closedAt.put(record.partition(), record.value() == null ? -1 : record.offset());
+    }
     StreamId stream = StreamId.parse(record.key());
     if (stream == null || stream.persistenceId().startsWith(OWN_STATES)) {
       return;
@@ -175,6 +183,12 @@ final class TidemarkJournal implements StoredJournal {
   @Override
   public boolean hasFinished() {
     return !finished.isEmpty();
+  }
+
+  /** Returns whether a later migration had closed it at the last {@link #versions}. */
+  boolean wasLeftAfterFinish() {
+    return closedAt.entrySet().stream()
+        .anyMatch(it -> finished.movedAllBefore(it.getKey(), it.getValue()));
   }
 
   @Override
