@@ -8,7 +8,6 @@ import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.testkit.ClusterStatus;
 import io.tidemark.testkit.Operator;
 import io.tidemark.testkit.TidemarkProcesses;
-import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -39,15 +38,9 @@ final class Audit {
     victim = node;
   }
 
-  /**
-   * With the default settings, a node ends after 2 s of silence. Cold JVMs that share few cores can
-   * be that slow.
-   */
   private void downed(int node) {
-    var machine = ManagementFactory.getOperatingSystemMXBean();
-    double threads = machine.getSystemLoadAverage() / machine.getAvailableProcessors();
-    Life.log("  node %d was downed, with %.0f busy threads for each core".formatted(node, threads));
-    if (node != victim && threads < 2) {
+    Life.log("  node " + node + " was downed");
+    if (node != victim) {
       downedWithoutReason.add(node);
     }
   }
