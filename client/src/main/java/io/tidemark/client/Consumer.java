@@ -14,6 +14,8 @@ import io.tidemark.supervision.OnFailure;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Sources that read topics, alone or as a member of a consumer group. They follow the partitions'
@@ -25,6 +27,8 @@ import java.util.function.Supplier;
 public final class Consumer {
   /** More partitions than a cluster can have. */
   static final int MAX_PARTITIONS = 16_384;
+
+  private static final Logger LOG = LoggerFactory.getLogger(LoggerNames.CONSUMER);
 
   private Consumer() {}
 
@@ -81,7 +85,7 @@ public final class Consumer {
       ConsumerSettings<K, V> settings, Subscription subscription) {
     return feeds(settings, subscription, Commits.NONE)
         .flatMapMerge(MAX_PARTITIONS, PartitionFeed::source)
-        .via(new DeserializeStage<>(settings, (feed, record) -> record));
+        .via(new DeserializeStage<>(settings, (from, record) -> record));
   }
 
   /**
@@ -104,7 +108,28 @@ public final class Consumer {
       Source<Pair<TopicPartition, Source<CommittableMessage<K, V>, NotUsed>>, Control>
           committablePartitionedSource(ConsumerSettings<K, V> settings, Subscription subscription) {
     return feeds(settings, subscription, Commits.BY_APPLICATION)
-        .map(feed -> Pair.create(feed.partition(), feed.source().via(committable(settings))));
+        .map(feed -> Pair.create(feed.partition(), partitionSource(settings, feed)));
+  }
+
+  /** Its failure need not reach the consumer, which then keeps a partition that nobody reads. */
+  private static <K, V> Source<CommittableMessage<K, V>, NotUsed> partitionSource(
+      ConsumerSettings<K, V> settings, PartitionFeed feed) {
+    return feed.source()
+        .via(committable(settings))
+        .watchTermination(
+            (notUsed, end) -> {
+              end.whenComplete(
+                  (done, failure) -> {
+                    if (failure != null && !feed.isStopped()) {
+                      LOG.warn(
+                          "The stream of {} in group {} has failed: {}. The partition waits until its source or its consumer runs again",
+                          feed.partition(),
+                          settings.groupId(),
+                          failure.toString());
+                    }
+                  });
+              return notUsed;
+            });
   }
 
   /**
@@ -126,7 +151,9 @@ public final class Consumer {
   private static <K, V> DeserializeStage<K, V, CommittableMessage<K, V>> committable(
       ConsumerSettings<K, V> settings) {
     return new DeserializeStage<>(
-        settings, (feed, record) -> new CommittableMessage<>(record, feed.committable(record)));
+        settings,
+        (from, record) ->
+            new CommittableMessage<>(record, from.feed().committable(record, from.run().order())));
   }
 
   /**

@@ -52,6 +52,9 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   record Commit(List<CommittedOffset> offsets, CompletableFuture<Done> result) implements Command {}
 
+  private record Rewind(PartitionFeed feed, CommittedOffset offset, CompletableFuture<Done> result)
+      implements Command {}
+
   enum Commits {
     NONE,
     BY_APPLICATION,
@@ -112,6 +115,11 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     @Override
     public void commit(List<CommittedOffset> offsets, CompletableFuture<Done> result) {
       actor.tell(new Commit(offsets, result));
+    }
+
+    @Override
+    public void rewind(PartitionFeed feed, CommittedOffset offset, CompletableFuture<Done> result) {
+      actor.tell(new Rewind(feed, offset, result));
     }
 
     @Override
@@ -219,6 +227,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   public Receive<Command> createReceive() {
     return newReceiveBuilder()
         .onMessage(Commit.class, this::onCommit)
+        .onMessage(Rewind.class, this::onRewind)
         .onMessage(Answered.class, this::onAnswered)
         .onMessage(TransactionEnded.class, this::onTransactionEnded)
         .onMessage(Tick.class, this::onTick)
@@ -245,6 +254,15 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     long token = nextToken++;
     commits.put(token, commit.result());
     return perform(member.commit(token, commit.offsets(), now()));
+  }
+
+  private Behavior<Command> onRewind(Rewind rewind) {
+    if (rewind.feed().isStopped()) {
+      rewind.result().complete(Done.getInstance());
+      return this;
+    }
+    member.forgetCommitted(rewind.offset().partition());
+    return onCommit(new Commit(List.of(rewind.offset()), rewind.result()));
   }
 
   private Behavior<Command> onTransactionEnded(TransactionEnded ended) {

@@ -28,6 +28,8 @@ record ConsumerHandle(
 
     void commit(List<CommittedOffset> offsets, CompletableFuture<Done> result);
 
+    void rewind(PartitionFeed feed, CommittedOffset offset, CompletableFuture<Done> result);
+
     /**
      * @param failure null when the transaction has committed the offsets
      */
@@ -46,16 +48,31 @@ record ConsumerHandle(
   private static final long MARGIN_MS = 5_000;
 
   CompletionStage<Done> commit(List<CommittedOffset> offsets) {
+    return ask(result -> consumer.commit(offsets, result));
+  }
+
+  /** Commits an offset before the group's, unless the feed has stopped. */
+  CompletionStage<Done> rewind(PartitionFeed feed, CommittedOffset offset) {
+    return ask(result -> consumer.rewind(feed, offset, result));
+  }
+
+  private CompletionStage<Done> ask(java.util.function.Consumer<CompletableFuture<Done>> send) {
     CompletableFuture<Done> result = new CompletableFuture<>();
-    if (ended.isDone()) {
-      result.completeExceptionally(
-          new GroupException(
-              ErrorCode.REQUEST_TIMED_OUT,
-              settings.groupId(),
-              "the consumer has already ended; commit offsets before it ends"));
-      return result;
+    if (!ended.isDone()) {
+      send.accept(result);
     }
-    consumer.commit(offsets, result);
+    // The consumer may end with the request in its mailbox.
+    CompletableFuture.anyOf(result, ended)
+        .thenRun(
+            () -> {
+              if (!result.isDone()) {
+                result.completeExceptionally(
+                    new GroupException(
+                        ErrorCode.REQUEST_TIMED_OUT,
+                        settings.groupId(),
+                        "the consumer has already ended; commit offsets before it ends, and within restartOnFailures"));
+              }
+            });
     return settings
         .client()
         .pool()

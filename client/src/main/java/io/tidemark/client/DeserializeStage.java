@@ -28,7 +28,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
   /** Creates the element for the application. */
   @FunctionalInterface
   interface RecordMapper<K, V, T> {
-    T apply(PartitionFeed feed, ConsumerRecord<K, V> record);
+    T apply(Fetched from, ConsumerRecord<K, V> record);
   }
 
   private final Inlet<Fetched> in = Inlet.create("HandOver.in");
@@ -93,7 +93,8 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
 
     private void emitNext() {
       while (fetched != null) {
-        PartitionFeed feed = fetched.feed();
+        Fetched from = fetched;
+        PartitionFeed feed = from.feed();
         ConsumerRecord<K, V> record;
         try {
           record = fetched.records().peek(settings.keys(), settings.values());
@@ -110,7 +111,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
         fetched.records().skip();
         releaseIfFinished();
         if (feed.mayEmit(record)) {
-          push(out, mapper.apply(feed, record));
+          push(out, mapper.apply(from, record));
           if (fetched == null && isClosed(in)) {
             completeStage();
           }
@@ -127,7 +128,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
 
     private void releaseIfFinished() {
       if (fetched != null && !fetched.records().hasNext()) {
-        fetched.share().markEmitted(fetched.lastOffset());
+        fetched.run().share().markEmitted(fetched.lastOffset());
         fetched = null;
       }
     }

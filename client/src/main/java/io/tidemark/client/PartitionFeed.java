@@ -39,10 +39,20 @@ final class PartitionFeed {
    * The records of one fetch.
    *
    * @param lastOffset the last fetched offset, which may be that of a marker or an aborted record
-   * @param share accounts for the records' memory
    */
-  record Fetched(
-      PartitionFeed feed, FetchedRecords records, long lastOffset, FetchMemory.Share share) {}
+  record Fetched(PartitionFeed feed, FetchedRecords records, long lastOffset, Run run) {}
+
+  /**
+   * One run of {@link #source}. A cancelled one may still emit records when the next has begun.
+   *
+   * @param share accounts for the records' memory
+   * @param expected for {@link FetchedRecords#markingGaps}; −1 before the first fetch
+   */
+  record Run(FetchMemory.Share share, OffsetOrder order, AtomicLong expected) {
+    Run(FetchMemory.Share share) {
+      this(share, new OffsetOrder(), new AtomicLong(-1));
+    }
+  }
 
   /**
    * The same for all feeds of a consumer.
@@ -62,6 +72,7 @@ final class PartitionFeed {
   private final ConsumerSettings<?, ?> settings;
   private final ConsumerHandle consumer;
   private final FirstOffsets first;
+  private final boolean commitsInGroup;
 
   /** Whether its group commits, and has {@code offset-reset = latest}. */
   private final boolean skipsOnce;
@@ -90,10 +101,6 @@ final class PartitionFeed {
   private final AtomicReference<Place> emitted = new AtomicReference<>(NOTHING);
 
   private volatile Place end = NOTHING;
-  private volatile OffsetOrder order = new OffsetOrder();
-
-  /** For {@link FetchedRecords#markingGaps}; −1 before the first fetch. */
-  private final AtomicLong expected = new AtomicLong(-1);
 
   /**
    * @param topicId null when the group did not provide it
@@ -111,10 +118,9 @@ final class PartitionFeed {
     this.memory = shared.memory();
     this.consumer = shared.consumer();
     this.first = shared.first();
+    this.commitsInGroup = shared.commits() && assigned != null;
     this.skipsOnce =
-        shared.commits()
-            && assigned != null
-            && settings.offsetReset() == ConsumerSettings.OffsetReset.LATEST;
+        commitsInGroup && settings.offsetReset() == ConsumerSettings.OffsetReset.LATEST;
     this.keepsTopic = (shared.byHand() && shared.commits()) || stored != null;
     this.kill = KillSwitches.shared(partition.toString());
   }
@@ -177,7 +183,7 @@ final class PartitionFeed {
         && emitted.compareAndSet(before, new Place(record.nextOffset(), record.leaderEpoch()));
   }
 
-  CommittableOffset committable(ConsumerRecord<?, ?> record) {
+  CommittableOffset committable(ConsumerRecord<?, ?> record, OffsetOrder order) {
     return new CommittableOffset(
         partition,
         record.offset(),
@@ -187,7 +193,7 @@ final class PartitionFeed {
   }
 
   PartitionOffset forTransaction(ConsumerRecord<?, ?> record) {
-    return new PartitionOffset(committable(record), counts);
+    return new PartitionOffset(committable(record, counts.order), counts);
   }
 
   Source<Fetched, NotUsed> source() {
@@ -210,14 +216,11 @@ final class PartitionFeed {
   }
 
   private Source<Fetched, NotUsed> fetches(PartitionReader reader) {
-    FetchMemory.Share share = memory.open();
-    expected.set(-1);
-    order = new OffsetOrder();
+    Run run = new Run(memory.open());
     return Source.completionStage(begin(reader, start))
         .flatMapConcat(
             place ->
-                Source.unfoldAsync(
-                    place, from -> next(reader, from, share).thenApply(Optional::of)))
+                Source.unfoldAsync(place, from -> next(reader, from, run).thenApply(Optional::of)))
         .filter(Optional::isPresent)
         .map(Optional::get)
         .buffer(settings.prefetch(), OverflowStrategy.backpressure())
@@ -225,7 +228,7 @@ final class PartitionFeed {
             (used, done) -> {
               done.whenComplete(
                   (ok, failure) -> {
-                    share.close();
+                    run.share().close();
                     reader.close();
                   });
               return notUsed();
@@ -276,7 +279,7 @@ final class PartitionFeed {
             own -> own == null ? reader.earliest() : CompletableFuture.completedFuture(own));
   }
 
-  /** The jump is not committed. One to the end would go further with each restart. */
+  /** A jump forward is not committed. One to the end would go further with each restart. */
   private CompletionStage<Long> nearest(PartitionReader reader, long missing) {
     return reader
         .earliest()
@@ -294,19 +297,20 @@ final class PartitionFeed {
   }
 
   private CompletionStage<Pair<Place, Optional<Fetched>>> next(
-      PartitionReader reader, Place from, FetchMemory.Share share) {
-    return share
+      PartitionReader reader, Place from, Run run) {
+    return run.share()
         .mayFetch()
         .thenCompose(
             now ->
                 reader.fetch(
                     from.offset(),
                     from.lastEpoch(),
-                    share.fetchBytes(fetchMaxBytes, settings.prefetch() + 1)))
+                    run.share().fetchBytes(fetchMaxBytes, settings.prefetch() + 1)))
         .handle(
             (served, failure) -> {
               if (failure != null) {
                 return elsewhere(reader, from, failure)
+                    .thenCompose(place -> rewindGroup(from, place))
                     .thenApply(place -> Pair.create(place, Optional.<Fetched>empty()));
               }
               if (id == null) {
@@ -318,15 +322,14 @@ final class PartitionFeed {
                     partition.partition(),
                     "the topic was deleted and created again, so the position belongs to another topic; restart the consumer, and clear a position that you have stored");
               }
-              return CompletableFuture.completedFuture(accept(served, from, share));
+              return CompletableFuture.completedFuture(accept(served, from, run));
             })
         .thenCompose(result -> result);
   }
 
-  private Pair<Place, Optional<Fetched>> accept(
-      ReaderActor.Served served, Place from, FetchMemory.Share share) {
+  private Pair<Place, Optional<Fetched>> accept(ReaderActor.Served served, Place from, Run run) {
     FetchResponse response = served.response();
-    expected.compareAndSet(-1, from.offset());
+    run.expected().compareAndSet(-1, from.offset());
     Place next = from.behind(response);
     if (next.offset() <= from.offset()) {
       return Pair.create(next, Optional.empty());
@@ -339,9 +342,9 @@ final class PartitionFeed {
                 response,
                 from.offset(),
                 next.offset())
-            .markingGaps(expected);
-    share.fetched(next.offset() - 1, response.records().remaining());
-    return Pair.create(next, Optional.of(new Fetched(this, records, next.offset() - 1, share)));
+            .markingGaps(run.expected());
+    run.share().fetched(next.offset() - 1, response.records().remaining());
+    return Pair.create(next, Optional.of(new Fetched(this, records, next.offset() - 1, run)));
   }
 
   /** Handles a log that does not have the next offset to read. */
@@ -363,6 +366,18 @@ final class PartitionFeed {
                       new Place(next, -1)));
     }
     return CompletableFuture.failedFuture(failure);
+  }
+
+  /** A group's offset beyond the log's end would make each restart skip the new records. */
+  private synchronized CompletionStage<Place> rewindGroup(Place from, Place to) {
+    // With records under way, the commit could pass them.
+    if (!commitsInGroup || to.offset() >= from.offset() || emitted.get() != NOTHING) {
+      return CompletableFuture.completedFuture(to);
+    }
+    start = new Start.At(to.offset(), to.lastEpoch());
+    return consumer
+        .rewind(this, new CommittedOffset(id, to.offset(), to.lastEpoch()))
+        .thenApply(done -> to);
   }
 
   private CompletionStage<Place> tell(ConsumerEvent event, Place next) {

@@ -6,6 +6,7 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class PartitionOffset {
   /** Counts the offsets of one feed. Those in the log cannot show a gap: they have their own. */
   static final class Counts {
+    final OffsetOrder order = new OffsetOrder();
     private final AtomicLong emitted = new AtomicLong();
     volatile long committed;
   }

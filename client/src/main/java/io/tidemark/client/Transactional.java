@@ -81,7 +81,8 @@ public final class Transactional {
         .flatMapMerge(Consumer.MAX_PARTITIONS, PartitionFeed::source)
         .via(
             new DeserializeStage<>(
-                settings, (feed, record) -> new Message<>(record, feed.forTransaction(record))));
+                settings,
+                (from, record) -> new Message<>(record, from.feed().forTransaction(record))));
   }
 
   /**

@@ -89,6 +89,16 @@ class CommitterTest {
   }
 
   @Test
+  void a_commit_that_its_consumer_never_reads_fails_at_the_consumers_end() throws Exception {
+    var commit = read(0, 0).commit();
+
+    handle.ended().complete(Done.getInstance());
+
+    assertTrue(
+        get(commit.handle((done, failure) -> failure.toString())).contains("has already ended"));
+  }
+
+  @Test
   void a_batch_commits_the_furthest_offset_of_each_partition() {
     CommittableOffsetBatch.of(List.of(read(0, 4), read(0, 5), read(1, 8), read(1, 7), read(0, 3)))
         .commit();

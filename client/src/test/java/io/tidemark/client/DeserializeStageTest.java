@@ -55,7 +55,8 @@ class DeserializeStageTest {
       FetchedRecords fetched =
           FetchedRecordsTest.fetched(1_000, FetchedRecordsTest.batch(0, 1_000, EPOCH));
       SinkQueueWithCancel<Long> emitted =
-          Source.single(new PartitionFeed.Fetched(feed, fetched, 0, memory.open()))
+          Source.single(
+                  new PartitionFeed.Fetched(feed, fetched, 0, new PartitionFeed.Run(memory.open())))
               .via(new DeserializeStage<>(settings, (from, record) -> record.offset()))
               .runWith(Sink.queue(), kit.system());
       long last = get(emitted.pull()).orElseThrow();

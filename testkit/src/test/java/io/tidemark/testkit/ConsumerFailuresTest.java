@@ -4,12 +4,18 @@ import static io.tidemark.testkit.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import akka.stream.Attributes;
 import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.tidemark.client.CommittableMessage;
 import io.tidemark.client.CommittableOffset;
 import io.tidemark.client.Committer;
 import io.tidemark.client.CommitterSettings;
 import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerEvent;
 import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
@@ -25,6 +31,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -32,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** Where a consumer continues after its stream has ended, or after a bad record. */
 @Tag("long")
@@ -186,6 +194,87 @@ class ConsumerFailuresTest {
 
     assertEquals(offsets[0], offsets[1]);
     await(running.first().shutdown());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {-1, 0})
+  void a_group_whose_offset_was_beyond_the_end_skips_nothing_at_its_second_start(int epoch) {
+    write("1");
+    var owner =
+        Transactional.partitions(numbers(), name)
+            .toMat(Sink.queue(), Keep.both())
+            .run(KIT.system());
+    var beyond = await(owner.second().pull()).orElseThrow().readUpTo(100, epoch).orElseThrow();
+    var producer =
+        Producer.create(
+            ProducerSettings.create(KIT.client(), Serializer.string(), Serializer.string())
+                .withTransactionalId(name));
+    await(producer.transact(it -> it.sendOffset(beyond)));
+    await(producer.close());
+    await(owner.first().shutdown());
+    var writingAtJump =
+        latest()
+            .withListener(
+                event -> {
+                  if (event instanceof ConsumerEvent.OutOfRange
+                      || event instanceof ConsumerEvent.Truncated) {
+                    write("2");
+                  }
+                });
+
+    assertEquals(2, firstValue(writingAtJump));
+    assertEquals(2, firstValue(latest()));
+  }
+
+  @Test
+  void what_an_earlier_run_of_a_source_still_emits_is_no_gap_in_the_next() {
+    write("1", "2", "3");
+    var running =
+        Consumer.committablePartitionedSource(numbers(), Subscriptions.topics(name))
+            .toMat(Sink.queue(), Keep.both())
+            .run(KIT.system());
+    var source = await(running.second().pull()).orElseThrow().second();
+    var earlier =
+        source.runWith(
+            Sink.<CommittableMessage<String, Integer>>queue()
+                .addAttributes(Attributes.inputBuffer(1, 1)),
+            KIT.system());
+    await(earlier.pull());
+    write("4", "5", "6");
+
+    await(
+        source
+            .take(5)
+            .mapAsync(1, it -> earlier.pull().thenApply(late -> it.committableOffset()))
+            .runWith(Committer.sink(CommitterSettings.create(KIT.client())), KIT.system()));
+
+    assertEquals(1, await(KIT.client().admin().describeGroup(name)).lag());
+    running.first().shutdown();
+  }
+
+  @Test
+  void the_failure_of_one_partitions_stream_is_logged() {
+    write("x");
+    var consumer =
+        Consumer.committablePartitionedSource(numbers(), Subscriptions.topics(name))
+            .to(Sink.foreach(it -> it.second().run(KIT.system())));
+
+    var lines = new ListAppender<ILoggingEvent>();
+    lines.list = new CopyOnWriteArrayList<>();
+    lines.start();
+    var root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+    root.addAppender(lines);
+
+    var control = consumer.run(KIT.system());
+
+    try {
+      Awaitility.await()
+          .atMost(Duration.ofSeconds(20))
+          .until(() -> lines.list.toString().contains("The stream of " + name));
+    } finally {
+      root.detachAppender(lines);
+      await(control.shutdown());
+    }
   }
 
   @Test

@@ -194,6 +194,11 @@ public final class GroupMember {
     return step(now, out);
   }
 
+  /** The group's offset lies beyond the log's end, so the next commit may be lower. */
+  public void forgetCommitted(PartitionId partition) {
+    commits.forget(partition);
+  }
+
   /** From this time on, no revoked partition waits for commits, whatever the drain timeout is. */
   public void endDrainsAt(long time) {
     drainsEndAt = time;

@@ -35,6 +35,11 @@ final class PendingCommits {
     done.put(from.partition(), from);
   }
 
+  void forget(PartitionId partition) {
+    done.remove(partition);
+    byTransactions.remove(partition);
+  }
+
   /** A transaction has committed this position. */
   void committedByTransaction(CommittedOffset offset) {
     done.merge(offset.partition(), offset, CommittedOffset::further);

@@ -464,7 +464,7 @@ public class ReaderCore {
       return new ReaderEffect.ReadError(
           ErrorCode.UNKNOWN_LEADER_EPOCH,
           ("records of leader epoch %d were read before, but the brokers that answer only know epoch %d;"
-                  + " check that all brokers run and can be reached")
+                  + " check that all brokers run and can be reached, or reset an offset that was copied from another cluster")
               .formatted(leastEpoch, state.leaderEpoch()));
     }
     if (isFixed() && !state.replicas().contains(onlyBroker)) {
