@@ -34,7 +34,7 @@ final class ContinuousBackup {
   private final Merges merges;
   private final Scrub scrub;
   private final CutAttempt.Experience experience = new CutAttempt.Experience();
-  private boolean wasRehearsal;
+  private boolean wasFinishUnsaved;
   private boolean cutting;
   private long cutAt;
 
@@ -163,12 +163,15 @@ final class ContinuousBackup {
       pending.distrustBefore(attempts + 1);
       return;
     }
-    boolean isRehearsal = port.image().backups().origin().rehearsal();
-    if (wasRehearsal && !isRehearsal) {
+    boolean isFinishUnsaved =
+        pending.last() != null
+            && pending.last().metadata().backups().origin().rehearsal()
+            && !port.image().backups().origin().rehearsal();
+    if (isFinishUnsaved && !wasFinishUnsaved) {
       // Until a backup says so, the next restore would take the original's older one.
       hurry();
     }
-    wasRehearsal = isRehearsal;
+    wasFinishUnsaved = isFinishUnsaved;
     RestoreState restore = port.image().backups().restore();
     if (!cutting
         && port.nowMs() >= cutAt

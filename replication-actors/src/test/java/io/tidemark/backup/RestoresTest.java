@@ -159,6 +159,20 @@ class RestoresTest {
   }
 
   @Test
+  void a_new_controller_hurries_the_uploads_if_the_last_backup_is_still_of_the_rehearsal() {
+    var orders = other.create("orders", 1);
+    other.apply(restoredFromProduction(true));
+    run(5_000, other);
+
+    other.ends.put(orders, 1L);
+    other.apply(restoredFromProduction(false));
+    other.newController();
+    run(5_000, other);
+
+    assertTrue(other.uploadRequests > 0);
+  }
+
+  @Test
   void an_original_that_returns_after_the_restore_is_reported_while_it_runs() {
     other.apply(restoredFromProduction(false));
     run(5_000, other);

@@ -49,6 +49,7 @@ final class ScriptedCluster extends QuietPort {
   final Map<Integer, Long> delays = new HashMap<>();
   final Map<Integer, Long> longestHold = new HashMap<>();
   BackupSettings settings = SETTINGS;
+  int uploadRequests;
   long localStart;
   long clockAheadMs;
   FencedStore fenced;
@@ -166,6 +167,8 @@ final class ScriptedCluster extends QuietPort {
     BackupRequest asked = (BackupRequest) request;
     if (asked.kind() == BackupRequest.Kind.HOLD) {
       longestHold.merge(broker, asked.value(), Math::max);
+    } else if (asked.kind() == BackupRequest.Kind.UPLOAD) {
+      uploadRequests++;
     }
     long end = ends.getOrDefault(asked.partition(), 0L);
     var answer =
