@@ -103,7 +103,12 @@ record Lineage(List<Member> members) {
   Origin originOf(Cut cut, long nowMs) {
     Member parent = new Member(cut.backup(), cut.metadata().backups().origin());
     List<Backup> relatives =
-        members.stream().filter(it -> it.root().equals(parent.root())).map(Member::last).toList();
+        members.stream()
+            .filter(it -> it.root().equals(parent.root()))
+            // Another rehearsal runs no jobs, so it is no reason to hold those of this cluster.
+            .filter(it -> !it.origin().rehearsal() || it.id().equals(parent.id()))
+            .map(Member::last)
+            .toList();
     return new Origin(parent.root(), parent.id(), nowMs, relatives, RestoreOrder.NONE, false);
   }
 
@@ -152,8 +157,8 @@ record Lineage(List<Member> members) {
   }
 
   private Member onlyHead(RestoreOrder order) {
-    List<Member> heads =
-        heads().stream().filter(it -> !(order.rehearsal() && it.origin().rehearsal())).toList();
+    List<Member> real = heads().stream().filter(it -> !it.origin().rehearsal()).toList();
+    List<Member> heads = order.rehearsal() && !real.isEmpty() ? real : heads();
     if (heads.size() == 1) {
       return heads.get(0);
     }

@@ -187,6 +187,26 @@ class OrderedRestoreTest extends QuietPort {
   }
 
   @Test
+  void a_restore_replaces_no_rehearsal_and_so_holds_no_work_while_one_runs() {
+    Backup first = backUpNewCluster();
+    start(LATEST);
+    UUID staging = image.clusterId();
+    Origin ofStaging = image.backups().origin().with(LATEST, true);
+    Backup last = backUp(first.clusterId(), Origin.NONE);
+    backUp(staging, ofStaging);
+
+    assertEquals(last, start(order(last.clusterId(), Long.MAX_VALUE)));
+    assertEquals(List.of(last), image.backups().origin().replaced());
+  }
+
+  @Test
+  void the_restore_of_an_unfinished_fork_can_be_rehearsed() {
+    Backup fork = backUp(new UUID(8, 8), Origin.NONE.with(RestoreOrder.NONE, true));
+
+    assertEquals(fork, start(new RestoreOrder("/store", NO_CLUSTER, Long.MAX_VALUE, true)));
+  }
+
+  @Test
   void a_rehearsal_is_never_restored() {
     Backup production = backUpNewCluster();
     start(new RestoreOrder("/store", NO_CLUSTER, Long.MAX_VALUE, true));
