@@ -208,6 +208,13 @@ class SecondClusterTest {
 
     try (LocalCluster staging = new LocalCluster(own, settings)) {
       staging.awaitWhole("orders");
+      var releases =
+          Stream.of(1, 2, 3)
+              .map(id -> Node.of(staging.node(id)).whenReleased().toCompletableFuture())
+              .toList();
+      releases.forEach(it -> assertFalse(it.isDone(), "outboxes and elections must wait"));
+      await(staging.client().admin().backups().finishRestore());
+      releases.forEach(it -> await(it));
 
       PartitionReader reader = await(staging.client().reader("orders", 0));
       assertEquals(100, await(reader.latest()));

@@ -488,7 +488,11 @@ public final class Node implements Extension {
       directory.record(newer.versions().level());
       directory.recordTime(ClusterClock.get(system).believedMs());
     }
-    if (!released.isDone() && !newer.topicsById().isEmpty() && !newer.backups().holdsWork()) {
+    // Before its registration, a node of a fork still reads the original's metadata.
+    if (!released.isDone()
+        && view.isRegistered(newer)
+        && !newer.topicsById().isEmpty()
+        && !newer.backups().holdsWork()) {
       released.completeAsync(Done::getInstance, system.executionContext());
     }
     liveness.watch(view.peersIn(newer));

@@ -79,7 +79,10 @@ final class Diagnosis {
     } else if (view.image().backups().holdsWork()) {
       found.add(
           Kind.RESTORE_UNFINISHED.of(
-              "Timers, calls, jobs, outboxes, projections, elections, retention and compaction wait, because this cluster is a rehearsal: by its settings, as a fork, or because the original still ran."));
+              "Timers, calls, jobs, outboxes, projections%s wait, because this cluster is a rehearsal: by its settings, as a fork, or because the original still ran.",
+              view.image().backups().topics().isEmpty()
+                  ? " and elections"
+                  : ", elections, retention and compaction"));
     } else if (!view.image().backups().topics().isEmpty()) {
       found.add(
           Kind.RESTORE_UNFINISHED.of(

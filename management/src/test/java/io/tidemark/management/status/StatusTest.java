@@ -25,7 +25,9 @@ import io.tidemark.protocol.GroupResponse.ListedMember;
 import io.tidemark.protocol.Hosting;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.NodeState;
+import io.tidemark.protocol.Origin;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.RestoreOrder;
 import io.tidemark.protocol.Retention;
 import io.tidemark.replica.ArchiveStatus;
 import io.tidemark.replica.CompactionStatus;
@@ -127,6 +129,13 @@ class StatusTest {
     apply(new MetadataRecord.BackupsChanged(new BackupStatus(1, NOW_MS - 60_000, 900_000, 0, "")));
     apply(new MetadataRecord.TopicRestored(ORDERS.topicId(), false));
     assertOnly(Kind.RESTORE_UNFINISHED, "wait in 1 topic");
+  }
+
+  @Test
+  void a_fork_holds_its_work_but_not_its_retention() {
+    apply(new MetadataRecord.OriginChanged(Origin.NONE.with(RestoreOrder.NONE, true)));
+
+    assertOnly(Kind.RESTORE_UNFINISHED, "projections and elections wait");
   }
 
   private void assertOnly(Kind kind, String text) {
