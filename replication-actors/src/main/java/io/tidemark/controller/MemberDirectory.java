@@ -31,7 +31,9 @@ public interface MemberDirectory {
   /** The cluster that the settings name will never accept this directory. */
   void rejected(String reason);
 
-  /** Another node runs with the broker ID of this new directory. Fails this one for good. */
+  /**
+   * Another node runs with this new directory's broker ID. If it stays, this one fails for good.
+   */
   void idIsTaken(String reason);
 
   /** The node's other messages and its connections use this check from now on. */

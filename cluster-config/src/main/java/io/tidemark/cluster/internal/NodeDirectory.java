@@ -16,12 +16,14 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import scala.concurrent.ExecutionContextExecutor;
 
 /**
  * Changes the identity of the node's directory when its quorum member or the metadata asks for it.
@@ -30,6 +32,9 @@ final class NodeDirectory implements MemberDirectory {
   private static final Logger LOG = LoggerFactory.getLogger(NodeDirectory.class);
   private static final long TIME_STEP_MS = 600_000;
   private static final String DUPLICATE = "duplicate-id";
+
+  /** A replacement may start while the old node stops. This covers a controlled shutdown. */
+  private static final Duration OVERLAP = Duration.ofSeconds(20);
 
   private final ActorSystem<?> system;
   private final StorageDirectory directory;
@@ -134,19 +139,25 @@ final class NodeDirectory implements MemberDirectory {
     identity.nodeChanged(check);
   }
 
-  /** Without the mark, a supervisor would restart this node until the owner of its ID is down. */
   @Override
   public void idIsTaken(String reason) {
-    alone(
-        isDuplicate,
-        () -> {
-          try {
-            DurableFiles.replace(directory.path().resolve(DUPLICATE), ByteBuffer.allocate(0));
-          } catch (IOException e) {
-            LOG.error("Cannot note in {} that its broker ID is taken", directory.path(), e);
-          }
-          Supervisor.get(system).fail(reason);
-        });
+    if (isDuplicate.compareAndSet(false, true)) {
+      LOG.warn(
+          "This node fails in {} s, unless its ID becomes free: {}", OVERLAP.toSeconds(), reason);
+      system.scheduler().scheduleOnce(OVERLAP, () -> stayOutUnlessAccepted(reason), blocking());
+    }
+  }
+
+  /** Without the mark, a supervisor would restart this node until the owner of its ID is down. */
+  private void stayOutUnlessAccepted(String reason) {
+    if (clusterId() == null) {
+      try {
+        DurableFiles.replace(directory.path().resolve(DUPLICATE), ByteBuffer.allocate(0));
+      } catch (IOException e) {
+        LOG.error("Cannot note in {} that its broker ID is taken", directory.path(), e);
+      }
+      Supervisor.get(system).fail(reason);
+    }
   }
 
   void requireNoDuplicate() {
@@ -213,10 +224,13 @@ final class NodeDirectory implements MemberDirectory {
   /** Skips the write while another one runs. The message that caused it comes again. */
   private void alone(AtomicBoolean running, Runnable write) {
     if (running.compareAndSet(false, true)) {
-      system
-          .dispatchers()
-          .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"))
-          .execute(write);
+      blocking().execute(write);
     }
+  }
+
+  private ExecutionContextExecutor blocking() {
+    return system
+        .dispatchers()
+        .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"));
   }
 }
