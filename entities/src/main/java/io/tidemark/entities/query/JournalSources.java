@@ -33,9 +33,6 @@ public final class JournalSources {
   /** Most histories are read by then, and need no watch for a purge. */
   private static final Duration WATCH_AFTER = Duration.ofMillis(500);
 
-  private static final LongFunction<CompletionStage<Void>> ANY_DELETION =
-      deletedTo -> CompletableFuture.completedFuture(null);
-
   private final Stores stores;
 
   public JournalSources(Stores stores) {
@@ -94,7 +91,7 @@ public final class JournalSources {
    */
   public Source<StoredEvent, NotUsed> events(
       StreamId id, LogPosition end, long from, long to, boolean live) {
-    return events(id, end, from, to, live, ANY_DELETION);
+    return events(id, end, from, to, live, JournalSources::anyDeletion);
   }
 
   /** The same for a reader that has found no snapshot in this range, and must not miss one. */
@@ -116,6 +113,10 @@ public final class JournalSources {
                         throw overtaken(id, deletedTo);
                       }
                     }));
+  }
+
+  private static CompletionStage<Void> anyDeletion(long deletedTo) {
+    return CompletableFuture.completedFuture(null);
   }
 
   private static JournalException overtaken(StreamId id, long deletedTo) {
@@ -188,7 +189,7 @@ public final class JournalSources {
 
   /** Run it only once. */
   public static Source<StoredEvent, NotUsed> of(Replay replay) {
-    return of(replay, 1, ANY_DELETION);
+    return of(replay, 1, JournalSources::anyDeletion);
   }
 
   /** The same, but it fails if an event from this number on is deleted. */
