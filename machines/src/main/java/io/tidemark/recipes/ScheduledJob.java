@@ -112,8 +112,9 @@ public final class ScheduledJob {
   public CompletionStage<Done> stop() {
     stopped = true;
     locks.jobs.remove(name, this);
-    atShutdown.cancel();
     leaveQueue();
+    // A shutdown that did not wait for the run would take its lock, and it would be repeated.
+    round.thenRun(() -> atShutdown.cancel());
     return locks.pool.deliver(round.handle((result, failure) -> Done.done()));
   }
 

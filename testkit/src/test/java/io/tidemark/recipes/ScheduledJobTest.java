@@ -8,12 +8,17 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.Done;
+import akka.actor.CoordinatedShutdown;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Behaviors;
 import io.tidemark.machine.Machines;
 import io.tidemark.machine.ParkedTimers;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.awaitility.Awaitility;
@@ -67,6 +72,41 @@ class ScheduledJobTest {
     await(job.stop());
 
     assertFalse(firstRun.isDone());
+  }
+
+  @Test
+  void a_shutdown_waits_for_the_run_of_a_job_that_was_stopped_before() throws Exception {
+    ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "worker");
+    CompletableFuture<Done> work = new CompletableFuture<>();
+    CompletableFuture<Done> nextPhase = new CompletableFuture<>();
+    CoordinatedShutdown.get(system)
+        .addTask(
+            CoordinatedShutdown.PhaseServiceStop(),
+            "next",
+            () -> {
+              nextPhase.complete(Done.done());
+              return nextPhase;
+            });
+    // The node runs the type of the jobs.
+    ScheduledJob.start(locks, "idle", time -> Instant.MAX, run -> work).stop();
+    ScheduledJob job =
+        ScheduledJob.start(
+            Locks.of(system, Machines.connect(system, TIDEMARK.addresses())),
+            "last",
+            Schedule.every(Duration.ofMillis(10)),
+            run -> {
+              firstRun.complete(run.due());
+              return work;
+            });
+    await(firstRun);
+
+    job.stop();
+    system.terminate();
+
+    assertThrows(TimeoutException.class, () -> nextPhase.get(500, TimeUnit.MILLISECONDS));
+    work.complete(Done.done());
+    await(nextPhase);
+    await(system.getWhenTerminated());
   }
 
   @Test
