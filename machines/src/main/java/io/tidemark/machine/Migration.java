@@ -110,7 +110,7 @@ public final class Migration {
    *
    * <p>A machine that returns to the new empty state is deleted only when all replicas have a later
    * version than this one. Before that, it loses its events, but keeps its ID and that state for a
-   * roll-back.
+   * roll-back. So raise the version again in the next release; the IDs then leave within a day.
    *
    * @param former the former empty state, in today's classes
    */

@@ -30,10 +30,12 @@ final class MachineWriter<S> {
   /** A snapshot in chunks. One chunk at a time is uncommitted, so that commands get through. */
   private static final class Save {
     private final long begin;
+    private final Runnable completed;
     private Payload left;
     private long lastChunk = Long.MAX_VALUE;
 
-    Save(long begin) {
+    Save(long begin, Runnable completed) {
+      this.completed = completed;
       this.begin = begin;
     }
   }
@@ -71,8 +73,13 @@ final class MachineWriter<S> {
     return append(after, event.bytes(), MachineRecords.eventHeaders(link, event.type(), check));
   }
 
+  /** Call it only in a group that has a record of the machine. */
+  void abandonSnapshot(String id) {
+    saves.remove(id);
+  }
+
   void appendDeletion(MachineState<S> empty) {
-    saves.remove(empty.id());
+    abandonSnapshot(empty.id());
     append(empty, null, List.of());
   }
 
@@ -108,7 +115,7 @@ final class MachineWriter<S> {
   void snapshotIfDue(MachineState<S> tip, long room) {
     if (tip.eventBytes() >= Math.max(logic.settings().snapshotBytes(), tip.snapshotBytes())
         && (tip.number() > 1 || Fingerprint.isPartial(tip.state()))) {
-      snapshot(tip, room);
+      snapshot(tip, room, () -> {});
     }
   }
 
@@ -121,12 +128,15 @@ final class MachineWriter<S> {
         && tip.snapshotBytes() <= chunkBytes() + REPAIR_FACTOR * tip.eventBytes()
         && !log.isBusy()) {
       log.endGroup();
-      snapshot(tip, chunkBytes());
+      snapshot(tip, chunkBytes(), () -> {});
       log.endGroup();
     }
   }
 
-  void snapshot(MachineState<S> tip, long room) {
+  /**
+   * @param completed runs in the group of its last record, which may never be written
+   */
+  void snapshot(MachineState<S> tip, long room, Runnable completed) {
     if (saves.containsKey(tip.id())) {
       return;
     }
@@ -143,9 +153,10 @@ final class MachineWriter<S> {
     if (bytes >= 0 && bytes <= Math.min(room, chunkBytes())) {
       snapshots++;
       appendPart(tip.withSizes(0, bytes), MachineRecords.WHOLE, small.payload(), log.nextOffset());
+      completed.run();
     } else if (saves.size() < MAX_SAVES) {
       // If this attempt fails, the next one waits for more events.
-      Save save = new Save(log.nextOffset());
+      Save save = new Save(log.nextOffset(), completed);
       saves.put(tip.id(), save);
       appendPart(tip.withSizes(0, estimate), MachineRecords.BEGIN, new Payload("", Parts.NONE), 0);
       host.offload(() -> save(tip), saved -> saved(tip.id(), save, saved));
@@ -196,6 +207,7 @@ final class MachineWriter<S> {
       saves.remove(id);
       appendPart(
           tip.withSizes(tip.eventBytes(), left.limit()), MachineRecords.END, chunk, save.begin);
+      save.completed.run();
     }
     log.endGroup();
   }

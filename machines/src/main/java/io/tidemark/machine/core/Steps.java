@@ -1,7 +1,7 @@
 package io.tidemark.machine.core;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.machine.core.Erasure.Replacement;
+import io.tidemark.machine.core.Erasure.Deletion;
 import io.tidemark.standby.StateHost;
 import io.tidemark.standby.StateLog;
 import java.nio.ByteBuffer;
@@ -109,8 +109,8 @@ final class Steps<S> implements WorkRunner.Leader<S> {
     }
     if (outcome.isEmpty()) {
       erasure.appendTombstone(tip.id());
-    } else if (outcome.replacement() == Replacement.SNAPSHOT) {
-      writer.snapshot(after, room);
+    } else if (outcome.deletion() == Deletion.LATER) {
+      writer.abandonSnapshot(tip.id());
     } else if (!outcome.events().isEmpty()) {
       writer.snapshotIfDue(after, room);
     }
@@ -158,13 +158,13 @@ final class Steps<S> implements WorkRunner.Leader<S> {
   private record Outcome<S>(
       List<Payload> events,
       List<MachineState<S>> states,
-      Replacement replacement,
+      Deletion deletion,
       List<ListRecord> entries,
       List<TimerRecord> timers,
       List<MachineLogic.Message> messages,
       ByteBuffer reply) {
     boolean isEmpty() {
-      return replacement == Replacement.TOMBSTONE;
+      return deletion == Deletion.NOW;
     }
   }
 
@@ -196,7 +196,7 @@ final class Steps<S> implements WorkRunner.Leader<S> {
     for (int i = 0; i < decision.calls().size(); i++) {
       changes.add(CallRecords.of(tip.id(), decision.calls().get(i), parts.stopwatch.read()));
     }
-    Replacement replacement = states.isEmpty() ? Replacement.NONE : erasure.plan(after, changes);
+    Deletion deletion = states.isEmpty() ? Deletion.NONE : erasure.plan(after, changes);
     ByteBuffer reply = MachineReply.of(decision.reply().apply(after.state()));
     List<ListRecord> entries = List.of();
     if (!states.isEmpty()) {
@@ -204,7 +204,7 @@ final class Steps<S> implements WorkRunner.Leader<S> {
       store.requireIntact(after);
     }
     return new Outcome<>(
-        decision.events(), states, replacement, entries, changes, decision.messages(), reply);
+        decision.events(), states, deletion, entries, changes, decision.messages(), reply);
   }
 
   /** A character takes at most 3 bytes. */

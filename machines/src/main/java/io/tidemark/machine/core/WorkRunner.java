@@ -85,8 +85,7 @@ final class WorkRunner<S> implements DueTimers.Runner, MessageReceiver.Runner {
       parked.removeFirst(timer.id(), key, log);
     } else if (key.equals(Erasure.TIMER)) {
       parts.guard.requireAllowed(nameOf(timer.id(), key));
-      erasure.finish(leader.newest(timer.id()));
-      leader.appendTimer(timer.cancellation());
+      erasure.finish(leader.newest(timer.id()), timer, leader::appendTimer);
     } else {
       run(timer.id(), key, timer.timer().command(), timer.cancellation(), null);
     }

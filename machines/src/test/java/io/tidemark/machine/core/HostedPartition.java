@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.HashMap;
@@ -36,6 +37,7 @@ import java.util.Queue;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
@@ -86,6 +88,8 @@ final class HostedPartition<S> {
       case "memory" -> memory.open((MemoryUse) it[0], "test");
       case "newTurn" -> new Turn(new CoordinatorCalls(1, List.of(), 0), (Runnable) it[0]);
       case "askLog" -> reads.add(() -> ((Consumer<Object>) it[1]).accept(read(it[0])));
+      case "offload" ->
+          reads.add(() -> ((Consumer<Object>) it[1]).accept(((Supplier<?>) it[0]).get()));
       case "append" -> {
         log.put(
             end, new Record(end, 0, (ByteBuffer) it[0], (ByteBuffer) it[1], (List<Header>) it[2]));
@@ -145,6 +149,11 @@ final class HostedPartition<S> {
   void tick() {
     now += 1_000_000_000;
     host.timePassed();
+  }
+
+  void settleAfter(Duration time) {
+    now += time.toNanos();
+    settle();
   }
 
   void settle() {

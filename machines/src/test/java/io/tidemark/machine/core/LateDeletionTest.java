@@ -1,16 +1,24 @@
 package io.tidemark.machine.core;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Migration;
+import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class LateDeletionTest {
   record Add(long n) implements Command<Long, Long> {}
 
+  record Put(String text) implements Command<String, Integer> {}
+
+  private static final String LARGE = "x".repeat(MachineSettings.DEFAULT.chunkBytes());
+
+  private final HostedPartition<String> texts = new HostedPartition<>();
   private final HostedPartition<Long> partition = new HostedPartition<>();
 
   private static MachineType<Add, Long> counter(long empty, long bonus) {
@@ -75,10 +83,75 @@ class LateDeletionTest {
   @Test
   void a_release_that_has_changed_the_empty_state_erases_the_events_of_an_empty_machine() {
     deploy(counter(7, 0).withMigration(Migration.toVersion(2).changeEmptyState(0L)), 1, -1);
-    assertOnlyStateIsLeft(7, 1);
+    assertEquals(0, storedEvents());
 
     deploy(counter(0, 0));
+    partition.settleAfter(Duration.ofDays(1));
 
     assertOnlyStateIsLeft(7, 1);
+  }
+
+  @Test
+  void the_release_after_a_new_empty_state_removes_the_ids_that_were_kept() {
+    var changed = counter(7, 0).withMigration(Migration.toVersion(2).changeEmptyState(0L));
+    deploy(changed, 1, -1);
+    partition.settleAfter(Duration.ofDays(1));
+    assertEquals(0, partition.host.status().parked());
+
+    partition.versionOfAll = 3;
+    deploy(changed.withVersion(3));
+    partition.settleAfter(Duration.ofDays(1));
+
+    assertOnlyStateIsLeft(7, 0);
+  }
+
+  private static MachineType<Put, String> text(String empty) {
+    return MachineType.<Put, String>of("text", empty)
+        .onCommand(Put.class, (text, put, effect) -> effect.persist(put).thenReply(String::length))
+        .onEvent(Put.class, (text, put) -> put.text());
+  }
+
+  /** More machines than can be saved at a time. */
+  private void putAll(String... values) {
+    for (String value : values) {
+      List.of("a", "b", "c").forEach(id -> texts.run(id, new Put(value)));
+    }
+    texts.commit();
+  }
+
+  private boolean hasSecret() {
+    return texts.compact().stream()
+        .anyMatch(it -> MachineRecords.text(it.value()).contains("secret"));
+  }
+
+  @Test
+  void large_machines_are_erased_also_while_their_snapshots_are_written() {
+    texts.lead(text("new").withMigration(Migration.toVersion(2).changeEmptyState("")));
+    putAll("first", "secret" + LARGE, "new");
+    texts.settle();
+
+    assertFalse(hasSecret());
+  }
+
+  @Test
+  void a_deletion_is_remembered_until_the_snapshot_that_replaces_it_is_complete() {
+    texts.lead(text("").withVersion(2));
+    putAll("secret");
+    texts.lead(text(""));
+    putAll("", LARGE);
+    texts.lead(text("").withVersion(2));
+    texts.tick();
+    for (int timers = texts.reads.size(); timers > 0; timers--) {
+      texts.reads.remove().run();
+    }
+    texts.commit();
+
+    texts.lead(text("").withVersion(2));
+    texts.settleAfter(Duration.ofMinutes(1));
+    texts.settleAfter(Duration.ofMinutes(1));
+
+    assertFalse(hasSecret());
+    assertEquals(0, texts.host.parts.timers.size());
+    assertEquals(LARGE, texts.host.parts.store.find("c").state());
   }
 }
