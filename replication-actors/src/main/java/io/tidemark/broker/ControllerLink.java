@@ -100,7 +100,8 @@ final class ControllerLink {
             || error == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     if (!isFinal) {
       call.state().retryAt(now + RETRY_NANOS);
-      call.value().last = response;
+      // That node may have done an earlier attempt, before it was deposed.
+      call.value().last = error == ErrorCode.NOT_CONTROLLER ? UNANSWERED : response;
       return;
     }
     answer(pending.remove(requestId).value(), response, out);

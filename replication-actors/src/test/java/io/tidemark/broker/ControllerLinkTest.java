@@ -47,6 +47,19 @@ class ControllerLinkTest {
         out);
   }
 
+  @Test
+  void the_outcome_is_unknown_if_only_a_deposed_controller_answers() {
+    link.ask(7, new AlterPartitionReassignment("orders", 0, List.of(1)), 0, out);
+    link.timePassed(3 * SECOND, out);
+    link.answered(1, new Failed(ErrorCode.NOT_CONTROLLER, "it did nothing"), 3 * SECOND, out);
+    out.clear();
+
+    link.timePassed(31 * SECOND, out);
+
+    assertEquals(
+        ErrorCode.REQUEST_TIMED_OUT, ((BrokerEffect.Answer) out.get(0)).response().error());
+  }
+
   private static AlterPartition proposal(int partition) {
     return new AlterPartition(
         new PartitionId(new UUID(1, 1), partition), 3, 5, 1, 1, List.of(), false);
