@@ -21,7 +21,7 @@ record Erasure<S>(MachineParts<S> parts, MachineWriter<S> writer, StateLog log) 
   /** A snapshot has replaced the events, and the tombstone waits for the next version. */
   private static final String ID = "deletion of its ID";
 
-  private static final long RETRY_EVENTS_MS = 60_000;
+  private static final long RETRY_EVENTS_MS = 5_000;
   private static final long RETRY_ID_MS = 86_400_000;
 
   /** Whether a step deletes its machine. */
