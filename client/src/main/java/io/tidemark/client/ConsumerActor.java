@@ -42,6 +42,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -52,7 +53,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   record Commit(List<CommittedOffset> offsets, CompletableFuture<Done> result) implements Command {}
 
-  private record Rewind(PartitionFeed feed, CommittedOffset offset, CompletableFuture<Done> result)
+  private record Rewind(
+      BooleanSupplier isStopped, CommittedOffset offset, CompletableFuture<Done> result)
       implements Command {}
 
   enum Commits {
@@ -118,8 +120,9 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     }
 
     @Override
-    public void rewind(PartitionFeed feed, CommittedOffset offset, CompletableFuture<Done> result) {
-      actor.tell(new Rewind(feed, offset, result));
+    public void rewind(
+        BooleanSupplier isStopped, CommittedOffset offset, CompletableFuture<Done> result) {
+      actor.tell(new Rewind(isStopped, offset, result));
     }
 
     @Override
@@ -257,7 +260,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   }
 
   private Behavior<Command> onRewind(Rewind rewind) {
-    if (rewind.feed().isStopped()) {
+    if (rewind.isStopped().getAsBoolean()) {
       rewind.result().complete(Done.getInstance());
       return this;
     }

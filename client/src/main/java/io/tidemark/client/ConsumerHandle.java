@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +29,7 @@ record ConsumerHandle(
 
     void commit(List<CommittedOffset> offsets, CompletableFuture<Done> result);
 
-    void rewind(PartitionFeed feed, CommittedOffset offset, CompletableFuture<Done> result);
+    void rewind(BooleanSupplier isStopped, CommittedOffset offset, CompletableFuture<Done> result);
 
     /**
      * @param failure null when the transaction has committed the offsets
@@ -51,9 +52,9 @@ record ConsumerHandle(
     return ask(result -> consumer.commit(offsets, result));
   }
 
-  /** Commits an offset before the group's, unless the feed has stopped. */
-  CompletionStage<Done> rewind(PartitionFeed feed, CommittedOffset offset) {
-    return ask(result -> consumer.rewind(feed, offset, result));
+  /** Commits an offset before the group's, unless its feed has stopped. */
+  CompletionStage<Done> rewind(BooleanSupplier isStopped, CommittedOffset offset) {
+    return ask(result -> consumer.rewind(isStopped, offset, result));
   }
 
   private CompletionStage<Done> ask(java.util.function.Consumer<CompletableFuture<Done>> send) {

@@ -376,7 +376,7 @@ final class PartitionFeed {
     }
     start = new Start.At(to.offset(), to.lastEpoch());
     return consumer
-        .rewind(this, new CommittedOffset(id, to.offset(), to.lastEpoch()))
+        .rewind(this::isStopped, new CommittedOffset(id, to.offset(), to.lastEpoch()))
         .thenApply(done -> to);
   }
 
