@@ -90,10 +90,20 @@ public record StoreWriter(
     return new StoreWriter(marks, List.of(), addresses, Standing.FENCED, "");
   }
 
-  /** A fenced cluster stays so, because the folder has other records under its epochs. */
-  public StoreWriter recovered() {
-    return standing == Standing.FENCED || equals(NONE)
+  /**
+   * A fenced cluster stays so, because the folder has other records under its epochs.
+   *
+   * @param registered the addresses before the recovery, for a survivor that has missed even the
+   *     first admission
+   */
+  public StoreWriter recovered(List<Integer> registered) {
+    return standing == Standing.FENCED
         ? this
-        : new StoreWriter(marks, List.of(), addresses, Standing.RECOVERED, rival);
+        : new StoreWriter(
+            marks,
+            List.of(),
+            addresses.isEmpty() ? registered : addresses,
+            Standing.RECOVERED,
+            rival);
   }
 }

@@ -155,7 +155,8 @@ final class FolderOwner {
     return home.isEmpty()
         || port.image().brokers().values().stream()
             .filter(it -> !it.fenced())
-            .anyMatch(it -> home.contains(placeOf(it)) || it.address().equals(settings.movedTo()));
+            .anyMatch(
+                it -> home.contains(it.addressHash()) || it.address().equals(settings.movedTo()));
   }
 
   private boolean mayBeLost(Mark top) {
@@ -249,11 +250,7 @@ final class FolderOwner {
   }
 
   private List<Integer> addresses() {
-    return port.image().brokers().values().stream().map(FolderOwner::placeOf).sorted().toList();
-  }
-
-  private static int placeOf(Broker broker) {
-    return (broker.id() + "@" + broker.address()).hashCode();
+    return Broker.addressHashes(port.image().brokers().values());
   }
 
   private void commit(UnaryOperator<StoreWriter> change, Runnable next) {

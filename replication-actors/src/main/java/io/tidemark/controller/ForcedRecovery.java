@@ -76,7 +76,8 @@ public final class ForcedRecovery {
   static MetadataImage recover(MetadataImage image, List<Voter> voters, int survivor) {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(image);
     changes.add(new MetadataRecord.QuorumRecovered(survivor));
-    BackupChanges.writer(StoreWriter::recovered).decide(changes);
+    BackupChanges.writer(it -> it.recovered(Broker.addressHashes(image.brokers().values())))
+        .decide(changes);
     changes.add(new MetadataRecord.ProducerIdsGiven(image.nextProducerId() + OFFSET_LEAP));
     for (Broker broker : image.brokers().values()) {
       changes.add(new MetadataRecord.BrokerFenced(broker.id(), broker.epoch(), true));

@@ -42,7 +42,9 @@ public record Backups(
 
   /** Stays true under a controller without {@code tidemark.backup.url}. */
   public boolean hasHadStore() {
-    return status.enabled() || !writer.equals(StoreWriter.NONE);
+    return status.enabled()
+        || writer.mark().number() > 0
+        || writer.standing() == StoreWriter.Standing.FENCED;
   }
 
   /** Returns whether timers, jobs and outboxes wait. */

@@ -1,5 +1,7 @@
 package io.tidemark.metadata;
 
+import java.util.Collection;
+import java.util.List;
 import java.util.UUID;
 
 /**
@@ -41,6 +43,15 @@ public record Broker(
   /** The host of its address, and of its other ports. */
   public String host() {
     return address.substring(0, address.lastIndexOf(':'));
+  }
+
+  /** A hash of its ID and its address. A copy of its directory runs under another one. */
+  public int addressHash() {
+    return (id + "@" + address).hashCode();
+  }
+
+  public static List<Integer> addressHashes(Collection<Broker> brokers) {
+    return brokers.stream().map(Broker::addressHash).sorted().toList();
   }
 
   /** Returns whether it may join an ISR and become leader. */

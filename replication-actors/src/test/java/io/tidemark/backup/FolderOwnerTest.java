@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.archive.MemoryStore;
 import io.tidemark.archive.ObjectStoreException;
 import io.tidemark.common.Backup;
+import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.BackupTask;
 import io.tidemark.protocol.MetadataRecord;
 import java.util.List;
@@ -34,8 +35,10 @@ class FolderOwnerTest {
   }
 
   private static ScriptedCluster recovered(ScriptedCluster cluster) {
+    List<Integer> registered = Broker.addressHashes(cluster.image.brokers().values());
     cluster.apply(
-        new MetadataRecord.StoreWriterChanged(cluster.image.backups().writer().recovered()));
+        new MetadataRecord.StoreWriterChanged(
+            cluster.image.backups().writer().recovered(registered)));
     return cluster;
   }
 
@@ -102,6 +105,25 @@ class FolderOwnerTest {
     List<Backup> after = survivor.backups();
     assertFalse(before.contains(after.get(after.size() - 1)));
     assertEquals("", survivor.problem());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"production:1", "staging:1"})
+  void a_survivor_that_has_missed_the_first_mark_continues_only_at_home(String address) {
+    ScriptedCluster original = new ScriptedCluster(store);
+    ScriptedCluster survivor = original.copy();
+    survivor.restartAt("production:1");
+    recovered(survivor).restartAt(address);
+    run(3_000, original);
+
+    run(25_000, survivor);
+
+    assertEquals(address.equals("production:1"), writes(survivor));
+  }
+
+  @Test
+  void a_recovery_does_not_count_as_a_use_of_a_store() {
+    assertFalse(recovered(new ScriptedCluster(store)).image.backups().hasHadStore());
   }
 
   @Test
