@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ReferenceJournalsTest {
   private static final long SEED = Long.getLong("tidemark.reference.seed", new Random().nextLong());
   private static final int CHANGES = Integer.getInteger("tidemark.reference.changes", 150);
-  private static final int JOURNALS = 28;
+  private static final int JOURNALS = 30;
   private static final AtomicInteger USED = new AtomicInteger();
 
   private static Postgres postgres;
@@ -440,5 +440,16 @@ class ReferenceJournalsTest {
     assertSays(failureOf(forgotten.writeAsync("lost")), "moved to another");
     old.notebook("a").write(3);
     assertEquals(List.of(1, 2, 3), old.notebook("a").recovered());
+
+    AnyJournal next = newJournal(true);
+    result(old.migrationTo(next, Options.of(Set.of())).finish());
+    try {
+      Throwable stale = failureOf(own.migrationTo(old, Options.of(Set.of())).finish());
+      failureOf(old.notebook("a").writeAsync("lost"));
+      assertSays(stale, "closed both");
+    } finally {
+      // Other tests need the database open.
+      result(next.migrationTo(old).catchUp());
+    }
   }
 }

@@ -223,7 +223,14 @@ public final class Migration {
     // Without a list, the target's own entities will fail the check, so a copy would only harm it.
     boolean isInUse = target.isInUse(List.copyOf(plan.ids().isEmpty() ? known : versions.keySet()));
     boolean mayRemove = hadOnlyCopies && !target.hasFinished();
-    if (target instanceof SqlJournal) {
+    if (target instanceof SqlJournal tables) {
+      if (source instanceof TidemarkJournal own
+          && own.wasClosed()
+          && tables.tablesToClose().anyMatch(Table::isClosed)) {
+        throw Refusals.ofSettings(
+            "Migrations have closed both %s and %s. Let the last one finish, and then migrate from the journal that has the entities now",
+            source.name(), target.name());
+      }
       // A database that an earlier migration has closed would refuse the copy, too.
       target.setClosed(false);
     } else if (hadOnlyCopies && !isInUse && plan.ids().isEmpty()) {

@@ -79,11 +79,14 @@ record Table(
         name);
   }
 
+  boolean isClosed() {
+    return database.isInCatalog(
+        "pg_constraint where conrelid = to_regclass(?) and conname = ?", name, CLOSED);
+  }
+
   /** A closed table refuses inserts and updates. The change waits for open transactions. */
   void setClosed(boolean isClosed) {
-    if (isClosed
-        != database.isInCatalog(
-            "pg_constraint where conrelid = to_regclass(?) and conname = ?", name, CLOSED)) {
+    if (isClosed != isClosed()) {
       database.update(
           Database.Update.of("set local lock_timeout = '60s'"),
           update(

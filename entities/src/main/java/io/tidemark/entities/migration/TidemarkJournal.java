@@ -185,6 +185,11 @@ final class TidemarkJournal implements StoredJournal {
     return !finished.isEmpty();
   }
 
+  /** Returns whether it was closed at the last {@link #versions}. */
+  boolean wasClosed() {
+    return closedAt.values().stream().anyMatch(it -> it >= 0);
+  }
+
   /** Returns whether a later migration had closed it at the last {@link #versions}. */
   boolean wasLeftAfterFinish() {
     return closedAt.entrySet().stream()
