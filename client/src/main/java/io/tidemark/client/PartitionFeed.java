@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * The records of one partition while a consumer reads it. They arrive fetch by fetch, and {@link
  * DeserializeStage} emits them one by one.
  *
- * <p>One stream uses it. Its consumer stops it, and reads {@link #end} and {@link #id}. Invariant:
- * after {@link #stop}, no record is emitted, and {@link #end} is the position after the last one.
+ * <p>Its consumer stops it, and reads {@link #end} and {@link #id}. Invariant: after {@link #stop},
+ * no record is emitted, and {@link #end} is the position after the last one.
  */
 final class PartitionFeed {
   private static final Place NOTHING = new Place(-1, -1);
@@ -178,9 +178,9 @@ final class PartitionFeed {
    *     the partition
    */
   boolean mayEmit(ConsumerRecord<?, ?> record) {
-    Place before = emitted.get();
-    return before != STOPPED
-        && emitted.compareAndSet(before, new Place(record.nextOffset(), record.leaderEpoch()));
+    Place next = new Place(record.nextOffset(), record.leaderEpoch());
+    // Only a stop may refuse the record. A cancelled run that still emits may not.
+    return emitted.accumulateAndGet(next, (old, now) -> old == STOPPED ? old : now) != STOPPED;
   }
 
   CommittableOffset committable(ConsumerRecord<?, ?> record, OffsetOrder order) {

@@ -41,15 +41,44 @@ class DeserializeStageTest {
             true));
   }
 
+  private static ConsumerSettings<ByteBuffer, ByteBuffer> settings(ActorTestKit kit) {
+    return ConsumerSettings.create(
+        new FakeBroker(kit.system(), 1).client(kit.system()),
+        Deserializer.byteBuffer(),
+        Deserializer.byteBuffer());
+  }
+
+  @Test
+  void two_runs_of_a_feed_that_emit_at_the_same_time_skip_no_record() throws Exception {
+    ActorTestKit kit = ActorTestKit.create("client", FakeBroker.config(""));
+    try {
+      var settings = settings(kit);
+      FetchMemory memory = new FetchMemory(1 << 20);
+      PartitionFeed feed = feed(settings, memory);
+      var run = new PartitionFeed.Run(memory.open());
+      var counted =
+          Source.range(1, 500)
+              .map(
+                  it ->
+                      FetchedRecordsTest.fetched(1_000, FetchedRecordsTest.batch(0, 1_000, EPOCH)))
+              .map(it -> new PartitionFeed.Fetched(feed, it, 0, run))
+              .via(new DeserializeStage<>(settings, (from, record) -> 1))
+              .reduce(Integer::sum);
+
+      CompletionStage<Integer> earlier = counted.runWith(Sink.head(), kit.system());
+      CompletionStage<Integer> later = counted.runWith(Sink.head(), kit.system());
+
+      assertEquals(1_000_000, get(earlier) + get(later));
+    } finally {
+      kit.shutdownTestKit();
+    }
+  }
+
   @Test
   void after_a_stop_no_record_is_emitted_and_the_end_is_behind_the_last_one() throws Exception {
     ActorTestKit kit = ActorTestKit.create("client", FakeBroker.config(""));
     try {
-      ConsumerSettings<ByteBuffer, ByteBuffer> settings =
-          ConsumerSettings.create(
-              new FakeBroker(kit.system(), 1).client(kit.system()),
-              Deserializer.byteBuffer(),
-              Deserializer.byteBuffer());
+      var settings = settings(kit);
       FetchMemory memory = new FetchMemory(1 << 20);
       PartitionFeed feed = feed(settings, memory);
       FetchedRecords fetched =
