@@ -35,6 +35,8 @@ public final class SharedStore implements ObjectStore {
   /** Nodes that start together need a moment to write their objects. */
   private volatile boolean waits = true;
 
+  private volatile boolean isClosed;
+
   /**
    * @param clusterId returns null until this node has metadata
    * @param hasOtherNodes whether the metadata has another node with storage
@@ -62,7 +64,7 @@ public final class SharedStore implements ObjectStore {
     if (isShared || cluster == null || !hasOtherNodes.getAsBoolean()) {
       return isShared;
     }
-    requireMount();
+    requireUsable();
     String own = cluster + "/nodes/" + self;
     List<String> nodes = store.list(cluster + "/nodes/", "", Integer.MAX_VALUE);
     if (!nodes.contains(own)) {
@@ -73,7 +75,11 @@ public final class SharedStore implements ObjectStore {
     return hasOther;
   }
 
-  private void requireMount() {
+  private void requireUsable() {
+    // Nothing interrupts the calling threads, so they outlive their node.
+    if (isClosed) {
+      throw new ObjectStoreException("node %d has stopped".formatted(self), null);
+    }
     String folder = clusterId.get() + "/";
     if (store instanceof DirectoryStore directory
         && hasBackups.getAsBoolean()
@@ -90,7 +96,7 @@ public final class SharedStore implements ObjectStore {
       return;
     }
     if (!hasOtherNodes.getAsBoolean()) {
-      requireMount();
+      requireUsable();
       return;
     }
     // Read first: another thread may end the wait with a newer listing than this one has.
@@ -152,6 +158,7 @@ public final class SharedStore implements ObjectStore {
 
   @Override
   public void close() {
+    isClosed = true;
     store.close();
   }
 }

@@ -55,6 +55,17 @@ class SharedStoreTest {
   }
 
   @Test
+  void a_closed_store_waits_for_no_other_node_and_writes_nothing() {
+    SharedStore store = storeOf(1, true);
+
+    store.close();
+
+    assertThrows(ObjectStoreException.class, store::announce);
+    assertThrows(ObjectStoreException.class, () -> store.put(FOLDER + "late", List.of()));
+    assertFalse(Files.exists(disk.resolve("mount").resolve(CLUSTER.toString())));
+  }
+
+  @Test
   @Tag("long")
   void a_store_whose_first_answer_is_slow_is_not_taken_for_the_wrong_one() {
     AtomicInteger looks = new AtomicInteger();
