@@ -426,7 +426,6 @@ final class ArchiveWatch implements Workload {
     long end = sim.now + sim.timeout();
     for (PartitionId id : sim.invariants.image().partitions().keySet()) {
       while (leaderOf(id) != null && !isUploaded(leaderOf(id))) {
-        sim.backups.confirmMoveIfAsked();
         if (sim.now > end) {
           throw new Violation(
               "26",

@@ -38,6 +38,9 @@ final class BackupShell implements BackupPort {
   }
 
   private void tick() {
+    if (sim.faults.isHealed()) {
+      sim.backups.confirmMoveIfAsked();
+    }
     if (!sim.backups.settings().equals(settings)) {
       settings = sim.backups.settings();
       core = new BackupCore(settings, this);

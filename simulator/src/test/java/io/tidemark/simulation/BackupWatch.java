@@ -273,6 +273,27 @@ final class BackupWatch implements Workload {
     }
   }
 
+  /**
+   * A restore cannot know whether a partition that has lost its only disk was empty. The operator
+   * gives that disk up.
+   */
+  private void electLeadersIfAsked(ControllerResponse last) {
+    MetadataImage image = sim.invariants.image();
+    String step = last instanceof ControllerResponse.BackupTaskState it ? it.progress().step() : "";
+    image
+        .partitions()
+        .forEach(
+            (id, state) -> {
+              if (state.isr().isEmpty()
+                  && state.elr().isEmpty()
+                  && step.contains("is empty; " + image.nameOf(id))) {
+                String topic = image.topicsById().get(id.topicId()).name();
+                sim.clients.askController(
+                    new ControllerRequest.ElectLeader(topic, id.partition(), true), answer -> {});
+              }
+            });
+  }
+
   /** Runs the cluster, with its faults, until the task is done. */
   ControllerResponse.BackupTaskState await(BackupTask task) {
     ControllerResponse[] last = {null};
@@ -288,6 +309,9 @@ final class BackupWatch implements Workload {
         id = last[0] instanceof ControllerResponse.Failed ? sim.random.uuid() : id;
         sim.clients.askController(
             new ControllerRequest.RunBackupTask(id, task, null), answer -> last[0] = answer);
+        if (task.kind() == BackupTask.Kind.RESTORE && sim.faults.isHealed()) {
+          electLeadersIfAsked(last[0]);
+        }
       }
       if (!sim.faults.isHealed() && sim.trace.steps() >= sim.mix.steps()) {
         sim.faults.heal();
