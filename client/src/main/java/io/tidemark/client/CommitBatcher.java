@@ -123,6 +123,7 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
     }
 
     private void add(CommittableOffset offset) {
+      offset.warnIfLate();
       stage.received(offset);
       batch.add(offset);
       int size = batch.size();

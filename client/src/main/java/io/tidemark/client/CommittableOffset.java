@@ -4,9 +4,13 @@ import akka.Done;
 import io.tidemark.protocol.CommittedOffset;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The position after a record. After committing it, the group continues there. */
 public final class CommittableOffset implements Committable {
+  private static final Logger LOG = LoggerFactory.getLogger(LoggerNames.CONSUMER);
+
   private final TopicPartition partition;
   private final long offset;
   private final CommittedOffset next;
@@ -49,6 +53,15 @@ public final class CommittableOffset implements Committable {
     return order.hasGapBefore(number);
   }
 
+  /** A failure here would cause the loss that it warns of, because the early commit stands. */
+  void warnIfLate() {
+    if (order.isFirstLate(number)) {
+      LOG.warn(
+          "{} is committed after itself or a later offset. Unless this is a retry, a failure can skip unfinished work. Pass each offset to a Committer once, in order, when all of its work is done",
+          this);
+    }
+  }
+
   void pass() {
     order.pass(number);
   }
@@ -60,6 +73,7 @@ public final class CommittableOffset implements Committable {
 
   @Override
   public CompletionStage<Done> commit() {
+    warnIfLate();
     pass();
     return consumer.commit(List.of(next));
   }

@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -8,6 +9,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class OffsetOrder {
   private final AtomicLong passed = new AtomicLong();
+  private final AtomicBoolean hasBeenLate = new AtomicBoolean();
   private long emitted;
 
   /** For the feed's stream. */
@@ -17,6 +19,11 @@ final class OffsetOrder {
 
   boolean hasGapBefore(long number) {
     return number > passed.get() + 1;
+  }
+
+  /** Returns whether this record is passed already, but true only once for each run. */
+  boolean isFirstLate(long number) {
+    return number <= passed.get() && !hasBeenLate.getAndSet(true);
   }
 
   /** The application is done with all records up to this one. */

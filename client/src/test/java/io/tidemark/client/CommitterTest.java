@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.Done;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.LoggingTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.stream.KillSwitches;
 import akka.stream.javadsl.Keep;
@@ -180,6 +181,25 @@ class CommitterTest {
     stages.get(1).ended();
 
     assertTrue(committers.haveEnded());
+  }
+
+  @Test
+  void a_commit_that_was_overtaken_is_logged() {
+    CommittableOffset slow = read(0, 0);
+    read(0, 1).commit();
+
+    LoggingTestKit.warn(slow + " is committed after").expect(kit.system(), slow::commit);
+  }
+
+  @Test
+  void an_offset_that_comes_with_each_part_of_its_work_is_logged_once() {
+    var parts =
+        Source.range(0, 2)
+            .map(offset -> read(0, offset))
+            .mapConcat(it -> List.of(it, it))
+            .to(Committer.sink(CommitterSettings.create(client)));
+
+    LoggingTestKit.warn("is committed after").expect(kit.system(), () -> parts.run(kit.system()));
   }
 
   @Test
