@@ -34,7 +34,9 @@ final class BudgetCommand implements Callable<Integer> {
   private static final String IDLE = "idle";
   private static final int IDLE_PARTITIONS = 30;
   private static final int BACKGROUND_SECONDS = 2;
-  private static final int SETTLE_SECONDS = 5;
+
+  /** The cleaner rests 10 s between passes. Those over the last commands are no idle cost. */
+  private static final int SETTLE_SECONDS = 20;
 
   @Mixin private ClusterOptions cluster;
 
