@@ -79,7 +79,7 @@ final class BadRecords {
     return new ProducerRecord<>(
         settings.deadLetterTopic(),
         ProducerRecord.ANY_PARTITION,
-        System.currentTimeMillis(),
+        ProducerRecord.SEND_TIME,
         record.key(),
         record.value(),
         headers);

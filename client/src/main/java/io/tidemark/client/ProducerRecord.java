@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param partition −1 to let the producer choose: by the key's hash, or any partition for a record
  *     without a key
- * @param timestamp milliseconds since the epoch; constructors without this parameter use the
- *     current time
+ * @param timestamp milliseconds since the epoch; constructors without this parameter use {@link
+ *     #SEND_TIME}
  * @param key null for none
  * @param value null for none
  */
@@ -28,8 +28,11 @@ public record ProducerRecord<K, V>(
   /** As {@link #partition}: the producer chooses the partition. */
   public static final int ANY_PARTITION = -1;
 
+  /** As {@link #timestamp}: the time of the send. On a node, that is the cluster's time. */
+  public static final long SEND_TIME = -1;
+
   /**
-   * @throws IllegalArgumentException for a partition below −1 or a timestamp below 0
+   * @throws IllegalArgumentException for a partition or a timestamp below −1
    */
   public ProducerRecord {
     Objects.requireNonNull(topic, "topic");
@@ -37,8 +40,8 @@ public record ProducerRecord<K, V>(
     if (partition < ANY_PARTITION) {
       throw new IllegalArgumentException("partition = " + partition + "; allowed: from 0, or -1");
     }
-    if (timestamp < 0) {
-      throw new IllegalArgumentException("timestamp = " + timestamp + "; allowed: from 0");
+    if (timestamp < SEND_TIME) {
+      throw new IllegalArgumentException("timestamp = " + timestamp + "; allowed: from 0, or -1");
     }
   }
 
@@ -51,7 +54,7 @@ public record ProducerRecord<K, V>(
   }
 
   public ProducerRecord(String topic, int partition, @Nullable K key, @Nullable V value) {
-    this(topic, partition, System.currentTimeMillis(), key, value, List.of());
+    this(topic, partition, SEND_TIME, key, value, List.of());
   }
 
   /** Returns a copy with an additional header at the end. */

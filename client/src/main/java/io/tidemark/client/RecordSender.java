@@ -13,6 +13,7 @@ import io.tidemark.dispatch.ElasticPool;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.record.RecordReader;
 import io.tidemark.serialization.RecordPart;
+import io.tidemark.wire.SendTime;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -54,6 +55,7 @@ final class RecordSender<K, V> {
   private final ProducerSettings<K, V> settings;
   private final TidemarkClient client;
   private final BufferMemory memory;
+  private final SendTime time;
 
   /** Completes all stages of the producer, so that a flush follows its records. */
   final ElasticPool.Lane stages;
@@ -63,6 +65,7 @@ final class RecordSender<K, V> {
   RecordSender(ProducerSettings<K, V> settings) {
     this.settings = settings;
     this.client = settings.client();
+    this.time = SendTime.get(client.system());
     this.stages = client.pool().newLane();
     this.memory = new BufferMemory(settings.bufferMemory());
   }
@@ -145,7 +148,7 @@ final class RecordSender<K, V> {
     }
     return new OutgoingRecord(
         partition,
-        record.timestamp(),
+        record.timestamp() == ProducerRecord.SEND_TIME ? time.nowMs() : record.timestamp(),
         RecordParts.serialize(RecordPart.KEY, settings.keys(), topic, partition, record.key()),
         RecordParts.serialize(
             RecordPart.VALUE, settings.values(), topic, partition, record.value()),

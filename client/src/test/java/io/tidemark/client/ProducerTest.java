@@ -19,6 +19,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.record.Record;
 import io.tidemark.serialization.SerializationException;
 import io.tidemark.serialization.Serializer;
+import io.tidemark.wire.SendTime;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -116,6 +117,15 @@ class ProducerTest {
     assertEquals(StandardCharsets.UTF_8.encode("customer"), written.key());
     assertEquals("trace", written.headers().get(0).key());
     assertEquals(StandardCharsets.UTF_8.encode("abc"), written.headers().get(0).value());
+  }
+
+  @Test
+  void a_record_without_a_timestamp_gets_the_time_of_its_node() throws Exception {
+    SendTime.get(kit.system()).follow(() -> 42);
+
+    get(Producer.create(settings).send(new ProducerRecord<>("orders", "tea")));
+
+    assertEquals(42, broker.written().get(0).timestamp());
   }
 
   @Test

@@ -34,6 +34,7 @@ import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.internal.StartedType;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.supervision.Supervisor;
+import io.tidemark.wire.SendTime;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -154,7 +155,8 @@ public final class Outbox {
   private static <K, V> List<ProducerRecord<ByteBuffer, ByteBuffer>> checked(
       List<ProducerRecord<K, V>> messages, ProducerSettings<K, V> producer, ActorSystem<?> system) {
     var all = messages.stream().map(producer::serialize).toList();
-    all.forEach(it -> MessageCheck.require(it, Node.of(system).broker().image()));
+    long nowMs = SendTime.get(system).nowMs();
+    all.forEach(it -> MessageCheck.require(it, Node.of(system).broker().image(), nowMs));
     return all;
   }
 

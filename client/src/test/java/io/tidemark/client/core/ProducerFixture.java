@@ -110,7 +110,7 @@ public final class ProducerFixture {
       ProducerRecord<ByteBuffer, ByteBuffer> record, long number) {
     return new OutgoingRecord(
         record.partition(),
-        record.timestamp(),
+        Math.max(0, record.timestamp()),
         record.key(),
         record.value(),
         record.headers(),

@@ -17,8 +17,9 @@ public final class MessageCheck {
   /**
    * @throws IllegalArgumentException with the reason
    */
-  public static void require(ProducerRecord<ByteBuffer, ByteBuffer> message, MetadataImage image) {
-    String problem = problemOf(message, image);
+  public static void require(
+      ProducerRecord<ByteBuffer, ByteBuffer> message, MetadataImage image, long nowMs) {
+    String problem = problemOf(message, image, nowMs);
     if (problem != null) {
       throw new IllegalArgumentException(
           "topic '%s' cannot take the message: %s".formatted(message.topic(), problem));
@@ -26,7 +27,7 @@ public final class MessageCheck {
   }
 
   private static String problemOf(
-      ProducerRecord<ByteBuffer, ByteBuffer> message, MetadataImage image) {
+      ProducerRecord<ByteBuffer, ByteBuffer> message, MetadataImage image, long nowMs) {
     var topic = image.topicsByName().get(message.topic());
     if (topic == null) {
       return "it does not exist";
@@ -41,8 +42,9 @@ public final class MessageCheck {
     }
     int bytes = RecordBatchBuilder.bytesOfOne(message.key(), message.value(), message.headers());
     int limit = Math.min(topic.config().maxMessageBytes(), image.maxBatchBytes());
+    long timestamp = message.timestamp() == ProducerRecord.SEND_TIME ? nowMs : message.timestamp();
     return bytes > limit
         ? "it needs %d bytes, but the limit is %d".formatted(bytes, limit)
-        : topic.config().timestamps().problemOf(message.timestamp(), System.currentTimeMillis());
+        : topic.config().timestamps().problemOf(timestamp, nowMs);
   }
 }

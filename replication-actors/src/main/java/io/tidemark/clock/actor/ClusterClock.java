@@ -8,6 +8,7 @@ import io.tidemark.clock.ClockDoubt;
 import io.tidemark.clock.ClockOffsets;
 import io.tidemark.clock.ClockSkew;
 import io.tidemark.supervision.BackgroundFailures;
+import io.tidemark.wire.SendTime;
 import java.util.concurrent.TimeUnit;
 
 /** The agreed time of a node. Its broker sets it, and any thread may read it. */
@@ -16,7 +17,9 @@ public final class ClusterClock implements Extension {
       new ExtensionId<>() {
         @Override
         public ClusterClock createExtension(ActorSystem<?> system) {
-          return new ClusterClock(BackgroundFailures.get(system));
+          ClusterClock clock = new ClusterClock(BackgroundFailures.get(system));
+          SendTime.get(system).follow(clock::nearestMs);
+          return clock;
         }
       };
 
@@ -74,6 +77,13 @@ public final class ClusterClock implements Extension {
   public long stampMs() {
     long ownMs = System.currentTimeMillis();
     return Math.max(ownMs, state.offsets().at(nanos(), ownMs).latestMs());
+  }
+
+  /** This node's own time, unless the cluster agrees that it is wrong. */
+  private long nearestMs() {
+    long ownMs = System.currentTimeMillis();
+    AgreedTime agreed = state.offsets().at(nanos(), ownMs);
+    return Math.max(agreed.earliestMs(), Math.min(ownMs, agreed.latestMs()));
   }
 
   public ClockSkew skew() {
