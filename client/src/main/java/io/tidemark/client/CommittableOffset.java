@@ -57,7 +57,7 @@ public final class CommittableOffset implements Committable {
   void warnIfLate() {
     if (order.isFirstLate(number)) {
       LOG.warn(
-          "{} is committed after itself or a later offset. Unless this is a retry, a failure can skip unfinished work. Pass each offset to a Committer once, in order, when all of its work is done",
+          "{} is committed after another commit has covered it. Unless this is a retry, a crash could skip unfinished work. Pass each offset to a Committer once, in order, when all of its work is done",
           this);
     }
   }

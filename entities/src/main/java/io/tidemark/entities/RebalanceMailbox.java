@@ -15,10 +15,10 @@ import scala.Option;
 
 /**
  * The mailbox of a shard coordinator's children, {@code tidemark.entities.rebalance-mailbox}. It
- * repeats the news of dead regions after each message.
+ * repeats each {@code ShardRegionTerminated} after every later message.
  *
- * <p>Akka moves a shard in two phases, and forgets in the second one that the shard's region has
- * died in the first. The shard would then be away for the whole {@code handoff-timeout}.
+ * <p>Akka moves a shard in two phases. If its region dies in the first one, Akka still waits for
+ * that region in the second. The shard would be away for the whole {@code handoff-timeout}.
  */
 public final class RebalanceMailbox
     implements MailboxType, ProducesMessageQueue<UnboundedDequeBasedMailbox.MessageQueue> {
