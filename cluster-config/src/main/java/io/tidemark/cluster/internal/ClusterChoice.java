@@ -3,6 +3,7 @@ package io.tidemark.cluster.internal;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -18,6 +19,9 @@ final class ClusterChoice {
 
   /** A node that is silent for longer counts as down, if most voters answer. */
   static final long SILENCE_NANOS = 5_000_000_000L;
+
+  /** A leader that is in no cluster after this time forms none: it waits to be let into one. */
+  private static final long BLOCKED_NANOS = 2 * SILENCE_NANOS;
 
   /** Members see each other within seconds. After this time, a difference means two clusters. */
   static final long STRAY_NANOS = 15_000_000_000L;
@@ -62,6 +66,7 @@ final class ClusterChoice {
   private long strayedSince = -1;
   private long confirmedUntil;
   private boolean isConfirmed;
+  private boolean isLeaderBlocked;
 
   ClusterChoice(String self, List<String> voters) {
     this.self = self;
@@ -84,7 +89,7 @@ final class ClusterChoice {
     if (joinState.leader() == null || (isConfirmed && joinState.joined())) {
       return List.of();
     }
-    if (!joinState.leader().equals(self)) {
+    if (!joinState.leader().equals(self) && (joinState.joined() || !isLeaderBlocked)) {
       return List.of(joinState.leader());
     }
     return joinState.joined()
@@ -114,22 +119,37 @@ final class ClusterChoice {
     }
     strayedSince = -1;
     if (!leader.equals(self)) {
-      Answer answer = answers.get(leader);
-      return answer != null && answer.joined() ? new Decision.Join(leader) : WAIT;
+      return follow(now);
     }
     return joinState.registered() ? lead(now) : WAIT;
   }
 
-  private Decision lead(long now) {
-    for (String node : nodes) {
-      Answer answer = answers.get(node);
-      if (answer != null && answer.joined()) {
-        return new Decision.Join(node);
-      }
+  /**
+   * Akka lets no restarted node in while a member is unreachable. That member may be this node's
+   * former process, which Akka downs when this node asks to join. So the leader may wait for it.
+   */
+  private Decision follow(long now) {
+    if (isMember(leader)) {
+      return new Decision.Join(leader);
     }
+    isLeaderBlocked = hasAnswered(leader) && now - probingSince >= BLOCKED_NANOS;
+    return isLeaderBlocked ? joinFirstMember().orElse(WAIT) : WAIT;
+  }
+
+  private Decision lead(long now) {
     long free = voters.stream().filter(this::hasAnswered).count();
     boolean waitedLong = now - probingSince >= SILENCE_NANOS && 2 * free > voters.size();
-    return nodes.stream().allMatch(this::hasAnswered) || waitedLong ? new Decision.Form() : WAIT;
+    boolean mayForm = nodes.stream().allMatch(this::hasAnswered) || waitedLong;
+    return joinFirstMember().orElse(mayForm ? new Decision.Form() : WAIT);
+  }
+
+  private Optional<Decision> joinFirstMember() {
+    return nodes.stream().filter(this::isMember).findFirst().map(Decision.Join::new);
+  }
+
+  private boolean isMember(String node) {
+    Answer answer = answers.get(node);
+    return answer != null && answer.joined();
   }
 
   private boolean hasAnswered(String node) {

@@ -131,6 +131,35 @@ class ClusterChoiceTest {
   }
 
   @Test
+  void a_node_joins_a_member_itself_when_the_leader_cannot_get_into_the_cluster() {
+    choice.decide(alone("b", true), 0);
+    long late = 2 * ClusterChoice.SILENCE_NANOS;
+    choice.answered("b", false, null, late);
+    assertEquals(WAIT, choice.decide(alone("b", true), late));
+    assertEquals(List.of("b", "c"), choice.toAsk(alone("b", true)));
+    choice.answered("c", false, null, late);
+    assertEquals(WAIT, choice.decide(alone("b", true), late));
+
+    choice.answered("c", true, "c#1", late);
+
+    assertEquals(new Decision.Join("c"), choice.decide(alone("b", true), late));
+  }
+
+  @Test
+  void a_node_joins_no_member_while_the_leader_may_form_or_have_another_cluster() {
+    choice.decide(alone("b", true), 0);
+    long early = ClusterChoice.SILENCE_NANOS;
+    choice.answered("b", false, null, early);
+    choice.answered("c", true, "c#1", early);
+    assertEquals(WAIT, choice.decide(alone("b", true), early));
+
+    long late = 10 * early;
+    choice.answered("c", true, "c#1", late);
+
+    assertEquals(WAIT, choice.decide(alone("b", true), late));
+  }
+
+  @Test
   void a_node_in_a_different_cluster_than_the_leader_restarts_after_a_delay() {
     choice.decide(in("b", "a#1"), 0);
     choice.answered("b", true, "b#1", 1);
