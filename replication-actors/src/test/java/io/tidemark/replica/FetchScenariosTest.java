@@ -295,6 +295,19 @@ class FetchScenariosTest {
   }
 
   @Test
+  void a_new_leader_refuses_a_backup_that_could_end_below_an_earlier_one() {
+    a.upTo(5, 0).withHighWatermark(2);
+    b.upTo(5, 0).withHighWatermark(5);
+    scenario.elect(A, 1, A, B);
+    scenario.persisted(A);
+
+    assertEquals(ErrorCode.OFFSET_NOT_AVAILABLE, scenario.holdForBackup(A, 1).error());
+    scenario.settle();
+
+    assertEquals(5, scenario.holdForBackup(A, 1).highWatermark());
+  }
+
+  @Test
   void a_batch_whose_numbers_are_wrong_is_not_appended() {
     a.upTo(5, 0);
     b.upTo(5, 0);

@@ -6,6 +6,8 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.log.compaction.BatchSource;
 import io.tidemark.log.compaction.Cleaner;
 import io.tidemark.log.compaction.CleanerProgress;
+import io.tidemark.protocol.BackupRequest;
+import io.tidemark.protocol.BackupResponse;
 import io.tidemark.protocol.CompactRequest;
 import io.tidemark.protocol.CompactResponse;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
@@ -575,5 +577,10 @@ public final class ReplicaScenario {
   /** Null while there is no answer. */
   public ListOffsetsResponse listed(long token) {
     return (ListOffsetsResponse) answers.get(token);
+  }
+
+  public BackupResponse holdForBackup(int leader, int epoch) {
+    var request = new BackupRequest(PARTITION, epoch, BackupRequest.Kind.HOLD, 1_000);
+    return (BackupResponse) answers.get(ask(leader, request, true));
   }
 }

@@ -59,6 +59,14 @@ final class ArchiveWatch implements Workload {
       this.range = range;
       this.written = written;
     }
+
+    /**
+     * A leader refuses backups until its high watermark has reached its own epoch. Until then it
+     * may be below the end of an earlier backup, whose base replaces the objects.
+     */
+    boolean mustStay() {
+      return range.epochs().entries().stream().allMatch(it -> it.startOffset() <= range.end());
+    }
   }
 
   private static final class Partition {
@@ -360,7 +368,7 @@ final class ArchiveWatch implements Workload {
     if (!after.equals(before)) {
       sim.coverage.count("objects-deleted");
       for (Noted noted : kept) {
-        if (noted.isComplete && !restores(id, after, noted)) {
+        if (noted.isComplete && !restores(id, after, noted) && noted.mustStay()) {
           throw new Violation(
               "26", "the backup %s is no longer in %s".formatted(noted.range, after));
         }
