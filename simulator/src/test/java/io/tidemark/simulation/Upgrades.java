@@ -39,6 +39,9 @@ final class Upgrades implements Workload {
   /** What each process really runs, by the lower half of its incarnation. */
   private final Map<Long, Build> processes = new HashMap<>();
 
+  /** A forced recovery may undo it, but a node's disk can still have the former metadata. */
+  private int highestLevel;
+
   Upgrades(Simulation sim, SeededRandom random) {
     this.sim = sim;
     this.random = random;
@@ -121,14 +124,21 @@ final class Upgrades implements Workload {
   boolean mayApply(Node node, MetadataImage image) {
     boolean fits = image.versions().level().number() <= node.build.maxLevel();
     if (!fits) {
-      end(node, "old-node-reads-level");
+      end(node, "old-node-reads-level", Math.max(highestLevel, currentLevel()));
     }
     return fits;
   }
 
   /** The node does not fit, and the operator starts it again with the new build. */
   void end(Node node, String counter) {
-    int level = sim.invariants.image().versions().level().number();
+    end(node, counter, currentLevel());
+  }
+
+  private int currentLevel() {
+    return sim.invariants.image().versions().level().number();
+  }
+
+  private void end(Node node, String counter, int level) {
     if (node.build.supports(level)) {
       throw new Violation("59", "%s is refused, but supports level %d".formatted(node, level));
     }
@@ -146,6 +156,7 @@ final class Upgrades implements Workload {
 
   void committed(MetadataImage older, MetadataImage newer) {
     int level = newer.versions().level().number();
+    highestLevel = Math.max(highestLevel, level);
     if (!newer.settings().equals(older.settings())) {
       sim.coverage.count("new-record-written");
       if (level < NEW.maxLevel()) {
@@ -182,6 +193,6 @@ final class Upgrades implements Workload {
   /** Null when the cluster has a level. */
   @Override
   public String missing() {
-    return sim.invariants.image().versions().level().number() == 0 ? "no feature level" : null;
+    return currentLevel() == 0 ? "no feature level" : null;
   }
 }
