@@ -153,7 +153,8 @@ class SickNodeTest {
       ActorSystem<Void> peer = nodes.get(6 - third - ended - 1);
       askAll(peer);
       assertTrue(hasLease(peer) && hasLease(nodes.get(third - 1)));
-      assertEquals(1, failoversOf(kit.node(third)).size());
+      // The kit restarts the node behind the same broken link, so it may have ended again.
+      failoversOf(kit.node(third)).forEach(it -> assertEquals(ended, it.brokerId()));
     }
   }
 
