@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.toMap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import akka.remote.PriorityMessage;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaField;
@@ -73,6 +74,8 @@ class FormatLevelsTest {
   private static final List<Class<?>> MESSAGES =
       CLASSES.stream()
           .filter(type -> !type.isInterface() && type.isAssignableTo(ControlMessage.class))
+          // Of this wrapper, only the content is sent.
+          .filter(type -> !type.isAssignableTo(PriorityMessage.class))
           .<Class<?>>map(JavaClass::reflect)
           .toList();
 

@@ -20,7 +20,7 @@ final class ControlNames {
   ControlNames(List<Class<?>> owners) {
     for (Class<?> owner : owners) {
       for (Class<?> nested : owner.getDeclaredClasses()) {
-        if (ControlMessage.class.isAssignableFrom(nested)) {
+        if (ControlMessage.class.isAssignableFrom(nested) && !nested.isInterface()) {
           add(nested);
         }
       }

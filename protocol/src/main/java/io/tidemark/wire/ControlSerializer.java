@@ -124,11 +124,12 @@ public final class ControlSerializer extends SerializerWithStringManifest {
 
   @Override
   public String manifest(Object message) {
-    return names.nameOf(message.getClass());
+    return names.nameOf(ControlStream.unwrap(message).getClass());
   }
 
   @Override
-  public byte[] toBinary(Object message) {
+  public byte[] toBinary(Object sent) {
+    Object message = ControlStream.unwrap(sent);
     try {
       byte[] body = mapper.writeValueAsBytes(message);
       NodeIdentity self = identity.self();

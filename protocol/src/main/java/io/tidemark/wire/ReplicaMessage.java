@@ -77,24 +77,23 @@ public sealed interface ReplicaMessage {
   }
 
   /** Between members of the quorum. They check the sender themselves, as in KIP-595. */
-  sealed interface OfMember extends ReplicaMessage {
+  sealed interface OfMember extends ReplicaMessage, ControlMessage {
     NodeIdentity from();
   }
 
   @ControlMessage.Name("quorum-ask")
-  record QuorumAsk(NodeIdentity from, Ask ask) implements OfMember, ControlMessage {}
+  record QuorumAsk(NodeIdentity from, Ask ask) implements OfMember {}
 
   @ControlMessage.Name("quorum-reply")
-  record QuorumReply(NodeIdentity from, Reply reply) implements OfMember, ControlMessage {}
+  record QuorumReply(NodeIdentity from, Reply reply) implements OfMember {}
 
   /** The answer to a request that the quorum does not get, because its sender is out of date. */
   @ControlMessage.Name("outdated")
-  record Outdated(NodeIdentity from, QuorumMessage.Expectation expected)
-      implements OfMember, ControlMessage {}
+  record Outdated(NodeIdentity from, QuorumMessage.Expectation expected) implements OfMember {}
 
   /** The answer to a request from another cluster, or from a copy. */
   @ControlMessage.Name("rejected")
-  record Rejected(NodeIdentity from, String reason) implements OfMember, ControlMessage {}
+  record Rejected(NodeIdentity from, String reason) implements OfMember {}
 
   @ControlMessage.Name("vote")
   record Vote(
@@ -102,27 +101,23 @@ public sealed interface ReplicaMessage {
       QuorumMessage.VoteRequest request,
       QuorumMessage.Expectation expected,
       ActorRef<VoteReply> replyTo)
-      implements OfMember, ControlMessage {}
+      implements OfMember {}
 
   @ControlMessage.Name("vote-reply")
-  record VoteReply(NodeIdentity from, QuorumMessage.VoteResponse response)
-      implements OfMember, ControlMessage {}
+  record VoteReply(NodeIdentity from, QuorumMessage.VoteResponse response) implements OfMember {}
 
   @ControlMessage.Name("begin-quorum-epoch")
-  record Begin(NodeIdentity from, QuorumMessage.BeginQuorumEpoch message)
-      implements OfMember, ControlMessage {}
+  record Begin(NodeIdentity from, QuorumMessage.BeginQuorumEpoch message) implements OfMember {}
 
   @ControlMessage.Name("end-quorum-epoch")
-  record End(NodeIdentity from, QuorumMessage.EndQuorumEpoch message)
-      implements OfMember, ControlMessage {}
+  record End(NodeIdentity from, QuorumMessage.EndQuorumEpoch message) implements OfMember {}
 
   @ControlMessage.Name("hello")
   record Hello(NodeIdentity from, QuorumMessage.HelloRequest request, ActorRef<HelloReply> replyTo)
-      implements OfMember, ControlMessage {}
+      implements OfMember {}
 
   @ControlMessage.Name("hello-reply")
-  record HelloReply(NodeIdentity from, QuorumMessage.HelloResponse response)
-      implements OfMember, ControlMessage {}
+  record HelloReply(NodeIdentity from, QuorumMessage.HelloResponse response) implements OfMember {}
 
   /** A request to the active controller. Other nodes answer NOT_CONTROLLER. */
   @ControlMessage.Name("controller-ask")

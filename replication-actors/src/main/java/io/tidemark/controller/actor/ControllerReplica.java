@@ -43,7 +43,6 @@ import io.tidemark.replica.actor.PartitionReplica;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.ReplicaMessage;
-import io.tidemark.wire.ReplicaMessage.ControllerAnswered;
 import io.tidemark.wire.ReplicaMessage.HelloReply;
 import io.tidemark.wire.ReplicaMessage.OfMember;
 import io.tidemark.wire.ReplicaMessage.Outdated;
@@ -242,9 +241,9 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
     ActorRef<OfMember> member = replyTo.unsafeUpcast();
     return new Sender<>(
         request.from(),
-        it -> member.tell(reply.apply(it)),
-        it -> member.tell(new Outdated(self(), it)),
-        it -> member.tell(new ReplicaMessage.Rejected(self(), it)));
+        it -> transport.reply(member, reply.apply(it)),
+        it -> transport.reply(member, new Outdated(self(), it)),
+        it -> transport.reply(member, new ReplicaMessage.Rejected(self(), it)));
   }
 
   private NodeIdentity self() {
@@ -260,8 +259,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
   }
 
   private void onControllerAsk(ReplicaMessage.ControllerAsk ask) {
-    core.requested(
-        ask.request(), it -> ask.replyTo().tell(new ControllerAnswered(ask.requestId(), it)));
+    core.requested(ask.request(), it -> transport.answer(ask, it));
   }
 
   private Behavior<ReplicaMessage> onDecide(Decide decide) {

@@ -9,10 +9,13 @@ import akka.pattern.Patterns;
 import io.tidemark.controller.ControllerEffect;
 import io.tidemark.controller.ControllerInput;
 import io.tidemark.controller.ControllerPort;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.NodeIdentity;
 import io.tidemark.protocol.QuorumMessage;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.wire.BrokerMessage;
+import io.tidemark.wire.ControlStream;
 import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
 import java.util.HashMap;
@@ -34,11 +37,13 @@ final class QuorumTransport implements ControllerPort.Network {
   private final ActorContext<ReplicaMessage> context;
   private final ActorRef<?> broker;
   private final Supplier<NodeIdentity> self;
+  private final ControlStream control;
   private final Map<String, ActorSelection> members = new HashMap<>();
 
   QuorumTransport(
       ActorContext<ReplicaMessage> context, ActorRef<?> broker, Supplier<NodeIdentity> self) {
     this.self = self;
+    this.control = new ControlStream(context.getSystem());
     this.context = context;
     this.broker = broker;
   }
@@ -72,10 +77,8 @@ final class QuorumTransport implements ControllerPort.Network {
     tell(address, new ReplicaMessage.End(self.get(), message));
   }
 
-  private void tell(String address, ReplicaMessage message) {
-    members
-        .computeIfAbsent(address, it -> at(it, PATH))
-        .tell(message, akka.actor.ActorRef.noSender());
+  private void tell(String address, ReplicaMessage.OfMember message) {
+    control.tell(members.computeIfAbsent(address, it -> at(it, PATH)), message);
   }
 
   /** Asks a broker where its replica ends. The controller asks again if no answer arrives. */
@@ -93,7 +96,32 @@ final class QuorumTransport implements ControllerPort.Network {
   /** Sends requests to a controller from outside this member's actor. */
   Consumer<ReplicaMessage.ControllerAsk> senderTo(String address) {
     ActorSelection member = at(address, PATH);
-    return ask -> member.tell(ask, akka.actor.ActorRef.noSender());
+    return ask -> {
+      if (renewsSession(ask.request())) {
+        control.tell(member, ask);
+      } else {
+        member.tell(ask, akka.actor.ActorRef.noSender());
+      }
+    };
+  }
+
+  void reply(ActorRef<ReplicaMessage.OfMember> member, ReplicaMessage.OfMember reply) {
+    control.tell(member, reply);
+  }
+
+  void answer(ReplicaMessage.ControllerAsk ask, ControllerResponse response) {
+    var answer = new ReplicaMessage.ControllerAnswered(ask.requestId(), response);
+    if (renewsSession(ask.request())) {
+      control.tell(ask.replyTo(), answer);
+    } else {
+      ask.replyTo().tell(answer);
+    }
+  }
+
+  /** Other requests can come by the thousand, which is too many for the control stream. */
+  private static boolean renewsSession(ControllerRequest request) {
+    return request instanceof ControllerRequest.Heartbeat
+        || request instanceof ControllerRequest.ConfirmSession;
   }
 
   /**

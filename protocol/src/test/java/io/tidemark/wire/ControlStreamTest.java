@@ -1,0 +1,113 @@
+package io.tidemark.wire;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import akka.actor.ActorSelection;
+import akka.actor.Dropped;
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.TestProbe;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorRefResolver;
+import akka.actor.typed.javadsl.Adapter;
+import akka.cluster.Cluster;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.wire.ReplicaMessage.ControllerAnswered;
+import java.util.function.IntSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class ControlStreamTest {
+  private static final Config SETTINGS =
+      ConfigFactory.parseString(
+              """
+              akka.actor.provider = cluster
+              akka.actor.testkit.typed.single-expect-default = 60 s
+              akka.cluster.jmx.enabled = off
+              akka.coordinated-shutdown.run-by-actor-system-terminate = off
+              akka.remote.artery {
+                canonical { hostname = "127.0.0.1", port = 0 }
+                advanced { outbound-control-queue-size = 128, outbound-message-queue-size = 256 }
+              }
+              """)
+          .withFallback(ConfigFactory.defaultReference());
+
+  private final ActorTestKit sender = ActorTestKit.create("nodes", SETTINGS);
+  private final ActorTestKit receiver = ActorTestKit.create("nodes", SETTINGS);
+  private final Cluster cluster = Cluster.get(sender.system());
+  private final ControlStream stream = new ControlStream(sender.system());
+
+  @AfterEach
+  void stop() {
+    receiver.shutdownTestKit();
+    sender.shutdownTestKit();
+  }
+
+  @Test
+  void an_answer_reaches_only_the_incarnation_that_asked() {
+    join();
+    TestProbe<ControllerAnswered> asker = receiver.createTestProbe();
+    String path = ActorRefResolver.get(receiver.system()).toSerializationFormat(asker.ref());
+
+    stream.tell(resolve(path.replaceFirst("#.*", "#1")), answer(1));
+    stream.tell(resolve(path), answer(2));
+
+    asker.expectMessage(answer(2));
+  }
+
+  @Test
+  void messages_to_an_unreachable_member_do_not_fill_the_control_queue() {
+    join();
+    receiver.shutdownTestKit();
+    awaitCount(1, () -> cluster.state().unreachable().size());
+
+    assertOrdinaryQueueOverflows();
+  }
+
+  @Test
+  void messages_to_a_node_that_is_no_member_do_not_fill_the_control_queue() {
+    receiver.shutdownTestKit();
+
+    assertOrdinaryQueueOverflows();
+  }
+
+  private void assertOrdinaryQueueOverflows() {
+    var classic = sender.system().classicSystem();
+    TestProbe<Dropped> dropped = sender.createTestProbe();
+    classic.eventStream().subscribe(Adapter.toClassic(dropped.ref()), Dropped.class);
+    ActorSelection away = classic.actorSelection(receiver.system().address() + "/user/away");
+
+    for (int i = 0; i < 1_000; i++) {
+      stream.tell(away, answer(i));
+    }
+
+    assertEquals("Due to overflow of send queue, size [256]", dropped.receiveMessage().reason());
+  }
+
+  private void join() {
+    cluster.join(cluster.selfAddress());
+    awaitCount(1, () -> cluster.state().members().size());
+    Cluster.get(receiver.system()).join(cluster.selfAddress());
+    awaitCount(2, () -> cluster.state().members().size());
+  }
+
+  private void awaitCount(int expected, IntSupplier count) {
+    sender
+        .createTestProbe()
+        .awaitAssert(
+            () -> {
+              assertEquals(expected, count.getAsInt());
+              return null;
+            });
+  }
+
+  private ActorRef<ControllerAnswered> resolve(String path) {
+    return ActorRefResolver.get(sender.system()).resolveActorRef(path);
+  }
+
+  private static ControllerAnswered answer(long id) {
+    return new ControllerAnswered(id, new ControllerResponse.Done(ErrorCode.NONE));
+  }
+}
