@@ -55,9 +55,14 @@ public final class ControlStream {
     if (node.hasLocalScope()) {
       return false;
     }
-    CurrentClusterState cluster = Cluster.get(system).state();
-    return cluster.members().exists(it -> it.address().equals(node))
-        && !cluster.unreachable().exists(it -> it.address().equals(node));
+    Cluster cluster = Cluster.get(system);
+    // Only this link counts. The gossip also reports broken links between other nodes.
+    if (cluster.failureDetector().isMonitoring(node)) {
+      return cluster.failureDetector().isAvailable(node);
+    }
+    CurrentClusterState gossip = cluster.state();
+    return gossip.members().exists(it -> it.address().equals(node))
+        && !gossip.unreachable().exists(it -> it.address().equals(node));
   }
 
   static Object unwrap(Object message) {

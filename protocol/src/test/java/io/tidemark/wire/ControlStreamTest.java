@@ -1,8 +1,10 @@
 package io.tidemark.wire;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.ActorSelection;
+import akka.actor.Address;
 import akka.actor.Dropped;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;
@@ -10,12 +12,16 @@ import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorRefResolver;
 import akka.actor.typed.javadsl.Adapter;
 import akka.cluster.Cluster;
+import akka.cluster.ClusterEvent.UnreachableMember;
+import akka.cluster.MemberStatus;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.wire.ReplicaMessage.ControllerAnswered;
-import java.util.function.IntSupplier;
+import java.io.Serializable;
+import java.util.concurrent.Semaphore;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -23,9 +29,9 @@ class ControlStreamTest {
   private static final Config SETTINGS =
       ConfigFactory.parseString(
               """
-              akka.actor.provider = cluster
+              akka.actor { provider = cluster, allow-java-serialization = on }
               akka.actor.testkit.typed.single-expect-default = 60 s
-              akka.cluster.jmx.enabled = off
+              akka.cluster { jmx.enabled = off, gossip-interval = 100 ms, leader-actions-interval = 100 ms }
               akka.coordinated-shutdown.run-by-actor-system-terminate = off
               akka.remote.artery {
                 canonical { hostname = "127.0.0.1", port = 0 }
@@ -33,6 +39,13 @@ class ControlStreamTest {
               }
               """)
           .withFallback(ConfigFactory.defaultReference());
+
+  private record Slow(Semaphore serializer) implements Serializable {
+    private Object writeReplace() {
+      serializer.acquireUninterruptibly();
+      return "written";
+    }
+  }
 
   private final ActorTestKit sender = ActorTestKit.create("nodes", SETTINGS);
   private final ActorTestKit receiver = ActorTestKit.create("nodes", SETTINGS);
@@ -46,22 +59,44 @@ class ControlStreamTest {
   }
 
   @Test
-  void an_answer_reaches_only_the_incarnation_that_asked() {
+  void an_answer_overtakes_a_slow_message_and_reaches_only_the_incarnation_that_asked() {
     join();
+
+    assertAnswerOvertakes();
+  }
+
+  @Test
+  void a_member_that_only_others_cannot_reach_keeps_the_control_stream() {
+    join();
+    Address peer = receiver.system().address();
+    await(() -> cluster.state().members().count(it -> it.status() == MemberStatus.up()) == 2);
+    await(() -> cluster.failureDetector().isMonitoring(peer));
+    var gossip = new UnreachableMember(Cluster.get(receiver.system()).selfMember());
+    sender.system().classicSystem().eventStream().publish(gossip);
+    await(() -> cluster.state().unreachable().size() == 1);
+
+    assertAnswerOvertakes();
+  }
+
+  private void assertAnswerOvertakes() {
     TestProbe<ControllerAnswered> asker = receiver.createTestProbe();
     String path = ActorRefResolver.get(receiver.system()).toSerializationFormat(asker.ref());
-
-    stream.tell(resolve(path.replaceFirst("#.*", "#1")), answer(1));
-    stream.tell(resolve(path), answer(2));
-
-    asker.expectMessage(answer(2));
+    Semaphore serializer = new Semaphore(0);
+    resolve(path).unsafeUpcast().tell(new Slow(serializer));
+    try {
+      stream.tell(resolve(path.replaceFirst("#.*", "#1")), answer(1));
+      stream.tell(resolve(path), answer(2));
+      asker.expectMessage(answer(2));
+    } finally {
+      serializer.release();
+    }
   }
 
   @Test
   void messages_to_an_unreachable_member_do_not_fill_the_control_queue() {
     join();
     receiver.shutdownTestKit();
-    awaitCount(1, () -> cluster.state().unreachable().size());
+    await(() -> !cluster.failureDetector().isAvailable(receiver.system().address()));
 
     assertOrdinaryQueueOverflows();
   }
@@ -88,17 +123,17 @@ class ControlStreamTest {
 
   private void join() {
     cluster.join(cluster.selfAddress());
-    awaitCount(1, () -> cluster.state().members().size());
+    await(() -> cluster.state().members().size() == 1);
     Cluster.get(receiver.system()).join(cluster.selfAddress());
-    awaitCount(2, () -> cluster.state().members().size());
+    await(() -> cluster.state().members().size() == 2);
   }
 
-  private void awaitCount(int expected, IntSupplier count) {
+  private void await(BooleanSupplier condition) {
     sender
         .createTestProbe()
         .awaitAssert(
             () -> {
-              assertEquals(expected, count.getAsInt());
+              assertTrue(condition.getAsBoolean());
               return null;
             });
   }
