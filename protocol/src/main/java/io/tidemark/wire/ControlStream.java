@@ -17,8 +17,8 @@ import scala.collection.immutable.List$;
  * Thread-safe.
  *
  * <p>Akka quarantines a node when this stream's queue is full. So use it only for messages whose
- * number does not grow with the load. Messages to a node that is no reachable member take the
- * ordinary stream, because they pile up for as long as it is away.
+ * number does not grow with the load. Messages to a node that is unreachable or has not joined
+ * could fill the queue, so they take the ordinary stream.
  */
 public final class ControlStream {
   /**
