@@ -158,7 +158,7 @@ public final class PekkoEdition {
     if (!edition.problems.isEmpty()) {
       edition.problems.forEach(System.err::println);
       System.err.printf(
-          "%nTidemark for Apache Pekko is made from these sources. %d places do not translate, so"
+          "%nTidemark for Apache Pekko is made from these sources. %s places do not translate, so"
               + " nothing was written.%n",
           edition.problems.size());
       System.exit(1);
@@ -253,7 +253,7 @@ public final class PekkoEdition {
 
   private void problem(String path, String text, Matcher found, String advice) {
     long line = text.substring(0, found.start()).chars().filter(it -> it == '\n').count() + 1;
-    problems.add("%s:%d: %s%n    %s".formatted(path, line, found.group(), advice));
+    problems.add("%s:%s: %s%n    %s".formatted(path, line, found.group(), advice));
   }
 
   private String withProperties(String pom) {

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CountDownLatch;
@@ -207,8 +208,7 @@ final class BenchCluster {
       TimeUnit.MILLISECONDS.sleep(1);
     }
     throw new IllegalStateException(
-        "node %d does not tell what it has counted; %,d MB are free below %s"
-            .formatted(id, Files.getFileStore(dir).getUsableSpace() / 1_000_000, dir.getParent()));
+        String.format(Locale.ROOT, "node %d does not tell what it has counted; %,d MB are free below %s", id, Files.getFileStore(dir).getUsableSpace() / 1_000_000, dir.getParent()));
   }
 
   /** The size of a node's files that have this text in their paths. */

@@ -115,7 +115,7 @@ final class CatchUpCommand implements Callable<Integer> {
     while (had < COPYING_BYTES) {
       if (System.nanoTime() > until) {
         throw new IllegalStateException(
-            "node %d has copied nothing within %s".formatted(node, TIMEOUT));
+            "node %s has copied nothing within %s".formatted(node, TIMEOUT));
       }
       bench.pauseUntil(System.nanoTime() + LOOK_NANOS);
       had = bench.countsOf(node, false).bytes();

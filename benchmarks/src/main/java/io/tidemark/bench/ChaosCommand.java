@@ -222,7 +222,7 @@ final class ChaosCommand implements Callable<Integer> {
             (name, it) ->
                 figures.faultIf(
                     upgradeFrom != null && it.failures() > 0,
-                    "%s: %d requests failed; first: %s"
+                    "%s: %s requests failed; first: %s"
                         .formatted(name, it.failures(), it.firstFailure())));
   }
 
@@ -232,7 +232,7 @@ final class ChaosCommand implements Callable<Integer> {
     figures
         .add("longestStallMs", "longest stall, ms", longestStall(all, loads), 0)
         .add("longestStallOneSickNodeMs", "  with one sick node", oneSick, 0)
-        .faultIf(oneSick > maxStall, "a stall of %d ms exceeds --max-stall".formatted(oneSick));
+        .faultIf(oneSick > maxStall, "a stall of %s ms exceeds --max-stall".formatted(oneSick));
     log.timelines()
         .forEach(
             (name, timeline) ->

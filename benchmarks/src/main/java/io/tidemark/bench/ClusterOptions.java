@@ -89,7 +89,7 @@ final class ClusterOptions {
   void require(String option, int value, int least, int most) {
     require(
         value >= least && value <= most,
-        "%s %d; allowed: %d to %d".formatted(option, value, least, most));
+        "%s %s; allowed: %s to %s".formatted(option, value, least, most));
   }
 
   /** Returns the chosen names, or all known ones if the option was not given. */
@@ -108,8 +108,7 @@ final class ClusterOptions {
     long free = Files.getFileStore(parent()).getUsableSpace();
     require(
         free >= bytes,
-        "%s; it takes %,.0f MB below %s, where %,d are free"
-            .formatted(option, bytes / 1e6, parent(), free / 1_000_000));
+        String.format(Locale.ROOT, "%s; it takes %,.0f MB below %s, where %,d are free", option, bytes / 1e6, parent(), free / 1_000_000));
   }
 
   ParameterException wrong(String message) {

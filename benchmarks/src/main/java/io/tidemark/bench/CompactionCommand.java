@@ -7,6 +7,7 @@ import io.tidemark.client.CompactionResult;
 import io.tidemark.client.TopicDescription;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -116,7 +117,7 @@ final class CompactionCommand implements Callable<Integer> {
         largest = Math.max(largest, bench.diskBytesOf(id, topic.topicId().toString()));
       }
     }
-    bench.progress().report("largest size on a node: %,.1f MB".formatted(largest / MB));
+    bench.progress().report(String.format(Locale.ROOT, "largest size on a node: %,.1f MB", largest / MB));
     figures
         .add("writtenMb", "written, MB", tally.acknowledged() * load.size() / MB, 0)
         .add("liveMb", "live keys and values, MB", liveBytes() / MB, 1)

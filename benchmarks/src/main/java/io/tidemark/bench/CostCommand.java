@@ -7,6 +7,7 @@ import io.tidemark.client.Producer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -116,8 +117,7 @@ final class CostCommand implements Callable<Integer> {
       with.bench
           .progress()
           .report(
-              "%s: %.0f records/s with %s, %.0f without"
-                  .formatted(
+              String.format(Locale.ROOT, "%s: %.0f records/s with %s, %.0f without", 
                       pair < 0 ? "warming up" : "pair " + (pair + 1),
                       with.rates[at],
                       feature,

@@ -144,7 +144,7 @@ final class DamageCommand implements Callable<Integer> {
     while (!damage.isRepaired(bench.nodes().dataOf(node))) {
       if (System.nanoTime() - damagedAt > TIMEOUT_NANOS) {
         throw new IllegalStateException(
-            "node %d has not repaired %s within %d s"
+            "node %s has not repaired %s within %s s"
                 .formatted(node, damage.file(), TimeUnit.NANOSECONDS.toSeconds(TIMEOUT_NANOS)));
       }
       bench.pauseUntil(System.nanoTime() + LOOK_NANOS);

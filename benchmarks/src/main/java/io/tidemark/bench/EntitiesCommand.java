@@ -178,7 +178,7 @@ final class EntitiesCommand implements Callable<Integer> {
     long lost = audit.lost();
     long overlap = load.overlaps();
     if (lost + audit.duplicates() == 0) {
-      bench.progress().report("all %,d balances are right".formatted(accounts));
+      bench.progress().report(String.format(Locale.ROOT, "all %,d balances are right", accounts));
     }
     return new Figures()
         .add("eventsPerSecond", "events a second, with the faults", perSecond, 0)
@@ -231,8 +231,7 @@ final class EntitiesCommand implements Callable<Integer> {
     bench
         .progress()
         .report(
-            "%s of node %d%s: %d accounts back after %.0f ms (p50), %.0f ms (max)"
-                .formatted(
+            String.format(Locale.ROOT, "%s of node %d%s: %d accounts back after %.0f ms (p50), %.0f ms (max)", 
                     next.name().toLowerCase(Locale.ROOT),
                     failing,
                     failing == controller ? ", the controller" : "",
@@ -249,7 +248,7 @@ final class EntitiesCommand implements Callable<Integer> {
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() > until) {
         throw new IllegalStateException(
-            "%s: not within %d s".formatted(what, TimeUnit.NANOSECONDS.toSeconds(TIMEOUT_NANOS)));
+            "%s: not within %s s".formatted(what, TimeUnit.NANOSECONDS.toSeconds(TIMEOUT_NANOS)));
       }
       bench.pauseUntil(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(20));
     }

@@ -52,8 +52,7 @@ final class FailoverCommand implements Callable<Integer> {
    */
   private record Kill(int node, double gapMs, double returnGapMs, double inSyncMs) {
     String text() {
-      return "node %d, gap %.0f ms, at its return %.0f ms, in sync %.0f ms after its start"
-          .formatted(node, gapMs, returnGapMs, inSyncMs);
+      return String.format(Locale.ROOT, "node %d, gap %.0f ms, at its return %.0f ms, in sync %.0f ms after its start", node, gapMs, returnGapMs, inSyncMs);
     }
   }
 
@@ -171,7 +170,7 @@ final class FailoverCommand implements Callable<Integer> {
     while (tally.gaps().open(System.nanoTime()) > RESUMED_NANOS) {
       if (System.nanoTime() - killedAt > TIMEOUT_NANOS) {
         throw new IllegalStateException(
-            "nothing was acknowledged for %d s after node %d was killed"
+            "nothing was acknowledged for %s s after node %s was killed"
                 .formatted(TimeUnit.NANOSECONDS.toSeconds(TIMEOUT_NANOS), dying));
       }
       bench.pauseUntil(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(50));

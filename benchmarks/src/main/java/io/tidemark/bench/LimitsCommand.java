@@ -10,6 +10,7 @@ import io.tidemark.bench.machines.Wallets;
 import io.tidemark.machine.Machines;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -150,7 +151,7 @@ final class LimitsCommand implements Callable<Integer> {
         .add("repeated", "calls that failed, and were repeated", calls.repeated(), 0)
         .faultIf(
             part.equals("maps") && more > MAX_MORE_THREADS,
-            "%d maps take %d more threads; allowed: %d".formatted(size, more, MAX_MORE_THREADS));
+            "%s maps take %s more threads; allowed: %s".formatted(size, more, MAX_MORE_THREADS));
   }
 
   private Part create(BenchCluster bench, Machines machines, Calls calls, Figures figures) {
@@ -188,7 +189,7 @@ final class LimitsCommand implements Callable<Integer> {
     }
     bench
         .progress()
-        .report("%s: %.0f s, %d MiB of heap, %d threads".formatted(phase, seconds, heap, threads));
+        .report(String.format(Locale.ROOT, "%s: %.0f s, %d MiB of heap, %d threads", phase, seconds, heap, threads));
     figures
         .add(phase + "Seconds", phase + ": time with the check, s", seconds, 0)
         .add(phase + "HeapMiB", phase + ": most heap of a node, MiB", heap, 0)

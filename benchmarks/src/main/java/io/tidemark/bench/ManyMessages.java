@@ -37,7 +37,7 @@ final class ManyMessages implements Part {
     long more = heapAfter(messages) - early;
     figures
         .add("moreHeapMiB", "more heap than after a tenth, MiB", more, 0)
-        .faultIf(more > MAX_MORE_HEAP_MIB, "the heap has grown by %d MiB".formatted(more));
+        .faultIf(more > MAX_MORE_HEAP_MIB, "the heap has grown by %s MiB".formatted(more));
   }
 
   /** The most of any node, in MiB. */
@@ -70,7 +70,7 @@ final class ManyMessages implements Part {
     int allowed = callers * RECORDS_PER_CALLER;
     figures
         .add("compactedRecords", "records in the compacted log", records, 0)
-        .faultIf(records > allowed, "the log keeps over %d records".formatted(allowed));
+        .faultIf(records > allowed, "the log keeps over %s records".formatted(allowed));
   }
 
   private long recordsAfterPass() throws Exception {

@@ -73,7 +73,7 @@ public final class NodeCounters implements StorageMetrics {
     }
 
     String text() {
-      return "%d %d %d %d %d %d"
+      return "%s %s %s %s %s %s"
           .formatted(commits, forces, forceNanos, bytes, heapBytes, collectMillis);
     }
 

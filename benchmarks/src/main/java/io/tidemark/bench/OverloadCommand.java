@@ -117,7 +117,7 @@ final class OverloadCommand implements Callable<Integer> {
       double after = latencyMs(load, capacity);
       long others = phase.offered - phase.inTime.acknowledged() - phase.refused.acknowledged();
       String key = name + factor;
-      String where = "%s at %d times the capacity: ".formatted(name, factor);
+      String where = "%s at %s times the capacity: ".formatted(name, factor);
       figures
           .add(key + "Offered", "  offered, times the capacity", offered, 1)
           .add(key + "InTime", "    answered in time, % of capacity", percent, 0)

@@ -16,7 +16,7 @@ public final class PlainAkka {
   private static final String SETTINGS =
       """
       akka.actor.provider = cluster
-      akka.remote.artery.canonical { hostname = "127.0.0.1", port = %d }
+      akka.remote.artery.canonical { hostname = "127.0.0.1", port = %s }
       akka.remote.artery.bind.bind-timeout = 30 s
       """;
 

@@ -51,7 +51,7 @@ record ProcessCounts(
   }
 
   String text() {
-    return "%d %d %d %d %d %d"
+    return "%s %s %s %s %s %s"
         .formatted(messages, flushes, allocatedBytes, heapBytes, threads, openFiles);
   }
 }

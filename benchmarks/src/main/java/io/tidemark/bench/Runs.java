@@ -52,7 +52,7 @@ final class Runs {
 
   private static void describeMachine(ClusterOptions options) throws IOException {
     System.out.printf(
-        "machine  %d cores, %s, JVM %s, disk %s; load average before: %s%n",
+        "machine  %s cores, %s, JVM %s, disk %s; load average before: %s%n",
         Runtime.getRuntime().availableProcessors(),
         System.getProperty("os.name") + " " + System.getProperty("os.version"),
         System.getProperty("java.version"),

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -128,7 +129,7 @@ final class ScaleCommand implements Callable<Integer> {
       long began = System.nanoTime();
       action.run();
       double seconds = (System.nanoTime() - began) / 1e9;
-      bench.progress().report("%s: %.1f s".formatted(label, seconds));
+      bench.progress().report(String.format(Locale.ROOT, "%s: %.1f s", label, seconds));
       figures
           .add(name + "Seconds", label + ", s", seconds, 1)
           .add(

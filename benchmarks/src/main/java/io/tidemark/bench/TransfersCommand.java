@@ -150,7 +150,7 @@ final class TransfersCommand implements Callable<Integer> {
       long plain = takeStallMs(commands.tally);
       bench
           .progress()
-          .report("node %d: transfers stalled %d ms, commands %d ms".formatted(node, stall, plain));
+          .report("node %s: transfers stalled %s ms, commands %s ms".formatted(node, stall, plain));
       longest = Math.max(longest, stall);
       longestPlain = Math.max(longestPlain, plain);
     }

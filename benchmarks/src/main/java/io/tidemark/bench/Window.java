@@ -66,7 +66,7 @@ record Window(
     while (tally.acknowledged() <= count && tally.failed() == 0) {
       if (System.nanoTime() > until) {
         throw new IllegalStateException(
-            "nothing was acknowledged within %d s"
+            "nothing was acknowledged within %s s"
                 .formatted(TimeUnit.NANOSECONDS.toSeconds(TIMEOUT_NANOS)));
       }
       cluster.pauseUntil(System.nanoTime() + LOOK_NANOS);

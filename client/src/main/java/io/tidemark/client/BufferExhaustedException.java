@@ -13,7 +13,7 @@ public final class BufferExhaustedException extends ProducerException {
         topic,
         partition,
         false,
-        ("the producer's buffer (tidemark.producer.buffer-memory, %d bytes) is full of unacknowledged"
+        ("the producer's buffer (tidemark.producer.buffer-memory, %s bytes) is full of unacknowledged"
                 + " records; send more slowly, or increase it")
             .formatted(limit));
   }

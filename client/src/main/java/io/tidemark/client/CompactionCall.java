@@ -170,7 +170,7 @@ final class CompactionCall extends AbstractBehavior<Object> {
 
   private Behavior<Object> fail(ErrorCode error, String reason) {
     String text =
-        "partition %d on broker %d was not compacted: %s"
+        "partition %s on broker %s was not compacted: %s"
             .formatted(target.partition().partition(), target.broker(), reason);
     result.completeExceptionally(new TopicException(error, target.topic(), text));
     return Behaviors.stopped();

@@ -207,7 +207,7 @@ final class GroupAdmin {
       throw new TopicException(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
           partition.topic(),
-          "partition %d does not exist; the topic has only %d"
+          "partition %s does not exist; the topic has only %s"
               .formatted(partition.partition(), partitions));
     }
     return new PartitionId(topic.topicId(), partition.partition());

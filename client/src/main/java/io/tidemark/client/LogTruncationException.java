@@ -16,7 +16,7 @@ public final class LogTruncationException extends TidemarkException {
   LogTruncationException(TopicPartition partition, ReaderEffect.Truncated found) {
     super(
         ErrorCode.OFFSET_OUT_OF_RANGE,
-        "%s was read up to offset %d, but an unclean leader election has replaced its records from offset %d on"
+        "%s was read up to offset %s, but an unclean leader election has replaced its records from offset %s on"
             .formatted(partition, found.offset(), found.divergesAt()));
     this.offset = found.offset();
     this.divergesAt = found.divergesAt();

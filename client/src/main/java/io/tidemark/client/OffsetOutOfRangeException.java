@@ -10,7 +10,7 @@ public final class OffsetOutOfRangeException extends TidemarkException {
   OffsetOutOfRangeException(String topic, int partition, long offset) {
     super(
         ErrorCode.OFFSET_OUT_OF_RANGE,
-        "%s-%d has no offset %d; find the available range with earliest() and latest(), and continue there"
+        "%s-%s has no offset %s; find the available range with earliest() and latest(), and continue there"
             .formatted(topic, partition, offset));
     this.offset = offset;
   }

@@ -85,7 +85,7 @@ public final class ProducerSettings<K, V> {
         record.topic(),
         record.partition(),
         false,
-        "the record needs %d bytes, but tidemark.producer.buffer-memory is only %d"
+        "the record needs %s bytes, but tidemark.producer.buffer-memory is only %s"
             .formatted(bytes, bufferMemory()));
   }
 

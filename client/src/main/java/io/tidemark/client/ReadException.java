@@ -11,6 +11,6 @@ public final class ReadException extends TidemarkException {
   }
 
   ReadException(ErrorCode error, String topic, int partition, String reason) {
-    super(error, "%s: %s-%d cannot be read: %s".formatted(error, topic, partition, reason));
+    super(error, "%s: %s-%s cannot be read: %s".formatted(error, topic, partition, reason));
   }
 }

@@ -143,7 +143,7 @@ final class RecordSender<K, V> {
           topic,
           partition,
           false,
-          "the record has %d headers; allowed: %d"
+          "the record has %s headers; allowed: %s"
               .formatted(record.headers().size(), RecordReader.MAX_HEADERS));
     }
     return new OutgoingRecord(

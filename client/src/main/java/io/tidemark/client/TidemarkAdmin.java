@@ -435,7 +435,7 @@ public final class TidemarkAdmin {
     String address = topic.brokers().get(broker);
     if (topic.topicId() == null || partition < 0 || address == null) {
       ErrorCode error = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-      String reason = "partition %d or broker %d does not exist".formatted(partition, broker);
+      String reason = "partition %s or broker %s does not exist".formatted(partition, broker);
       return CompletableFuture.failedFuture(new TopicException(error, topic.topic(), reason));
     }
     PartitionId id = new PartitionId(topic.topicId(), partition);
@@ -450,7 +450,7 @@ public final class TidemarkAdmin {
                     new TopicException(
                         ErrorCode.REQUEST_TIMED_OUT,
                         topic.topic(),
-                        "broker %d did not describe its replica of partition %d: %s"
+                        "broker %s did not describe its replica of partition %s: %s"
                             .formatted(broker, partition, silence.getMessage())))
             .thenApply(ReplicaDescription::of));
   }

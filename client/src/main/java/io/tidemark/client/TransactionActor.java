@@ -74,7 +74,7 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
     TransactionalProducer unknown =
         new TransactionalProducer(settings.transactionalId(), -1, (short) -1, false);
     String owner =
-        "the producer in process %d of %s"
+        "the producer in process %s of %s"
             .formatted(ProcessHandle.current().pid(), context.getSystem().address());
     this.core =
         new TransactionCore(

@@ -7,6 +7,6 @@ import io.tidemark.common.TidemarkException;
 public final class VoterException extends TidemarkException {
 
   VoterException(ErrorCode error, int brokerId, String reason) {
-    super(error, "%s: voter %d: %s".formatted(error, brokerId, reason));
+    super(error, "%s: voter %s: %s".formatted(error, brokerId, reason));
   }
 }

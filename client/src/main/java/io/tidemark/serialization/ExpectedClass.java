@@ -38,7 +38,7 @@ final class ExpectedClass {
     }
     if (manifest.length() > MAX_MANIFEST_LENGTH || manifest.contains("[L") || !fits(label)) {
       throw new ClassCastException(
-          "the serializer %d with the manifest '%.200s' is not for a %s; if it should be, bind that class in akka.actor.serialization-bindings"
+          "the serializer %s with the manifest '%.200s' is not for a %s; if it should be, bind that class in akka.actor.serialization-bindings"
               .formatted(serializer, manifest, type.getName()));
     }
     if (accepted.size() < MAX_ACCEPTED) {

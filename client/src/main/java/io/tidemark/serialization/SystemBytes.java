@@ -35,13 +35,13 @@ final class SystemBytes {
   Object read(ByteBuffer data, ExpectedClass expected) {
     if (data.remaining() < 2 * Integer.BYTES) {
       throw new IllegalArgumentException(
-          "%d bytes are too few for a serializer id and a manifest".formatted(data.remaining()));
+          "%s bytes are too few for a serializer id and a manifest".formatted(data.remaining()));
     }
     int id = data.getInt();
     int manifestBytes = data.getInt();
     if (manifestBytes < 0 || manifestBytes > data.remaining()) {
       throw new IllegalArgumentException(
-          "the manifest declares %d bytes, but only %d are left"
+          "the manifest declares %s bytes, but only %s are left"
               .formatted(manifestBytes, data.remaining()));
     }
     byte[] manifest = new byte[manifestBytes];

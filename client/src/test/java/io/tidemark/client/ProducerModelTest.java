@@ -31,13 +31,13 @@ class ProducerModelTest {
         model.heal();
         model.check();
       } catch (AssertionError | RuntimeException e) {
-        throw new AssertionError("seed %d, round %d".formatted(SEED, round), e);
+        throw new AssertionError("seed %s, round %s".formatted(SEED, round), e);
       }
       acknowledged += model.acknowledged;
       failed += model.failed;
       refused += model.refused;
     }
-    String done = "acknowledged %d, failed %d, refused %d".formatted(acknowledged, failed, refused);
+    String done = "acknowledged %s, failed %s, refused %s".formatted(acknowledged, failed, refused);
     System.out.println(done);
     assertTrue(acknowledged > ROUNDS && failed > ROUNDS && refused > 0, done);
   }

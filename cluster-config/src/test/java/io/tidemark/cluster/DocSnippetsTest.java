@@ -74,7 +74,7 @@ class DocSnippetsTest {
           assertEquals(List.of(), checked.warnings());
           assertEquals(
               checked.voters().get(node - 1),
-              "%s:%d"
+              "%s:%s"
                   .formatted(
                       settings.getString("akka.remote.artery.canonical.hostname"),
                       settings.getInt("akka.remote.artery.canonical.port")));

@@ -60,7 +60,7 @@ public final class JournalOffset extends Offset {
         || !it.has(first)
         || !it.has(last)) {
       throw new IllegalArgumentException(
-          ("%s lacks some of the slices %d to %d. A projection cannot"
+          ("%s lacks some of the slices %s to %s. A projection cannot"
                   + " widen its range; give it a new name")
               .formatted(it, minSlice, maxSlice));
     }
@@ -164,7 +164,7 @@ public final class JournalOffset extends Offset {
 
   @Override
   public String toString() {
-    return "JournalOffset(from partition %d: %s)"
+    return "JournalOffset(from partition %s: %s)"
         .formatted(
             firstPartition, Arrays.stream(starts).map(it -> it.position().offset()).toList());
   }

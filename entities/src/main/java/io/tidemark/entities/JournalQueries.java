@@ -313,7 +313,7 @@ public final class JournalQueries
   @Override
   public <E> CompletionStage<akka.persistence.query.typed.EventEnvelope<E>> loadEnvelope(
       String persistenceId, long sequenceNr) {
-    String missing = "Entity %s has no event %d".formatted(persistenceId, sequenceNr);
+    String missing = "Entity %s has no event %s".formatted(persistenceId, sequenceNr);
     return ApplicationDispatcher.pool(system)
         .deliver(
             this.<E>byId(persistenceId, sequenceNr, sequenceNr, false)

@@ -151,7 +151,7 @@ public final class MigrationCommand {
     Tidemark.get(system).whenReady().toCompletableFuture().join();
     out.printf("Copying %s to %s%n", from.journal(), to.journal());
     Progress all = signal.isPresent() ? follow(migration, signal.get()) : finish(migration);
-    return "Done: %d entities with %d events, %d snapshots and %d durable states are equal. This run has copied %d events.%n"
+    return "Done: %s entities with %s events, %s snapshots and %s durable states are equal. This run has copied %s events.%n"
             .formatted(
                 all.entities(), all.events(), all.snapshots(), all.states(), all.copiedEvents())
         + (migration.isPartial()
@@ -168,7 +168,7 @@ public final class MigrationCommand {
       Progress now = migration.catchUp().toCompletableFuture().join();
       long end = System.nanoTime();
       out.printf(
-          "Caught up in %d ms; %d events are copied. To finish, stop the application, and create the file %s%n",
+          "Caught up in %s ms; %s events are copied. To finish, stop the application, and create the file %s%n",
           TimeUnit.NANOSECONDS.toMillis(end - start), now.copiedEvents(), signal.toAbsolutePath());
       while (!Files.exists(signal) && System.nanoTime() - end < PAUSE_NANOS) {
         LockSupport.parkNanos(PAUSE_NANOS / 50);
@@ -243,7 +243,7 @@ public final class MigrationCommand {
     if (System.nanoTime() - shownAt > PAUSE_NANOS) {
       shownAt = System.nanoTime();
       out.printf(
-          "%d events are copied; %d of %d entities are checked%n",
+          "%s events are copied; %s of %s entities are checked%n",
           it.copiedEvents(), it.entities(), it.allEntities());
     }
   }

@@ -222,7 +222,7 @@ public final class ReplicatedJournal {
               .formatted(
                   entity,
                   deletedTo > 0
-                      ? "its events up to %d are deleted".formatted(deletedTo)
+                      ? "its events up to %s are deleted".formatted(deletedTo)
                       : "it has no event 1",
                   moment);
       return snapshots

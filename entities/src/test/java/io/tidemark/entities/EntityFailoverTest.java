@@ -154,7 +154,7 @@ class EntityFailoverTest {
 
   private static void tell(String what, long since) {
     System.out.printf(
-        "all entities of a node that was %s are back after %d ms%n",
+        "all entities of a node that was %s are back after %s ms%n",
         what, (System.nanoTime() - since) / 1_000_000);
   }
 }

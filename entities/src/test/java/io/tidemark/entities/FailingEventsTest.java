@@ -47,7 +47,7 @@ class FailingEventsTest {
         .pollDelay(Duration.ZERO)
         .until(
             FailingEventsTest::failures,
-            it -> it.contains("%s '%s' %d".formatted(reader, id, number)));
+            it -> it.contains("%s '%s' %s".formatted(reader, id, number)));
   }
 
   private static ProducerRecord<String, String> messageOf(String event) {

@@ -81,7 +81,7 @@ class JournalRestartTest {
 
       long bytes = sum(after, JournalStatus::indexBytes);
       System.out.printf(
-          "%d entities: %d bytes of index, restart in %d ms%n",
+          "%s entities: %s bytes of index, restart in %s ms%n",
           ENTITIES, bytes, (System.nanoTime() - killedAt) / 1_000_000);
       assertTrue(large.equals(loaded.orElseThrow().state()));
       assertTrue(bytes <= (512L << 20) * ENTITIES / 10_000_000);

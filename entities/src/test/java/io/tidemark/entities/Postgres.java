@@ -29,7 +29,7 @@ final class Postgres implements AutoCloseable {
   private Postgres() throws IOException {
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxrwxrwx"));
     run("initdb", "--no-sync", "-A", "trust", "-U", "test", "-D", data);
-    String options = "-F -h 127.0.0.1 -p %d -k %s".formatted(port, directory);
+    String options = "-F -h 127.0.0.1 -p %s -k %s".formatted(port, directory);
     run("pg_ctl", "-w", "-D", data, "-l", data + "/log", "-o", options, "start");
     create("jdbc", "/schema/postgres/postgres-create-schema.sql");
     create("r2dbc", "/r2dbc-schema.sql");
@@ -71,11 +71,11 @@ final class Postgres implements AutoCloseable {
         jdbc-durable-state-store { refreshInterval = 50 ms, durable-state-sequence-retrieval { query-delay = 50 ms, max-tries = 2, ask-timeout = 60 s } }
         akka.persistence.r2dbc.query.refresh-interval = 200 ms
         akka.persistence.r2dbc.connection-factory {
-          host = 127.0.0.1, port = %d, database = r2dbc, user = test
+          host = 127.0.0.1, port = %s, database = r2dbc, user = test
           initial-size = 1, max-size = 4, connect-timeout = 60 s, acquire-timeout = 60 s
         }
         json = ${akka.persistence.r2dbc} {
-          connection-factory.url = "r2dbc:postgresql://test:p%%40ss@127.0.0.1:%<d/r2dbc?sslMode=disable"
+          connection-factory.url = "r2dbc:postgresql://test:p%%40ss@127.0.0.1:%<s/r2dbc?sslMode=disable"
           schema = own, state.custom-table.Cart = carts, state.payload-column-type = JSONB
           journal.payload-column-type = JSONB, snapshot.payload-column-type = JSONB
         }
@@ -85,7 +85,7 @@ final class Postgres implements AutoCloseable {
   }
 
   private String url(String database) {
-    return "jdbc:postgresql://127.0.0.1:%d/%s".formatted(port, database);
+    return "jdbc:postgresql://127.0.0.1:%s/%s".formatted(port, database);
   }
 
   /** Returns the first column of each row. */

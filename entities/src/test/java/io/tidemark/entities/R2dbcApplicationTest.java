@@ -95,8 +95,8 @@ class R2dbcApplicationTest {
         include required(classpath("tidemark-node.conf"))
         include required(classpath("tidemark-journal.conf"))
         akka.loglevel = WARNING
-        akka.remote.artery.canonical.port = %d
-        tidemark { broker.id = 1, controller.voters = ["127.0.0.1:%1$d"], storage.directory = "%s" }
+        akka.remote.artery.canonical.port = %s
+        tidemark { broker.id = 1, controller.voters = ["127.0.0.1:%1$s"], storage.directory = "%s" }
         """
                 .formatted(FreePorts.find(1).get(0), directory.resolve("node"))
             + postgres.settings());

@@ -53,7 +53,7 @@ class ReferenceJournalsTest {
     String blocks =
         IntStream.range(0, JOURNALS)
             .mapToObj(
-                "ordered%d = ${tidemark.entities} { partitions = 1 }\nspread%<d = ${tidemark.entities} { partitions = 4 }\n"
+                "ordered%s = ${tidemark.entities} { partitions = 1 }\nspread%<s = ${tidemark.entities} { partitions = 4 }\n"
                     ::formatted)
             .collect(Collectors.joining());
     kit =

@@ -42,7 +42,7 @@ final class BoundedRequest extends ByteBufferAccessor {
         && header.apiKey() != ApiKeys.SYNC_GROUP
         && end > MAX_BYTES_WITHOUT_RECORDS) {
       throw new InvalidRequestException(
-          "%s has %d bytes; allowed: %d"
+          "%s has %s bytes; allowed: %s"
               .formatted(header.apiKey(), end, MAX_BYTES_WITHOUT_RECORDS));
     }
     return header;

@@ -85,7 +85,7 @@ final class RequestDeduplicator {
   private static void limit(String groupId, int entries) {
     if ((long) groupId.length() * entries > MAX_REPEATED_CHARACTERS) {
       throw new InvalidRequestException(
-          "%d entries are too many for a group id of %d characters"
+          "%s entries are too many for a group id of %s characters"
               .formatted(entries, groupId.length()));
     }
   }

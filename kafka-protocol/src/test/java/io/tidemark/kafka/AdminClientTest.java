@@ -53,7 +53,7 @@ class AdminClientTest {
       TidemarkTestKit.singleNode()
           .withSettings(
               """
-          tidemark.kafka { port = %d, num-partitions = 2 }
+          tidemark.kafka { port = %s, num-partitions = 2 }
           tidemark.security.quotas {
             bytes-in = 1 GiB
             overrides = [{ principal = "User:bob", bytes-out = 1000 }]

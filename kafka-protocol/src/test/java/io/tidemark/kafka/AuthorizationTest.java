@@ -63,7 +63,7 @@ class AuthorizationTest {
       TidemarkTestKit.singleNode()
           .withSettings(
               """
-      tidemark.kafka { port = %d, users = ["admin:secret", "alice:secret"] }
+      tidemark.kafka { port = %s, users = ["admin:secret", "alice:secret"] }
       tidemark.security {
         authorization = on
         super-users = ["User:admin"]

@@ -106,7 +106,7 @@ class ErrorTablesAsInKafkaTest {
                   version >= 8
                       ? commit(sender, instanceId, version)
                       : commit(producer, sender, instanceId, version);
-              row.append(" %3d".formatted(error));
+              row.append(" %3s".formatted(error));
               if (error == 0 && state.equals("unknown")) {
                 member = Member.ofUnknownGroup();
               }
@@ -268,7 +268,7 @@ class ErrorTablesAsInKafkaTest {
                 var row = new StringBuilder("%-9s %s %-8s |".formatted(state, protocol, sender));
                 for (int i = 0; i < requests.size(); i++) {
                   row.append(
-                      " %3d"
+                      " %3s"
                           .formatted(
                               requests.get(i).applyAsInt(as(sender, state, producers.get(i)))));
                 }

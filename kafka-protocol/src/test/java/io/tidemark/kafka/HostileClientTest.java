@@ -30,7 +30,7 @@ class HostileClientTest {
   static final TidemarkTestKit KIT =
       TidemarkTestKit.singleNode()
           .withSettings(
-              "tidemark.kafka { port = %d, max-connections = %d }"
+              "tidemark.kafka { port = %s, max-connections = %s }"
                   .formatted(PORT, MAX_CONNECTIONS));
 
   private static Socket connect() throws IOException {

@@ -31,7 +31,7 @@ class ManyFetchesTest {
   @RegisterExtension
   static final TidemarkTestKit KIT =
       TidemarkTestKit.singleNode()
-          .withSettings("tidemark { kafka.port = %d, memory = 16 MiB }".formatted(PORT));
+          .withSettings("tidemark { kafka.port = %s, memory = 16 MiB }".formatted(PORT));
 
   @BeforeAll
   static void write() throws Exception {

@@ -34,7 +34,7 @@ class ManyProducersTest {
   @RegisterExtension
   static final TidemarkTestKit KIT =
       TidemarkTestKit.singleNode()
-          .withSettings("tidemark { kafka.port = %d, memory = 16 MiB }".formatted(PORT));
+          .withSettings("tidemark { kafka.port = %s, memory = 16 MiB }".formatted(PORT));
 
   private static <T> T await(CompletionStage<T> stage) throws Exception {
     return stage.toCompletableFuture().get(1, TimeUnit.MINUTES);

@@ -26,7 +26,7 @@ class RequestMemoryTest {
   @RegisterExtension
   static final TidemarkTestKit KIT =
       TidemarkTestKit.singleNode()
-          .withSettings("tidemark { kafka.port = %d, memory = %d }".formatted(PORT, MEMORY));
+          .withSettings("tidemark { kafka.port = %s, memory = %s }".formatted(PORT, MEMORY));
 
   private static Socket describeGroups(int groups, int requests) throws IOException {
     Socket socket = new Socket("127.0.0.1", PORT);

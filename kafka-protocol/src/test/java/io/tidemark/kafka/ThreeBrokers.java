@@ -94,7 +94,7 @@ public final class ThreeBrokers implements BeforeAllCallback, AfterAllCallback {
           TidemarkTestKit.threeNodes()
               .withSettings(
                   """
-                  tidemark.kafka.port = %d
+                  tidemark.kafka.port = %s
                   tidemark.controller.leader-balance-interval = 1h
                   """
                       .formatted(ports.get(0)))

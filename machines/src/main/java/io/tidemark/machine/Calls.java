@@ -74,7 +74,7 @@ public sealed interface Calls {
       Objects.requireNonNull(function, "function");
       if (maxRunning < 1 || maxRunning > MAX_RUNNING) {
         throw new IllegalArgumentException(
-            "call %s: maxRunning = %d; allowed: 1 to %d"
+            "call %s: maxRunning = %s; allowed: 1 to %s"
                 .formatted(type.getSimpleName(), maxRunning, MAX_RUNNING));
       }
       return new Chain(

@@ -72,7 +72,7 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   public static <E, S> MachineType<E, S> of(String name, S empty) {
     if (TopicName.problemOf(name) != null || name.length() > MAX_NAME_LENGTH) {
       throw new IllegalArgumentException(
-          "invalid machine type '%s'; allowed: 1 to %d of a-z, A-Z, 0-9, '.', '_', '-'"
+          "invalid machine type '%s'; allowed: 1 to %s of a-z, A-Z, 0-9, '.', '_', '-'"
               .formatted(name, MAX_NAME_LENGTH));
     }
     return new MachineType<>(
@@ -155,7 +155,7 @@ public final class MachineType<E, S> extends ReceiverType<S> {
     requireAtLeast(1, partitions, "partitions");
     if (partitions > NewPartitions.MAX_PARTITIONS) {
       throw new IllegalArgumentException(
-          "machine type '%s': partitions = %d; allowed: up to %d"
+          "machine type '%s': partitions = %s; allowed: up to %s"
               .formatted(name, partitions, NewPartitions.MAX_PARTITIONS));
     }
     return with(new Storage(partitions, storage.eventRetention()));
@@ -211,7 +211,7 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   private void requireAtLeast(long least, long value, String what) {
     if (value < least) {
       throw new IllegalArgumentException(
-          "machine type '%s': %s = %d; allowed: from %d".formatted(name, what, value, least));
+          "machine type '%s': %s = %s; allowed: from %s".formatted(name, what, value, least));
     }
   }
 

@@ -89,7 +89,7 @@ final class ClaimActor {
     if (claim.isTooSlow()) {
       rejection =
           new TimeoutException(
-              "%s was granted too late for its time to live of %d ms; choose a longer one"
+              "%s was granted too late for its time to live of %s ms; choose a longer one"
                   .formatted(lock, setup.acquire().timeToLiveMs()));
     }
     if (claim.phase() == Phase.WAITING) {

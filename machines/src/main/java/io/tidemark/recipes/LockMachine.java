@@ -118,7 +118,7 @@ final class LockMachine {
     }
     if (!renews && queue.claims().size() == MAX_CLAIMS) {
       throw new IllegalStateException(
-          "the lock already has %d claims; try again later".formatted(MAX_CLAIMS));
+          "the lock already has %s claims; try again later".formatted(MAX_CLAIMS));
     }
     return (renews ? effect.none() : effect.persist(new Joined(claim, effect.revision())))
         .startTimer(claim, new Release(claim), Duration.ofMillis(acquire.timeToLiveMs()))

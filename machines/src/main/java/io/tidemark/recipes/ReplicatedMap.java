@@ -147,7 +147,7 @@ public final class ReplicatedMap<V> {
   private static long checked(String key, long revision) {
     if (revision < 1) {
       throw new IllegalArgumentException(
-          "revision %d of key '%s' is not positive; for a new key, use putIfAbsent"
+          "revision %s of key '%s' is not positive; for a new key, use putIfAbsent"
               .formatted(revision, key));
     }
     return revision;

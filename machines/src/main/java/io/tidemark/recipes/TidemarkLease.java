@@ -97,7 +97,7 @@ public final class TidemarkLease extends Lease {
     callback.accept(
         Optional.of(
             new LeaseTimeoutException(
-                "lease '%s' was not renewed within its heartbeat-timeout of %d ms"
+                "lease '%s' was not renewed within its heartbeat-timeout of %s ms"
                     .formatted(settings.leaseName(), times.getHeartbeatTimeout().toMillis()))));
   }
 
@@ -127,7 +127,7 @@ public final class TidemarkLease extends Lease {
                     CompletableFuture.failedFuture(
                         failure instanceof TimeoutException
                             ? new LeaseTimeoutException(
-                                "cannot %s lease '%s' within its lease-operation-timeout of %d ms"
+                                "cannot %s lease '%s' within its lease-operation-timeout of %s ms"
                                     .formatted(operation, settings.leaseName(), millis))
                             : failure)));
   }

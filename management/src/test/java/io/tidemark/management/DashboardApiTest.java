@@ -60,7 +60,7 @@ class DashboardApiTest {
               """
       tidemark.security { authorization = on, super-users = ["User:ada", "User:ANONYMOUS"] }
       tidemark.management.group-stalled-after = 1 ms
-              akka.management.http { hostname = "127.0.0.1", port = %d }
+              akka.management.http { hostname = "127.0.0.1", port = %s }
       """
                   .formatted(PORT));
 
@@ -117,7 +117,7 @@ class DashboardApiTest {
 
     assertEquals(Build.CURRENT.version(), bob.get("status").at("/nodes/0/version").asText());
     assertEquals(403, bob.send("PUT", "level").statusCode());
-    assertEquals("{\"level\":%d}".formatted(level), ada.send("PUT", "level").body());
+    assertEquals("{\"level\":%s}".formatted(level), ada.send("PUT", "level").body());
   }
 
   @Test

@@ -73,7 +73,7 @@ class LargeClusterTest {
         assertTrue(visitor.get(path).toString().length() < 30_000, path);
         slowest = Math.max(slowest, System.nanoTime() - start);
       }
-      System.out.printf("The slowest answer of %s took %d ms%n", path, slowest / 1_000_000);
+      System.out.printf("The slowest answer of %s took %s ms%n", path, slowest / 1_000_000);
     }
   }
 }

@@ -59,7 +59,7 @@ class ManagementTest {
   private static final TidemarkTestKit TIDEMARK =
       TidemarkTestKit.threeNodes()
           .withSettings(
-              "akka.management.http { hostname = \"127.0.0.1\", port = %d }".formatted(HTTP));
+              "akka.management.http { hostname = \"127.0.0.1\", port = %s }".formatted(HTTP));
 
   private final List<PrometheusMeterRegistry> registries = new ArrayList<>();
 
@@ -208,7 +208,7 @@ class ManagementTest {
   }
 
   private static int statusOf(String path) throws IOException, InterruptedException {
-    URI uri = URI.create("http://127.0.0.1:%d/%s".formatted(HTTP, path));
+    URI uri = URI.create("http://127.0.0.1:%s/%s".formatted(HTTP, path));
     return HttpClient.newHttpClient()
         .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
         .statusCode();

@@ -67,7 +67,7 @@ public record ArchivedObject(
         || Checksums.of(batches, 0, range.bytes()) != range.crc()) {
       throw folder.damaged(
           name,
-          "the %d bytes at position %d have a wrong checksum"
+          "the %s bytes at position %s have a wrong checksum"
               .formatted(range.bytes(), range.position()));
     }
     return batches;
@@ -79,7 +79,7 @@ public record ArchivedObject(
       for (RecordBatch batch : RecordBatches.list(read(i))) {
         if (!batch.checksumMatches()) {
           throw folder.damaged(
-              name, "the batch at offset %d has a wrong checksum".formatted(batch.baseOffset()));
+              name, "the batch at offset %s has a wrong checksum".formatted(batch.baseOffset()));
         }
       }
     }

@@ -121,7 +121,7 @@ public final class ObjectRewrite {
       }
       if (next > from && batch.baseOffset() != next || batch.nextOffset() > source.name().end()) {
         throw new IllegalStateException(
-            "the object %s%s does not fit the log at offset %d"
+            "the object %s%s does not fit the log at offset %s"
                 .formatted(source.folder().path(), source.name(), next));
       }
       RecordBatch kept = BatchRewriter.emptiedBelow(batch, from);

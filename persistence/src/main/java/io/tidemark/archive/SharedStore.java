@@ -78,14 +78,14 @@ public final class SharedStore implements ObjectStore {
   private void requireUsable() {
     // Nothing interrupts the calling threads, so they outlive their node.
     if (isClosed) {
-      throw new ObjectStoreException("node %d has stopped".formatted(self), null);
+      throw new ObjectStoreException("node %s has stopped".formatted(self), null);
     }
     String folder = clusterId.get() + "/";
     if (store instanceof DirectoryStore directory
         && hasBackups.getAsBoolean()
         && directory.lacks(folder)) {
       throw new ObjectStoreException(
-          "node %d misses the folder %s with the cluster's backups. Mount it, or correct tidemark.backup.url. To begin again in an empty store, create that folder"
+          "node %s misses the folder %s with the cluster's backups. Mount it, or correct tidemark.backup.url. To begin again in an empty store, create that folder"
               .formatted(self, store.urlOf(folder)),
           null);
     }
@@ -105,7 +105,7 @@ public final class SharedStore implements ObjectStore {
       if (looks == maxLooks) {
         waits = false;
         throw new ObjectStoreException(
-            ("no other node writes to the store %s of node %d. Give all nodes the same"
+            ("no other node writes to the store %s of node %s. Give all nodes the same"
                     + " tidemark.backup.url, and mount a directory on each of them")
                 .formatted(store.urlOf(""), self),
             null);

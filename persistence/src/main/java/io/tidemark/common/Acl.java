@@ -118,7 +118,7 @@ public record Acl(
   /** Describes why the rule is invalid; null for a valid one. */
   public @Nullable String problem() {
     if (name.isEmpty() || Math.max(name.length(), principal.length()) > MAX_NAME_LENGTH) {
-      return "the name and the principal of an ACL must have 1 to %d characters"
+      return "the name and the principal of an ACL must have 1 to %s characters"
           .formatted(MAX_NAME_LENGTH);
     } else if (!principal.startsWith(USER) || principal.equals(USER)) {
       return "invalid principal '%s'; allowed: 'User:' and a name, or 'User:*'"

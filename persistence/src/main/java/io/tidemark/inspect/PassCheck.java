@@ -38,7 +38,7 @@ final class PassCheck {
     batch.records();
     if (next != NONE && batch.baseOffset() != next) {
       throw new IllegalStateException(
-          "a cleaned batch begins at offset %d instead of %d".formatted(batch.baseOffset(), next));
+          "a cleaned batch begins at offset %s instead of %s".formatted(batch.baseOffset(), next));
     }
     first = first == NONE ? batch.baseOffset() : first;
     next = batch.nextOffset();
@@ -51,7 +51,7 @@ final class PassCheck {
             : next == range.end() && (!hasSeenStart || first <= range.start());
     if (!isCovered) {
       throw new IllegalStateException(
-          "the cleaned batches do not cover the offsets %d to %d of their pass"
+          "the cleaned batches do not cover the offsets %s to %s of their pass"
               .formatted(range.start(), range.end() - 1));
     }
   }

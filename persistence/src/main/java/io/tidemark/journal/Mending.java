@@ -250,7 +250,7 @@ final class Mending implements AutoCloseable {
         lost = lostEvents(mended.next(), last);
         if (lost == null) {
           return new MendProgress.Impossible(
-              "its events %d to %d had unknown or compacted records"
+              "its events %s to %s had unknown or compacted records"
                   .formatted(mended.next(), last));
         }
       }

@@ -11,7 +11,7 @@ final class MissingEntriesException extends IllegalStateException implements Log
 
   MissingEntriesException(String persistenceId, long highest, long needed) {
     super(
-        ("Log of [%s] ends at sequence number %d, but a snapshot has sequence number %d. Entries are missing."
+        ("Log of [%s] ends at sequence number %s, but a snapshot has sequence number %s. Entries are missing."
                 + " A replica's log is restored from other replicas automatically. For any other log,"
                 + " restore its folder below journal from a backup.")
             .formatted(persistenceId, highest, needed));

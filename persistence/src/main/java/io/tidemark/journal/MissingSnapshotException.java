@@ -9,7 +9,7 @@ final class MissingSnapshotException extends IOException implements LogDamage {
 
   MissingSnapshotException(String persistenceId, long deleted, String snapshots) {
     super(
-        ("Events of [%s] are deleted up to sequence number %d, and %s. A replica's log is restored"
+        ("Events of [%s] are deleted up to sequence number %s, and %s. A replica's log is restored"
                 + " from other replicas automatically. For any other log, restore its snapshots from a backup.")
             .formatted(persistenceId, deleted, snapshots));
   }

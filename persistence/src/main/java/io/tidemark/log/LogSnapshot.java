@@ -53,7 +53,7 @@ public record LogSnapshot(long endOffset, int epoch, List<Voter> voters, ByteBuf
 
   @Override
   public String toString() {
-    return "snapshot up to offset %d of epoch %d, %d bytes"
+    return "snapshot up to offset %s of epoch %s, %s bytes"
         .formatted(endOffset, epoch, content.remaining());
   }
 }

@@ -200,7 +200,7 @@ public final class PartitionLog
     long last = lastSequenceNumber(context);
     if (state.sequenceNr() != last) {
       throw new MissingEvents(
-          "log of [%s] has only %d of %d events, because deleted events were needed to recover; the broker repairs it from the other replicas"
+          "log of [%s] has only %s of %s events, because deleted events were needed to recover; the broker repairs it from the other replicas"
               .formatted(persistenceId().id(), state.sequenceNr(), last));
     }
     reached(state);

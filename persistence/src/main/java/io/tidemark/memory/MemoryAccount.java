@@ -119,7 +119,7 @@ public final class MemoryAccount {
   /** Says why there is no room, and what to do. */
   public String refusal() {
     MemoryPool full = narrowest().free() < pool.free() ? narrowest() : pool;
-    return "the node has no memory for more %s: %s holds %d KiB, and all together %d of %d KiB. Raise tidemark.memory or the heap, or see docs/reference/limits.md"
+    return "the node has no memory for more %s: %s holds %s KiB, and all together %s of %s KiB. Raise tidemark.memory or the heap, or see docs/reference/limits.md"
         .formatted(
             use.label(),
             owner,

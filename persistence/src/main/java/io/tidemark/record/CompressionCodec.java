@@ -152,7 +152,7 @@ enum CompressionCodec {
       case 2 -> Compression.SNAPPY;
       case 3 -> Compression.LZ4;
       case 4 -> Compression.ZSTD;
-      default -> throw new CorruptRecordException("unknown compression codec %d".formatted(id));
+      default -> throw new CorruptRecordException("unknown compression codec %s".formatted(id));
     };
   }
 

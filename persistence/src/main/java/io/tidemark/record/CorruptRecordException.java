@@ -24,6 +24,6 @@ public class CorruptRecordException extends TidemarkException {
 
   static CorruptRecordException inBatch(long baseOffset, String reason, Throwable cause) {
     return new CorruptRecordException(
-        "batch at offset %d: %s".formatted(baseOffset, reason), cause);
+        "batch at offset %s: %s".formatted(baseOffset, reason), cause);
   }
 }

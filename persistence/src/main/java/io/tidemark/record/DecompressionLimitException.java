@@ -6,7 +6,7 @@ final class DecompressionLimitException extends CorruptRecordException {
 
   DecompressionLimitException(int packedBytes, int maxBytes) {
     super(
-        "%d compressed bytes decompress to more than the limit of %d"
+        "%s compressed bytes decompress to more than the limit of %s"
             .formatted(packedBytes, maxBytes));
   }
 }

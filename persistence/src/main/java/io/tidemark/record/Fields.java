@@ -32,7 +32,7 @@ public final class Fields {
     int length = in.getInt();
     if (length < 0 || length > in.remaining()) {
       throw new IllegalArgumentException(
-          "fields have %d bytes, but only %d bytes are left".formatted(length, in.remaining()));
+          "fields have %s bytes, but only %s bytes are left".formatted(length, in.remaining()));
     }
     int limit = in.limit();
     int end = in.position() + length;

@@ -96,7 +96,7 @@ final class GrowingBytes extends OutputStream {
     long needed = (long) size + more;
     if (needed > MAX_BYTES) {
       throw new RecordTooLargeException(
-          "%d bytes do not fit into one buffer; the maximum is %d".formatted(needed, MAX_BYTES));
+          "%s bytes do not fit into one buffer; the maximum is %s".formatted(needed, MAX_BYTES));
     }
     if (needed > array.length) {
       long grown = Math.max(needed, Math.max(expected, array.length * 2L));

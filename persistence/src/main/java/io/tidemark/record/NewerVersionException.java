@@ -21,7 +21,7 @@ public final class NewerVersionException extends IllegalArgumentException {
   public static void check(String what, int version, int known) {
     if (version > known) {
       throw new NewerVersionException(
-          "%s has version %d, but this release reads versions up to %d"
+          "%s has version %s, but this release reads versions up to %s"
               .formatted(what, version, known));
     }
   }

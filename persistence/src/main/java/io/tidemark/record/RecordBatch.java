@@ -64,7 +64,7 @@ public final class RecordBatch {
     long remaining = (long) buffer.limit() - position;
     if (position < 0 || remaining < HEADER_BYTES) {
       throw new CorruptRecordException(
-          "position %d: only %d bytes left, but a batch header has %d"
+          "position %s: only %s bytes left, but a batch header has %s"
               .formatted(position, remaining, HEADER_BYTES));
     }
     // A slice is big-endian, whatever the byte order of its source.
@@ -73,13 +73,13 @@ public final class RecordBatch {
     byte magic = rest.get(MAGIC);
     if (magic != MAGIC_V2) {
       throw new CorruptRecordException(
-          "batch at offset %d has magic %d; only %d is supported"
+          "batch at offset %s has magic %s; only %s is supported"
               .formatted(offset, magic, MAGIC_V2));
     }
     long size = (long) rest.getInt(LENGTH) + LENGTH_PREFIX;
     if (size < HEADER_BYTES || size > remaining) {
       throw new CorruptRecordException(
-          "batch at offset %d declares a size of %d bytes; it must be between %d and the %d bytes left"
+          "batch at offset %s declares a size of %s bytes; it must be between %s and the %s bytes left"
               .formatted(offset, size, HEADER_BYTES, remaining));
     }
     return new RecordBatch(rest.slice(0, (int) size));
@@ -366,13 +366,13 @@ public final class RecordBatch {
     }
     checkDelta();
     if (baseOffset() > Long.MAX_VALUE - 1 - lastOffsetDelta()) {
-      throw corrupt("last offset delta %d overflows".formatted(lastOffsetDelta()));
+      throw corrupt("last offset delta %s overflows".formatted(lastOffsetDelta()));
     }
     // Compaction removes records and keeps the offset range, so there may be fewer records than
     // offsets.
     if (recordCount() < 0 || recordCount() > lastOffsetDelta() + 1L) {
       throw corrupt(
-          "%d records do not fit a last offset delta of %d"
+          "%s records do not fit a last offset delta of %s"
               .formatted(recordCount(), lastOffsetDelta()));
     }
   }
@@ -380,7 +380,7 @@ public final class RecordBatch {
   /** Checks the only value that setting the offsets depends on. */
   private void checkDelta() {
     if (lastOffsetDelta() < 0) {
-      throw corrupt("negative last offset delta %d".formatted(lastOffsetDelta()));
+      throw corrupt("negative last offset delta %s".formatted(lastOffsetDelta()));
     }
   }
 

@@ -93,7 +93,7 @@ public final class RecordBatchBuilder {
     long total = estimatedBytes() + Varint.sizeOf(body) + body;
     if (total > GrowingBytes.MAX_BYTES) {
       throw new RecordTooLargeException(
-          "a batch of %d bytes is larger than the maximum size of an array".formatted(total));
+          "a batch of %s bytes is larger than the maximum size of an array".formatted(total));
     }
     if (count == 0) {
       baseTimestamp = timestamp;

@@ -116,7 +116,7 @@ public final class RecordBatches {
       RecordBatch batch = produced.get(i);
       if (batch.sizeInBytes() > maxRecordBatchBytes) {
         throw new RecordTooLargeException(
-            "a batch has %d bytes, but the limit is %d"
+            "a batch has %s bytes, but the limit is %s"
                 .formatted(batch.sizeInBytes(), maxRecordBatchBytes));
       }
       try {
@@ -154,7 +154,7 @@ public final class RecordBatches {
     }
     if (batch.recordCount() != batch.lastOffsetDelta() + 1L) {
       throw batch.corrupt(
-          "%d records do not match the last offset delta %d"
+          "%s records do not match the last offset delta %s"
               .formatted(batch.recordCount(), batch.lastOffsetDelta()));
     }
     if (batch.isControl()) {
@@ -162,7 +162,7 @@ public final class RecordBatches {
     }
     if (batch.hasProducerId() && (batch.producerEpoch() < 0 || batch.baseSequence() < 0)) {
       throw batch.corrupt(
-          "invalid producer fields: id %d, epoch %d, sequence %d"
+          "invalid producer fields: id %s, epoch %s, sequence %s"
               .formatted(batch.producerId(), batch.producerEpoch(), batch.baseSequence()));
     }
   }
@@ -174,16 +174,16 @@ public final class RecordBatches {
     for (int expected = 0; reader.next(); expected++) {
       if (reader.offsetDelta() != expected) {
         throw batch.corrupt(
-            "record %d has the wrong offset delta %d".formatted(expected, reader.offsetDelta()));
+            "record %s has the wrong offset delta %s".formatted(expected, reader.offsetDelta()));
       }
       if (reader.headerCount() > RecordReader.MAX_HEADERS) {
         throw new RecordTooLargeException(
-            "record %d has %d headers, but the limit is %d"
+            "record %s has %s headers, but the limit is %s"
                 .formatted(expected, reader.headerCount(), RecordReader.MAX_HEADERS));
       }
       if (needsKeys && !reader.hasKey()) {
         throw new CorruptRecordException(
-            "the topic is compacted, and record %d of the batch has no key; give each record a key"
+            "the topic is compacted, and record %s of the batch has no key; give each record a key"
                 .formatted(expected));
       }
       maxTimestamp = Math.max(maxTimestamp, reader.timestamp());

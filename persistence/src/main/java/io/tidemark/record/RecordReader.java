@@ -64,7 +64,7 @@ public final class RecordReader {
     this.lastOffsetDelta = lastOffsetDelta;
     this.count = count;
     if (count > end / MIN_RECORD_BYTES) {
-      throw corruptBatch("%d records cannot fit into %d bytes".formatted(count, end));
+      throw corruptBatch("%s records cannot fit into %s bytes".formatted(count, end));
     }
   }
 
@@ -75,13 +75,13 @@ public final class RecordReader {
   public boolean next() {
     if (read == count) {
       if (position != end) {
-        throw corruptBatch("%d extra bytes after its last record".formatted(end - position));
+        throw corruptBatch("%s extra bytes after its last record".formatted(end - position));
       }
       return false;
     }
     int length = readVarint(end);
     if (length < 0 || length > end - position) {
-      throw corrupt("length %d, but only %d bytes left".formatted(length, end - position));
+      throw corrupt("length %s, but only %s bytes left".formatted(length, end - position));
     }
     int recordEnd = position + length;
     readByte(recordEnd); // The record's attributes; Kafka does not use them.
@@ -89,7 +89,7 @@ public final class RecordReader {
     int delta = readVarint(recordEnd);
     if (delta <= offsetDelta || delta > lastOffsetDelta) {
       throw corrupt(
-          "offset delta is %d, but must be above %d and at most %d"
+          "offset delta is %s, but must be above %s and at most %s"
               .formatted(delta, offsetDelta, lastOffsetDelta));
     }
     offsetDelta = delta;
@@ -100,7 +100,7 @@ public final class RecordReader {
     valueAt = skip(valueLength);
     checkHeaders(recordEnd);
     if (position != recordEnd) {
-      throw corrupt("%d extra bytes after its headers".formatted(recordEnd - position));
+      throw corrupt("%s extra bytes after its headers".formatted(recordEnd - position));
     }
     read++;
     return true;
@@ -227,7 +227,7 @@ public final class RecordReader {
     // A header takes at least two bytes.
     if (headerCount < 0 || headerCount > (recordEnd - position) / 2) {
       throw corrupt(
-          "%d headers do not fit into %d bytes".formatted(headerCount, recordEnd - position));
+          "%s headers do not fit into %s bytes".formatted(headerCount, recordEnd - position));
     }
     headersAt = position;
     for (int i = 0; i < headerCount; i++) {
@@ -274,7 +274,7 @@ public final class RecordReader {
     int length = readVarint(limit);
     if (length < least || length > limit - position) {
       throw corrupt(
-          "%s has length %d, but only %d bytes are left".formatted(what, length, limit - position));
+          "%s has length %s, but only %s bytes are left".formatted(what, length, limit - position));
     }
     return length;
   }
@@ -314,7 +314,7 @@ public final class RecordReader {
         return Varint.unzigzag(raw);
       }
     }
-    throw corrupt("a varint of more than %d bytes".formatted(Varint.MAX_INT_BYTES));
+    throw corrupt("a varint of more than %s bytes".formatted(Varint.MAX_INT_BYTES));
   }
 
   private long readVarlong(int limit) {
@@ -331,11 +331,11 @@ public final class RecordReader {
         return Varint.unzigzag(raw);
       }
     }
-    throw corrupt("a varlong of more than %d bytes".formatted(Varint.MAX_LONG_BYTES));
+    throw corrupt("a varlong of more than %s bytes".formatted(Varint.MAX_LONG_BYTES));
   }
 
   private CorruptRecordException corrupt(String reason) {
-    return corruptBatch("record %d: %s".formatted(read, reason));
+    return corruptBatch("record %s: %s".formatted(read, reason));
   }
 
   private CorruptRecordException corruptBatch(String reason) {

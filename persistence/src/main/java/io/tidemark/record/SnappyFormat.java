@@ -63,7 +63,7 @@ final class SnappyFormat {
       // New versions of snappy-java check this, too. The application may bring an older one.
       if (unpacked < 0 || unpacked > (long) length * MAX_RATIO) {
         throw new IOException(
-            "%d compressed bytes cannot contain %d bytes, as they declare"
+            "%s compressed bytes cannot contain %s bytes, as they declare"
                 .formatted(length, unpacked));
       }
       if (unpacked > maxBytes - size) {
@@ -82,7 +82,7 @@ final class SnappyFormat {
     int length = in.remaining() < Integer.BYTES ? -1 : in.getInt();
     if (length < 1 || length > in.remaining()) {
       throw new IOException(
-          "a block declares %d bytes, but only %d are left".formatted(length, in.remaining()));
+          "a block declares %s bytes, but only %s are left".formatted(length, in.remaining()));
     }
     return length;
   }

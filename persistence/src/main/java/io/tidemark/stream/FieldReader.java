@@ -81,7 +81,7 @@ public final class FieldReader {
     int left = in.limit() - position;
     if (length < 0 || length > left) {
       throw new IllegalArgumentException(
-          "a field has the length %d, but %d bytes are left".formatted(length, left));
+          "a field has the length %s, but %s bytes are left".formatted(length, left));
     }
     return (int) length;
   }

@@ -50,7 +50,7 @@ public record IndexCheckpoint(StreamIndex index, byte[] rest) {
     DataInputStream in = new DataInputStream(checked);
     int version = in.readInt();
     if (version != VERSION) {
-      throw new IOException("it has version %d instead of %d".formatted(version, VERSION));
+      throw new IOException("it has version %s instead of %s".formatted(version, VERSION));
     }
     UUID salt = new UUID(in.readLong(), in.readLong());
     int size = in.readInt();
@@ -59,7 +59,7 @@ public record IndexCheckpoint(StreamIndex index, byte[] rest) {
     if (words < 0
         || restBytes < 0
         || bytes != HEADER_BYTES + (long) words * Long.BYTES + restBytes + Integer.BYTES) {
-      throw new IOException("its header does not fit its size of %d bytes".formatted(bytes));
+      throw new IOException("its header does not fit its size of %s bytes".formatted(bytes));
     }
     byte[] rest = in.readNBytes(restBytes);
     long[] table = new long[words];

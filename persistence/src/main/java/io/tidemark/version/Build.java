@@ -40,7 +40,7 @@ public record Build(String version, int minLevel, int maxLevel) {
       return Optional.empty();
     }
     return Optional.of(
-        "%s supports %s, but %s is at feature level %d. Run Tidemark %s, or a later version that supports level %4$d%6$s"
+        "%s supports %s, but %s is at feature level %s. Run Tidemark %s, or a later version that supports level %4$s%6$s"
             .formatted(
                 this,
                 levels(),
@@ -48,7 +48,7 @@ public record Build(String version, int minLevel, int maxLevel) {
                 level.number(),
                 level.since(),
                 level.number() < minLevel
-                    ? ". Then raise the level to %d before you upgrade".formatted(minLevel)
+                    ? ". Then raise the level to %s before you upgrade".formatted(minLevel)
                     : ""));
   }
 
@@ -56,7 +56,7 @@ public record Build(String version, int minLevel, int maxLevel) {
   public String levels() {
     return minLevel == maxLevel
         ? "only level " + minLevel
-        : "levels %d to %d".formatted(minLevel, maxLevel);
+        : "levels %s to %s".formatted(minLevel, maxLevel);
   }
 
   @Override

@@ -38,6 +38,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -251,7 +252,7 @@ class PartitionLogTest {
     LogState written = inSystem(kit -> persistBatches(start(kit), 5));
 
     String newest = snapshots().get(snapshots().size() - 1).getFileName().toString();
-    assertTrue(newest.startsWith("%019d-".formatted(written.sequenceNr())), newest);
+    assertTrue(newest.startsWith(String.format(Locale.ROOT, "%019d-", written.sequenceNr())), newest);
     assertEquals(written, inSystem(kit -> start(kit).state()));
   }
 

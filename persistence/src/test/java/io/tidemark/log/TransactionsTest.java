@@ -78,7 +78,7 @@ class TransactionsTest {
     long start = System.nanoTime();
     LogState restored = restored(log);
     System.out.printf(
-        "%d entries: %d bytes, written and read in %d ms%n",
+        "%s entries: %s bytes, written and read in %s ms%n",
         entries, LogStateCodec.sizeOf(log), (System.nanoTime() - start) / 1_000_000);
 
     assertEquals(log.transactions(), restored.transactions());

@@ -24,7 +24,7 @@ record StoredPosition(long offset, int leaderEpoch, @Nullable UUID topicId) {
   StoredPosition {
     if (offset < 0 || leaderEpoch < UNKNOWN) {
       throw new IllegalArgumentException(
-          "offset %d of epoch %d; both begin at 0, and an epoch that is not known is -1"
+          "offset %s of epoch %s; both begin at 0, and an epoch that is not known is -1"
               .formatted(offset, leaderEpoch));
     }
   }

@@ -143,7 +143,7 @@ public final class BrokerConnection {
     Call call = calls.remove(outgoing.number());
     if (call != null) {
       String reason =
-          "this request needs feature level %d, but the broker runs an older version that ends at level %d; upgrade all nodes, and then run 'tidemark raise-level'"
+          "this request needs feature level %s, but the broker runs an older version that ends at level %s; upgrade all nodes, and then run 'tidemark raise-level'"
               .formatted(needed, version);
       ClientMessages.refusalOf(outgoing.request(), ErrorCode.UNSUPPORTED_VERSION, reason)
           .ifPresentOrElse(

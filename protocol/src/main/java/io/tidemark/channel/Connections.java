@@ -120,7 +120,7 @@ public final class Connections implements Extension {
       return new Listener(name, address, greeter, protocol, maximum(config));
     } catch (IOException e) {
       throw new IllegalStateException(
-          "cannot listen on %s:%d: %s; stop what uses it, or set another %s"
+          "cannot listen on %s:%s: %s; stop what uses it, or set another %s"
               .formatted(address.getHostString(), address.getPort(), e.getMessage(), setting),
           e);
     }

@@ -19,7 +19,7 @@ record ProtocolVersions(int lowest, int highest) {
     int common = Math.min(highest, other.highest);
     if (common < Math.max(lowest, other.lowest)) {
       throw new IllegalArgumentException(
-          "the other side speaks versions %d to %d of the protocol, and this side versions %d to %d; upgrade Tidemark on %s side"
+          "the other side speaks versions %s to %s of the protocol, and this side versions %s to %s; upgrade Tidemark on %s side"
               .formatted(
                   other.lowest,
                   other.highest,

@@ -30,7 +30,7 @@ public record BackupTask(
     Objects.requireNonNull(kind, "kind");
     if (url.length() + topic.length() + newName.length() > MAX_TEXT) {
       throw new IllegalArgumentException(
-          "the URL and the names of topics have more than %d characters".formatted(MAX_TEXT));
+          "the URL and the names of topics have more than %s characters".formatted(MAX_TEXT));
     }
   }
 

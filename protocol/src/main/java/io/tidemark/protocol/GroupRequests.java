@@ -48,7 +48,7 @@ public final class GroupRequests {
         ? null
         : request.refused(
             ErrorCode.INVALID_GROUP_ID,
-            "invalid group id '%.300s'; allowed: 1 to %d bytes".formatted(id, MAX_ID_BYTES));
+            "invalid group id '%.300s'; allowed: 1 to %s bytes".formatted(id, MAX_ID_BYTES));
   }
 
   /** Old clients of Kafka's keep offsets in the group with the empty ID, which has no members. */
@@ -62,16 +62,16 @@ public final class GroupRequests {
   public static String faultOf(Heartbeat heartbeat) {
     String id = heartbeat.memberId();
     if (id == null || id.isEmpty() || id.length() > MemberIds.MAX_LENGTH) {
-      return "invalid member id '%s'; allowed: 1 to %d characters"
+      return "invalid member id '%s'; allowed: 1 to %s characters"
           .formatted(id, MemberIds.MAX_LENGTH);
     }
     if (heartbeat.topics() == null
         || heartbeat.topics().isEmpty()
         || heartbeat.topics().size() > MAX_TOPICS) {
-      return "member '%s' must subscribe to between 1 and %d topics".formatted(id, MAX_TOPICS);
+      return "member '%s' must subscribe to between 1 and %s topics".formatted(id, MAX_TOPICS);
     }
     if (heartbeat.held() == null || heartbeat.held().size() > MAX_PARTITIONS) {
-      return "the heartbeat of member '%s' must list the partitions that it holds, at most %d"
+      return "the heartbeat of member '%s' must list the partitions that it holds, at most %s"
           .formatted(id, MAX_PARTITIONS);
     }
     return faultOfSession(heartbeat.sessionTimeoutMs());
@@ -85,7 +85,7 @@ public final class GroupRequests {
   /** The same with another maximum. */
   public static String faultOfSession(int timeout, int maxMs) {
     if (timeout < MIN_SESSION_TIMEOUT_MS || timeout > maxMs) {
-      return "invalid session timeout of %d ms; allowed: %d to %d"
+      return "invalid session timeout of %s ms; allowed: %s to %s"
           .formatted(timeout, MIN_SESSION_TIMEOUT_MS, maxMs);
     }
     return null;
@@ -96,14 +96,14 @@ public final class GroupRequests {
     if (commit.memberId() == null
         || commit.offsets() == null
         || commit.offsets().size() > MAX_PARTITIONS) {
-      return "a commit must have a member id and between 1 and %d offsets"
+      return "a commit must have a member id and between 1 and %s offsets"
           .formatted(MAX_PARTITIONS);
     }
     for (CommittedOffset offset : commit.offsets()) {
       if (offset.partition() == null
           || (offset.offset() < 0 && !commit.fromKafka())
           || offset.metadata().length() > MAX_METADATA_LENGTH) {
-        return "a commit of %s; allowed: offsets from 0, and up to %d characters beside each"
+        return "a commit of %s; allowed: offsets from 0, and up to %s characters beside each"
             .formatted(offset, MAX_METADATA_LENGTH);
       }
     }

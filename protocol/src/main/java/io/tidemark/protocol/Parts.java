@@ -48,7 +48,7 @@ public final class Parts {
       int length = left < 0 ? -1 : joined.getInt(at);
       if (length < 0 || length > left || parts.size() == MAX_COUNT) {
         throw new IllegalArgumentException(
-            "part %d has the length %d, with %d bytes left; allowed: %d parts that fit"
+            "part %s has the length %s, with %s bytes left; allowed: %s parts that fit"
                 .formatted(parts.size() + 1, length, left, MAX_COUNT));
       }
       parts.add(joined.slice(at + Integer.BYTES, length));

@@ -47,7 +47,7 @@ public final class PlainCbor {
       } else if (type == BYTES || type == TEXT) {
         if (argument < 0 || argument > cbor.limit() - at) {
           throw new IllegalArgumentException(
-              "CBOR declares %d bytes, but only %d are left"
+              "CBOR declares %s bytes, but only %s are left"
                   .formatted(argument, cbor.limit() - at));
         }
         at += (int) argument;

@@ -40,7 +40,7 @@ public record SessionRequest(
   public static final int MAX_WATCHES = 20_000;
 
   public static final String TOO_MANY_WATCHES =
-      "its partition already has %d watches on one node. Share watches, or use more partitions"
+      "its partition already has %s watches on one node. Share watches, or use more partitions"
           .formatted(MAX_WATCHES);
 
   /** What the calls are. */

@@ -19,7 +19,7 @@ public record TransactionalProducer(
   public TransactionalProducer {
     if (transactionalId.isEmpty() || transactionalId.length() > MAX_ID_LENGTH) {
       throw new IllegalArgumentException(
-          "the transactional id has %d characters; allowed: 1 to %d"
+          "the transactional id has %s characters; allowed: 1 to %s"
               .formatted(transactionalId.length(), MAX_ID_LENGTH));
     }
   }

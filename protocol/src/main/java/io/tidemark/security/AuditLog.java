@@ -66,7 +66,7 @@ final class AuditLog {
 
   private static Object textOf(Request<?> request) {
     return request instanceof ControllerRequest.CreateTopic it && it.assignment().isEmpty()
-        ? "%d partitions, replication factor %s, settings %s"
+        ? "%s partitions, replication factor %s, settings %s"
             .formatted(
                 it.partitions(),
                 it.replicationFactor() == 0 ? "default" : it.replicationFactor(),

@@ -96,7 +96,7 @@ public record SecuritySettings(
         : read.fail(
             PATH + setting,
             "malformed",
-            "\"name:secret\", with letters, digits, '-' and '_' in the name, and at least %d characters in the secret"
+            "\"name:secret\", with letters, digits, '-' and '_' in the name, and at least %s characters in the secret"
                 .formatted(MIN_SECRET_LENGTH));
   }
 

@@ -152,7 +152,7 @@ public sealed interface BrokerMessage {
       implements BrokerMessage, ControlMessage {
     @Override
     public String toString() {
-      return "RangeFetched[partition=%s, brokerId=%d, from=%d, bytes=%d]"
+      return "RangeFetched[partition=%s, brokerId=%s, from=%s, bytes=%s]"
           .formatted(partition, brokerId, from, batches.length);
     }
   }

@@ -61,6 +61,6 @@ final class EnumCodes {
 
   private static IllegalArgumentException unknown(String field, byte code) {
     return new IllegalArgumentException(
-        "%d is an unknown code for %s; a later release may have sent it".formatted(code, field));
+        "%s is an unknown code for %s; a later release may have sent it".formatted(code, field));
   }
 }

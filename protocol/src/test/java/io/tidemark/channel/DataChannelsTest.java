@@ -55,7 +55,7 @@ class DataChannelsTest {
   private static final String REMOTE =
       """
       akka.actor.provider = remote
-      akka.remote.artery { transport = tcp, canonical { hostname = "127.0.0.1", port = %d } }
+      akka.remote.artery { transport = tcp, canonical { hostname = "127.0.0.1", port = %s } }
       akka.log-dead-letters = off
       """;
 

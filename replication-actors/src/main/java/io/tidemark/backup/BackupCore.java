@@ -100,7 +100,7 @@ public final class BackupCore {
     if (answer == null) {
       return new ControllerResponse.Failed(
           ErrorCode.REQUEST_TIMED_OUT,
-          "%d other stores are being read; try again later".formatted(MAX_READS));
+          "%s other stores are being read; try again later".formatted(MAX_READS));
     }
     if (calls.size() >= MAX_CALLS) {
       forgetOneCall();

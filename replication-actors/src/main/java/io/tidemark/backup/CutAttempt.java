@@ -199,7 +199,7 @@ final class CutAttempt {
       BackupResponse last = released.get(i);
       if (last.highWatermark() != held.get(i).highWatermark()) {
         failed.accept(
-            "the leaders have not all answered within %d ms; a node or the network is slow"
+            "the leaders have not all answered within %s ms; a node or the network is slow"
                 .formatted(roundMs));
         return null;
       }

@@ -69,7 +69,7 @@ final class Expiry {
           if (result.deletedBackups() > 0) {
             port.report(
                 false,
-                "Deleted %d backups that were older than tidemark.backup.retention"
+                "Deleted %s backups that were older than tidemark.backup.retention"
                     .formatted(result.deletedBackups()));
           }
         },

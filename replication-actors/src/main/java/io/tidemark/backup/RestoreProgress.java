@@ -111,11 +111,11 @@ final class RestoreProgress {
           slowest = Math.min(slowest, answer.endOffset());
           if (answer.error() == ErrorCode.KAFKA_STORAGE_ERROR) {
             lost =
-                "broker %d cannot restore %s: %s"
+                "broker %s cannot restore %s: %s"
                     .formatted(broker, image.nameOf(id), answer.message());
           } else if (answer.error() == ErrorCode.OFFSET_NOT_AVAILABLE
               && !answer.message().isEmpty()) {
-            step = "broker %d retries, because %s".formatted(broker, answer.message());
+            step = "broker %s retries, because %s".formatted(broker, answer.message());
           }
         }
         left += range.end() - Math.max(range.start(), slowest);

@@ -91,7 +91,7 @@ final class Rounds {
 
     void end() {
       for (int i = 0; i < questions.size() && missing > 0; i++) {
-        String reason = "broker %d does not answer".formatted(questions.get(i).broker());
+        String reason = "broker %s does not answer".formatted(questions.get(i).broker());
         answered(
             firstId + i, questions.get(i).request().refused(ErrorCode.REQUEST_TIMED_OUT, reason));
       }

@@ -109,7 +109,7 @@ final class TierCopies {
 
   String step() {
     return failure == null
-        ? "copying the objects of tiered topics; %d are left".formatted(queue.size() + running)
+        ? "copying the objects of tiered topics; %s are left".formatted(queue.size() + running)
         : "retrying, because " + failure.getMessage();
   }
 

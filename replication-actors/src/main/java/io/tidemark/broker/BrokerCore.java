@@ -266,7 +266,7 @@ public class BrokerCore {
       if (isGone()) {
         out.add(
             new Report(
-                false, "Node %d has handed over its leaderships and stops".formatted(self())));
+                false, "Node %s has handed over its leaderships and stops".formatted(self())));
       }
       notifyReplicas(now, out);
     }
@@ -339,7 +339,7 @@ public class BrokerCore {
     }
     if (logs.failed(partition, failure.ledEpoch(), failure.reason(), now)) {
       String message =
-          "Replica of %s on broker %d is offline because its log failed: %s. All other replicas"
+          "Replica of %s on broker %s is offline because its log failed: %s. All other replicas"
               + " keep working. The broker retries this one after 1 s, then less often, up to once"
               + " a minute";
       out.add(new Report(true, message.formatted(nameOf(partition), self(), failure.reason())));
@@ -369,7 +369,7 @@ public class BrokerCore {
     if (repairs.found(partition)) {
       logs.changed();
       String message =
-          "Log of %s on broker %d is damaged: %s. The broker repairs it from the other replicas";
+          "Log of %s on broker %s is damaged: %s. The broker repairs it from the other replicas";
       out.add(new Report(true, message.formatted(nameOf(partition), self(), found.reason())));
       reportReplicas(now, out);
     }
@@ -397,7 +397,7 @@ public class BrokerCore {
     logs.startNow(partition);
     views.forget(partition);
     String message =
-        "Log of %s on broker %d was damaged and is being restored from broker %d. The old log"
+        "Log of %s on broker %s was damaged and is being restored from broker %s. The old log"
             + " is kept until the new one is in sync";
     out.add(new Report(false, message.formatted(nameOf(partition), self(), state.leader())));
     notifyReplicas(now, out);
@@ -425,7 +425,7 @@ public class BrokerCore {
   private void replicaRecovered(PartitionId partition, long now, List<BrokerEffect> out) {
     repairs.recovered(partition);
     if (!repairs.hasBegun(partition) && logs.recovered(partition, now)) {
-      String message = "Replica of %s on broker %d is online again: its log was recovered";
+      String message = "Replica of %s on broker %s is online again: its log was recovered";
       out.add(new Report(false, message.formatted(nameOf(partition), self())));
     }
   }

@@ -205,7 +205,7 @@ final class LogRepairs {
     quarantined.remove(partition);
     out.add(new BrokerEffect.KeepQuarantined(partition));
     String message =
-        "The old log of %s on broker %d may have records that an unclean election has lost. The broker moves it to the folder 'kept' in its storage directory, and never deletes it";
+        "The old log of %s on broker %s may have records that an unclean election has lost. The broker moves it to the folder 'kept' in its storage directory, and never deletes it";
     out.add(new BrokerEffect.Report(true, message.formatted(image.nameOf(partition), self)));
   }
 
@@ -251,7 +251,7 @@ final class LogRepairs {
     }
     if (!result.equals(repair.reported)) {
       repair.reported = result;
-      String message = "Log of %s on broker %d %s".formatted(image.nameOf(partition), self, result);
+      String message = "Log of %s on broker %s %s".formatted(image.nameOf(partition), self, result);
       out.add(new BrokerEffect.Report(isDamaged(partition), message));
     }
     return true;

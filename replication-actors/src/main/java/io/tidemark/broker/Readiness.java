@@ -68,14 +68,14 @@ final class Readiness {
     }
     reported = true;
     return Optional.of(
-        "Node %d ready: %d of %d nodes, %s"
+        "Node %s ready: %s of %s nodes, %s"
             .formatted(self, up(image), all(image), replicas(image)));
   }
 
   private String outOfService() {
     reported = false;
     readyAt = NEVER;
-    return "Node %d is out of service, because the controller received no heartbeat in time. It returns to service automatically"
+    return "Node %s is out of service, because the controller received no heartbeat in time. It returns to service automatically"
         .formatted(self);
   }
 
@@ -87,7 +87,7 @@ final class Readiness {
     return running.equals(before)
         ? Optional.empty()
         : Optional.of(
-            "%d of %d nodes are running%s"
+            "%s of %s nodes are running%s"
                 .formatted(up(image), all(image), down.isEmpty() ? "" : ", not running: " + down));
   }
 
@@ -118,6 +118,6 @@ final class Readiness {
   private String replicas(MetadataImage image) {
     List<PartitionId> mine = image.partitionsOn(self);
     long inSync = mine.stream().map(image::partition).filter(this::isInSync).count();
-    return "%d of its %d replicas in sync".formatted(inSync, mine.size());
+    return "%s of its %s replicas in sync".formatted(inSync, mine.size());
   }
 }

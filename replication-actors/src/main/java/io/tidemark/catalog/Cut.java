@@ -69,7 +69,7 @@ public record Cut(
                 "; ",
                 "",
                 older.size() > 5
-                    ? "; %d partitions are older in all".formatted(older.size())
+                    ? "; %s partitions are older in all".formatted(older.size())
                     : ""));
   }
 
@@ -124,7 +124,7 @@ public record Cut(
     NewerVersionException.check("backup", version, VERSION);
     if (version < VERSION) {
       throw new IllegalArgumentException(
-          "the backup has format version %d, from a build before the first release. This version of Tidemark needs version %d. Restore it with the build that wrote it"
+          "the backup has format version %s, from a build before the first release. This version of Tidemark needs version %s. Restore it with the build that wrote it"
               .formatted(version, VERSION));
     }
     Backup backup = new Backup(uuid(in), in.getLong(), in.getLong());

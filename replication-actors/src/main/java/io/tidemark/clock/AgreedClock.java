@@ -55,7 +55,7 @@ public final class AgreedClock {
     return Optional.of(
         aheadMs == 0
             ? "This node's clock agrees with the cluster's time again"
-            : ("This node's clock is %d s %s the cluster's time, which timers and retention use."
+            : ("This node's clock is %s s %s the cluster's time, which timers and retention use."
                     + " Synchronize the clocks of all nodes, for example with NTP")
                 .formatted(Math.abs(aheadMs) / 1_000, aheadMs > 0 ? "ahead of" : "behind"));
   }

@@ -23,7 +23,7 @@ public final class AclChanges {
     if (request.create().size() + request.delete().size() > Acl.MAX_PER_MESSAGE) {
       return refuse(
           ErrorCode.INVALID_REQUEST,
-          "one request can change at most %d ACLs; send several",
+          "one request can change at most %s ACLs; send several",
           Acl.MAX_PER_MESSAGE);
     }
     for (Acl acl : request.create()) {
@@ -37,7 +37,7 @@ public final class AclChanges {
     if (known.size() + created.size() > MAX_ACLS) {
       return refuse(
           ErrorCode.INVALID_REQUEST,
-          "a cluster can have at most %d ACLs; replace some by rules for prefixes",
+          "a cluster can have at most %s ACLs; replace some by rules for prefixes",
           MAX_ACLS);
     }
     created.forEach(acl -> changes.add(new MetadataRecord.AclCreated(acl)));

@@ -69,7 +69,7 @@ final class ActiveController {
       long nowNanos) {
     if (activated.committed().nextOffset() != activated.nextOffset()) {
       throw new IllegalArgumentException(
-          "the metadata image ends at offset %d, but the log at %d"
+          "the metadata image ends at offset %s, but the log at %s"
               .formatted(activated.committed().nextOffset(), activated.nextOffset()));
     }
     epoch = activated.epoch();
@@ -204,7 +204,7 @@ final class ActiveController {
     pending.failAll(
         refuse(
             ErrorCode.NOT_CONTROLLER,
-            "the controller of epoch %d was replaced, and it is unknown whether this request was done; ask"
+            "the controller of epoch %s was replaced, and it is unknown whether this request was done; ask"
                 + " the new controller",
             epoch),
         effects);

@@ -242,7 +242,7 @@ public final class BackupChanges {
     if (brokers < Math.min(wanted, voters)) {
       return refuse(
           ErrorCode.LEADER_NOT_AVAILABLE,
-          "topic '%s' needs %d replicas, but only %d brokers are registered",
+          "topic '%s' needs %s replicas, but only %s brokers are registered",
           name,
           Math.min(wanted, voters),
           brokers);

@@ -49,13 +49,13 @@ final class BrokerLiveness {
     if (broker == null) {
       return refuse(
           ErrorCode.BROKER_ID_NOT_REGISTERED,
-          "broker %d is not registered; it must register first",
+          "broker %s is not registered; it must register first",
           id);
     }
     if (broker.epoch() != request.brokerEpoch()) {
       return refuse(
           ErrorCode.STALE_BROKER_EPOCH,
-          "broker %d has epoch %d, but the request has epoch %d of another incarnation",
+          "broker %s has epoch %s, but the request has epoch %s of another incarnation",
           id,
           broker.epoch(),
           request.brokerEpoch());
@@ -89,20 +89,20 @@ final class BrokerLiveness {
     if (broker == null || !broker.incarnation().equals(request.incarnation())) {
       return refuse(
           ErrorCode.BROKER_ID_NOT_REGISTERED,
-          "this incarnation of broker %d is not registered",
+          "this incarnation of broker %s is not registered",
           request.brokerId());
     }
     if (!broker.mayHoldLease()) {
       return refuse(
           ErrorCode.STALE_BROKER_EPOCH,
-          "broker %d is fenced, or its lease is revoked; other nodes may do its work",
+          "broker %s is fenced, or its lease is revoked; other nodes may do its work",
           broker.id());
     }
     // After its hand-over, no heartbeat reports its progress. Its entities still need the lease.
     if (!broker.shuttingDown() && sessions.isStale(broker.id(), nowNanos)) {
       return refuse(
           ErrorCode.STALE_BROKER_EPOCH,
-          "broker %d reads no new metadata; check its link from the controller",
+          "broker %s reads no new metadata; check its link from the controller",
           broker.id());
     }
     sessions.recordHeartbeat(broker.id(), nowNanos);
@@ -127,7 +127,7 @@ final class BrokerLiveness {
         || request.metadataOffset() < Math.max(firstOffset, changedAt)) {
       return refuse(
           ErrorCode.INVALID_UPDATE_VERSION,
-          "broker %d keeps its lease: broker %d cannot take over, or the metadata has changed",
+          "broker %s keeps its lease: broker %s cannot take over, or the metadata has changed",
           request.brokerId(),
           request.heirId());
     }

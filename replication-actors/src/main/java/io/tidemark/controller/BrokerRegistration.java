@@ -43,7 +43,7 @@ final class BrokerRegistration {
     if (request.clusterId() != null && !request.clusterId().equals(cluster)) {
       return refuse(
           ErrorCode.INCONSISTENT_CLUSTER_ID,
-          "the directory of broker %d belongs to cluster %s, but this is cluster %s; either give the"
+          "the directory of broker %s belongs to cluster %s, but this is cluster %s; either give the"
               + " broker an empty directory, or configure the voters of its own cluster",
           id,
           request.clusterId(),
@@ -58,7 +58,7 @@ final class BrokerRegistration {
     if (known == null && changes.image().brokers().size() >= MAX_BROKERS) {
       return refuse(
           ErrorCode.INVALID_REQUEST,
-          "the cluster already has the maximum of %d brokers",
+          "the cluster already has the maximum of %s brokers",
           MAX_BROKERS);
     }
     if (known != null && known.incarnation().equals(request.incarnation())) {
@@ -75,7 +75,7 @@ final class BrokerRegistration {
               && sessions.outlasts(id, request.incarnation(), nowNanos);
       return refuse(
           isFinal ? ErrorCode.FENCED_INSTANCE_ID : ErrorCode.DUPLICATE_BROKER_REGISTRATION,
-          "broker %d is already running at %s with directory %s; stop that broker, or use another id for this one",
+          "broker %s is already running at %s with directory %s; stop that broker, or use another id for this one",
           id,
           known.address(),
           known.directoryId());
@@ -84,14 +84,14 @@ final class BrokerRegistration {
       // A dead process never reads its successor's registration, so its late request ends here.
       return refuse(
           ErrorCode.INVALID_UPDATE_VERSION,
-          "broker %d has not read its last registration at offset %d yet; try again",
+          "broker %s has not read its last registration at offset %s yet; try again",
           id,
           known.epoch());
     }
     if (request.withoutStorage() && !changes.image().partitionsOn(id).isEmpty()) {
       return refuse(
           ErrorCode.DUPLICATE_BROKER_REGISTRATION,
-          "broker %d has replicas, so it cannot run without storage; drain it first, or remove this node's id from its settings",
+          "broker %s has replicas, so it cannot run without storage; drain it first, or remove this node's id from its settings",
           id);
     }
     if (known != null) {
@@ -139,7 +139,7 @@ final class BrokerRegistration {
     if (!replicas.isEmpty()) {
       return refuse(
           ErrorCode.INVALID_REQUEST,
-          "broker %d still has %d replicas, such as %s; drain it first",
+          "broker %s still has %s replicas, such as %s; drain it first",
           id,
           replicas.size(),
           changes.image().nameOf(replicas.get(0)));
@@ -147,7 +147,7 @@ final class BrokerRegistration {
     if (sessions.isValid(id, nowNanos) || !known.fenced()) {
       return refuse(
           ErrorCode.INVALID_REQUEST,
-          "broker %d may still run; stop it, wait %d ms, and try again",
+          "broker %s may still run; stop it, wait %s ms, and try again",
           id,
           sessions.timeoutMs());
     }

@@ -112,7 +112,7 @@ public class ControllerReplicaCore {
     } else if (isActive()
         && request instanceof ControllerRequest.UnregisterBroker gone
         && quorum.voters().stream().anyMatch(it -> it.id() == gone.brokerId())) {
-      String reason = "broker %d is a voter; remove the voter first";
+      String reason = "broker %s is a voter; remove the voter first";
       answer.accept(refuse(ErrorCode.INVALID_REQUEST, reason, gone.brokerId()));
     } else {
       // The controller refuses each request while it is not active.
@@ -123,10 +123,10 @@ public class ControllerReplicaCore {
   private void addVoter(int id, Consumer<ControllerResponse> answer) {
     Broker it = metadata.image().brokers().get(id);
     if (metadata.image().nodes().of(id).mode() != NodeState.Mode.ACTIVE) {
-      String reason = "broker %d cannot vote, because it is draining or has no storage";
+      String reason = "broker %s cannot vote, because it is draining or has no storage";
       answer.accept(refuse(ErrorCode.INVALID_REQUEST, reason, id));
     } else if (it == null) {
-      answer.accept(refuse(ErrorCode.BROKER_ID_NOT_REGISTERED, "broker %d is not registered", id));
+      answer.accept(refuse(ErrorCode.BROKER_ID_NOT_REGISTERED, "broker %s is not registered", id));
     } else {
       decide(NodeChanges.noteVote(id, false), noted -> {});
       changeVoters(new VoterChange.Add(new Voter(id, it.directoryId(), it.address())), answer);

@@ -46,7 +46,7 @@ public final class FeatureLevels {
         ? noLevelYet()
         : refuse(
             ErrorCode.UNSUPPORTED_VERSION,
-            "this %s needs feature level %d, but the cluster is at level %d; upgrade all nodes, and then run 'tidemark raise-level'",
+            "this %s needs feature level %s, but the cluster is at level %s; upgrade all nodes, and then run 'tidemark raise-level'",
             name,
             needed,
             versions.level().number());
@@ -94,13 +94,13 @@ public final class FeatureLevels {
     if (!versions.builds().values().stream().allMatch(it -> it.supports(ofBackup.number()))) {
       return refuse(
           ErrorCode.UNSUPPORTED_VERSION,
-          "the backup has feature level %d, which not all nodes support; restore it with the version that wrote it",
+          "the backup has feature level %s, which not all nodes support; restore it with the version that wrote it",
           ofBackup.number());
     }
     if (level > 0) {
       return refuse(
           ErrorCode.UNSUPPORTED_VERSION,
-          "the backup has feature level %d, but this cluster is already at level %d. Start all nodes with empty directories and tidemark.restore.from: they then take the backup's level",
+          "the backup has feature level %s, but this cluster is already at level %s. Start all nodes with empty directories and tidemark.restore.from: they then take the backup's level",
           ofBackup.number(),
           level);
     }
@@ -122,7 +122,7 @@ public final class FeatureLevels {
       if (absent.isPresent()) {
         return refuse(
             ErrorCode.INVALID_REQUEST,
-            "the feature level stays at %d, because node %d is not in service; start that node, or drain and unregister it",
+            "the feature level stays at %s, because node %s is not in service; start that node, or drain and unregister it",
             level,
             absent.get().id());
       }
@@ -130,7 +130,7 @@ public final class FeatureLevels {
     } else if (versions.highestLevel() > level) {
       return refuse(
           ErrorCode.UNSUPPORTED_VERSION,
-          "the feature level stays at %d, because %s; upgrade all nodes first",
+          "the feature level stays at %s, because %s; upgrade all nodes first",
           level,
           oldestNode(versions));
     }
@@ -160,7 +160,7 @@ public final class FeatureLevels {
     changes.add(new MetadataRecord.FeatureLevelSet(next));
     effects.add(
         new ControllerEffect.Inform(
-            "The controller sets the cluster's feature level to %d. From now on, each node needs a version that supports it"
+            "The controller sets the cluster's feature level to %s. From now on, each node needs a version that supports it"
                 .formatted(level)));
   }
 }

@@ -91,7 +91,7 @@ final class Healing {
         changes.changeNode(id, it -> it.withLost(true));
         effects.add(
             new ControllerEffect.Warn(
-                "Node %d has been down for %d s in total (tidemark.healing.heal-after). Other nodes take its replicas and its vote, if they can"
+                "Node %s has been down for %s s in total (tidemark.healing.heal-after). Other nodes take its replicas and its vote, if they can"
                     .formatted(id, settings.healAfter().toSeconds())));
       } else if ((node.lost() || node.mode() == NodeState.Mode.NO_STORAGE && hasLeft(broker, now))
           && node.takesVoteOf() == NodeState.NOBODY
@@ -99,7 +99,7 @@ final class Healing {
           && registration.unregister(id, changes, now).error() == ErrorCode.NONE) {
         effects.add(
             new ControllerEffect.Inform(
-                "Node %d is unregistered: it is down, and has no replicas and no vote"
+                "Node %s is unregistered: it is down, and has no replicas and no vote"
                     .formatted(id)));
       }
     }
@@ -146,7 +146,7 @@ final class Healing {
         (purpose, count) ->
             effects.add(
                 new ControllerEffect.Inform(
-                    "The controller moves %d %s %s"
+                    "The controller moves %s %s %s"
                         .formatted(
                             count, count == 1 ? "partition" : "partitions", purpose.text()))));
   }

@@ -31,7 +31,7 @@ final class IsrAlteration {
         || proposals.stream().anyMatch(Objects::isNull)) {
       return refuse(
           ErrorCode.INVALID_REQUEST,
-          "invalid batch of ISR proposals: one is missing, or there are more than %d",
+          "invalid batch of ISR proposals: one is missing, or there are more than %s",
           AlterPartitions.MAX_PROPOSALS);
     }
     return new PartitionsAltered(ErrorCode.NONE, proposals.stream().map(alter).toList());
@@ -64,7 +64,7 @@ final class IsrAlteration {
     if (request.leaderEpoch() < state.leaderEpoch()) {
       return refuse(
           ErrorCode.FENCED_LEADER_EPOCH,
-          "partition %s has leader epoch %d, but the request has %d",
+          "partition %s has leader epoch %s, but the request has %s",
           request.partition(),
           state.leaderEpoch(),
           request.leaderEpoch());
@@ -75,7 +75,7 @@ final class IsrAlteration {
     if (state.leader() == PartitionState.NO_LEADER || request.leaderId() != state.leader()) {
       return refuse(
           ErrorCode.INVALID_REQUEST,
-          "partition %s is led by broker %d, not by %d",
+          "partition %s is led by broker %s, not by %s",
           request.partition(),
           state.leader(),
           request.leaderId());
@@ -84,7 +84,7 @@ final class IsrAlteration {
     if (request.brokerEpoch() != brokerEpoch) {
       return refuse(
           ErrorCode.STALE_BROKER_EPOCH,
-          "broker %d has epoch %d, but the request has %d",
+          "broker %s has epoch %s, but the request has %s",
           request.leaderId(),
           brokerEpoch,
           request.brokerEpoch());
@@ -92,7 +92,7 @@ final class IsrAlteration {
     if (request.partitionEpoch() < state.partitionEpoch()) {
       return refuse(
           ErrorCode.INVALID_UPDATE_VERSION,
-          "partition %s has partition epoch %d, but the request has %d; wait for new metadata",
+          "partition %s has partition epoch %s, but the request has %s; wait for new metadata",
           request.partition(),
           state.partitionEpoch(),
           request.partitionEpoch());
@@ -115,7 +115,7 @@ final class IsrAlteration {
         || !state.replicas().containsAll(proposed)) {
       return refuse(
           ErrorCode.INVALID_REQUEST,
-          "ISR %s of partition %s is invalid: it must contain the leader %d and only replicas of %s, each once",
+          "ISR %s of partition %s is invalid: it must contain the leader %s and only replicas of %s, each once",
           proposed,
           request.partition(),
           state.leader(),
@@ -138,7 +138,7 @@ final class IsrAlteration {
       if (member.brokerId() != state.leader() && !isEligible) {
         return refuse(
             ErrorCode.INELIGIBLE_REPLICA,
-            "broker %d cannot join the ISR of partition %s: it is fenced, it is shutting down, its replica"
+            "broker %s cannot join the ISR of partition %s: it is fenced, it is shutting down, its replica"
                 + " is offline, or it has restarted since",
             member.brokerId(),
             request.partition());
@@ -155,7 +155,7 @@ final class IsrAlteration {
       AlterPartition request, String which, int theirs, int ours) {
     return refuse(
         ErrorCode.NOT_CONTROLLER,
-        "partition %s has %s %d here, but the request has %d: this controller was replaced; ask the new one",
+        "partition %s has %s %s here, but the request has %s: this controller was replaced; ask the new one",
         request.partition(),
         which,
         ours,

@@ -126,7 +126,7 @@ public final class MemberGate {
         parts
             .directory()
             .idIsTaken(
-                "broker %d is already running at %s; use another id for this one"
+                "broker %s is already running at %s; use another id for this one"
                     .formatted(me.self(), from.address()));
       }
       deliver(from, answer);

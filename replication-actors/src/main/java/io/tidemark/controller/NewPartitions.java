@@ -38,7 +38,7 @@ public record NewPartitions(
     if (total <= present || total > MAX_PARTITIONS) {
       return refuse(
           ErrorCode.INVALID_PARTITIONS,
-          "topic '%s' cannot have %d partitions; allowed: %d to %d",
+          "topic '%s' cannot have %s partitions; allowed: %s to %s",
           topic,
           total,
           present + 1,
@@ -48,7 +48,7 @@ public record NewPartitions(
     if (image.partitions().size() > room && ofApplications(image) > room) {
       return refuse(
           ErrorCode.INVALID_PARTITIONS,
-          "topic '%s' cannot have %d partitions: the limit for all topics together is %d, and %d exist already",
+          "topic '%s' cannot have %s partitions: the limit for all topics together is %s, and %s exist already",
           topic,
           total,
           MAX_PARTITIONS_IN_ALL,
@@ -78,7 +78,7 @@ public record NewPartitions(
     if (replicationFactor < 1 || replicationFactor > brokers.size()) {
       return refuse(
           ErrorCode.INVALID_REPLICATION_FACTOR,
-          "topic '%s' cannot have replication factor %d; allowed: 1 to the number of active brokers, %d so far",
+          "topic '%s' cannot have replication factor %s; allowed: 1 to the number of active brokers, %s so far",
           topic,
           replicationFactor,
           brokers.size());
@@ -86,7 +86,7 @@ public record NewPartitions(
     if (!assignment.isEmpty() && assignment.size() != count) {
       return refuse(
           ErrorCode.INVALID_REPLICA_ASSIGNMENT,
-          "topic '%s' gets %d partitions, but the assignment has %d",
+          "topic '%s' gets %s partitions, but the assignment has %s",
           topic,
           count,
           assignment.size());
@@ -98,7 +98,7 @@ public record NewPartitions(
           || replicas.stream().map(brokers::get).noneMatch(Broker::eligible)) {
         return refuse(
             ErrorCode.INVALID_REPLICA_ASSIGNMENT,
-            "topic '%s' cannot have a partition on %.200s; allowed: %d different brokers of %s, of which one runs",
+            "topic '%s' cannot have a partition on %.200s; allowed: %s different brokers of %s, of which one runs",
             topic,
             replicas,
             replicationFactor,

@@ -25,7 +25,7 @@ final class NodeChanges {
       if (target.contains(id) && fewest > others) {
         return refuse(
             ErrorCode.INVALID_REPLICA_ASSIGNMENT,
-            "broker %d cannot be drained: %s has %d replicas, but only %d active brokers would be left; add a broker first",
+            "broker %s cannot be drained: %s has %s replicas, but only %s active brokers would be left; add a broker first",
             id,
             image.nameOf(partition),
             target.size(),
@@ -39,7 +39,7 @@ final class NodeChanges {
     if (changes.image().nodes().of(id).mode() == Mode.NO_STORAGE) {
       return refuse(
           ErrorCode.INVALID_REQUEST,
-          "broker %d has no storage, so it has no replicas; you can stop it at any time",
+          "broker %s has no storage, so it has no replicas; you can stop it at any time",
           id);
     }
     return change(id, node -> withoutRemoval(node).with(mode), changes);
@@ -58,7 +58,7 @@ final class NodeChanges {
   static ControllerResponse change(
       int id, UnaryOperator<NodeState> change, MetadataBatchBuilder changes) {
     if (!changes.image().brokers().containsKey(id)) {
-      return refuse(ErrorCode.BROKER_ID_NOT_REGISTERED, "broker %d is not registered", id);
+      return refuse(ErrorCode.BROKER_ID_NOT_REGISTERED, "broker %s is not registered", id);
     }
     changes.changeNode(id, change);
     return new ControllerResponse.Done(ErrorCode.NONE);

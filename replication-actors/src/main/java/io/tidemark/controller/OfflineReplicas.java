@@ -39,7 +39,7 @@ public final class OfflineReplicas {
         || isMalformed(request.online())) {
       return refuse(
           ErrorCode.INVALID_REQUEST,
-          "invalid replica report from broker %d: a list is missing or has more than %d replicas",
+          "invalid replica report from broker %s: a list is missing or has more than %s replicas",
           id,
           ReportReplicas.MAX_REPLICAS);
     }
@@ -94,7 +94,7 @@ public final class OfflineReplicas {
   private static ControllerResponse stale(int id, long brokerEpoch) {
     return refuse(
         ErrorCode.STALE_BROKER_EPOCH,
-        "broker %d reports replicas with epoch %d, which is not its current epoch",
+        "broker %s reports replicas with epoch %s, which is not its current epoch",
         id,
         brokerEpoch);
   }

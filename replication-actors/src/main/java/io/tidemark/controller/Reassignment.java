@@ -28,7 +28,7 @@ final class Reassignment {
     if (request.partition() < 0 || request.partition() >= partitions.size()) {
       return refuse(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-          "partition %d does not exist; the topic has partitions 0 to %d",
+          "partition %s does not exist; the topic has partitions 0 to %s",
           request.partition(),
           partitions.size() - 1);
     }
@@ -60,7 +60,7 @@ final class Reassignment {
       if (mode != NodeState.Mode.ACTIVE && !state.replicas().contains(id)) {
         return refuse(
             ErrorCode.INVALID_REPLICA_ASSIGNMENT,
-            "partition %s cannot be assigned to %s: broker %d %s",
+            "partition %s cannot be assigned to %s: broker %s %s",
             request.partition(),
             target,
             id,

@@ -40,7 +40,7 @@ public final class ReplicaPlacement {
   public List<List<Integer>> place(int partitions, int replicationFactor, int start, int shift) {
     if (replicationFactor > all.size()) {
       throw new IllegalArgumentException(
-          "%d replicas need as many brokers, but there are only %d"
+          "%s replicas need as many brokers, but there are only %s"
               .formatted(replicationFactor, all.size()));
     }
     List<List<Integer>> placed = new ArrayList<>(partitions);

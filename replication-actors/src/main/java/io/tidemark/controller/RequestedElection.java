@@ -20,7 +20,7 @@ final class RequestedElection {
     if (request.partition() < 0 || request.partition() >= partitions.size()) {
       return refuse(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-          "topic '%s' has no partition %d",
+          "topic '%s' has no partition %s",
           request.topic(),
           request.partition());
     }
@@ -39,7 +39,7 @@ final class RequestedElection {
         ? new Done(ErrorCode.NONE)
         : refuse(
             ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE,
-            "broker %d cannot lead %s; wait until it is in sync",
+            "broker %s cannot lead %s; wait until it is in sync",
             first,
             changes.image().nameOf(partition));
   }

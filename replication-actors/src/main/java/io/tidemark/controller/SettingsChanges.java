@@ -36,7 +36,7 @@ final class SettingsChanges {
     if (!isValid(owner)) {
       return refuse(
           ErrorCode.INVALID_REQUEST,
-          "'%.300s' is not a broker's id, or a user's name of 1 to %d characters",
+          "'%.300s' is not a broker's id, or a user's name of 1 to %s characters",
           owner.name(),
           MAX_NAME_LENGTH);
     }
@@ -66,7 +66,7 @@ final class SettingsChanges {
       if (known.of(owner).isEmpty() && known.all().size() >= MAX_OWNERS) {
         return refuse(
             ErrorCode.INVALID_REQUEST,
-            "a cluster can store at most %d sets of settings, quotas and credentials; remove some",
+            "a cluster can store at most %s sets of settings, quotas and credentials; remove some",
             MAX_OWNERS);
       }
       changes.add(new MetadataRecord.SettingsChanged(owner, values));

@@ -75,7 +75,7 @@ final class StateTopicGuard {
         : refused(
             ErrorCode.INVALID_CONFIG,
             topic,
-            "it must survive the loss of a node: %s = %.20s; allowed: 2 to %d"
+            "it must survive the loss of a node: %s = %.20s; allowed: 2 to %s"
                 .formatted(TopicConfig.MIN_INSYNC_REPLICAS, asked, most));
   }
 

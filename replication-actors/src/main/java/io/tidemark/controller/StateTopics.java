@@ -48,7 +48,7 @@ final class StateTopics {
     if (!image.isRegistered(host)) {
       return refuse(
           ErrorCode.STALE_BROKER_EPOCH,
-          "this process of node %d is not registered",
+          "this process of node %s is not registered",
           host.brokerId());
     }
     if (image.backups().restore().seals()) {
@@ -148,7 +148,7 @@ final class StateTopics {
     }
     if (image.hostings().values().stream().mapToInt(Hosting::removals).sum()
         >= Hosting.MAX_REMOVALS) {
-      return "a cluster can remove types only %d times".formatted(Hosting.MAX_REMOVALS);
+      return "a cluster can remove types only %s times".formatted(Hosting.MAX_REMOVALS);
     }
     List<Integer> hosts = image.hostsOf(topic).stream().map(Host::brokerId).sorted().toList();
     return hosts.isEmpty()

@@ -84,7 +84,7 @@ public final class TopicCreation {
     if (brokers < replicas) {
       return refuse(
           ErrorCode.LEADER_NOT_AVAILABLE,
-          "topic '%s' needs %d replicas, but only %d brokers are registered; try again",
+          "topic '%s' needs %s replicas, but only %s brokers are registered; try again",
           request.name(),
           replicas,
           brokers);

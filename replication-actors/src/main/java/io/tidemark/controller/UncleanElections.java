@@ -224,7 +224,7 @@ final class UncleanElections {
       MetadataBatchBuilder changes) {
     List<Integer> silent = new ArrayList<>(state.replicas());
     silent.removeAll(ends.keySet());
-    return ("unclean election of %s: broker %d leads in epoch %d from %s;"
+    return ("unclean election of %s: broker %s leads in epoch %s from %s;"
             + " acknowledged records may be lost. Logs by broker: %s; no answer from: %s; previously in"
             + " sync or eligible: %s")
         .formatted(

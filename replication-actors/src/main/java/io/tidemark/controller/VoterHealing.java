@@ -75,7 +75,7 @@ final class VoterHealing {
       changes.changeNode(id, it -> it.takingVoteOf(NOBODY));
       effects.add(
           new ControllerEffect.Inform(
-              "Node %d is a voter now%s"
+              "Node %s is a voter now%s"
                   .formatted(id, old == id ? "" : ", in place of node " + old)));
     } else if (votes) {
       // A lost successor leaves again, because the others may be no majority without the old voter.
@@ -144,7 +144,7 @@ final class VoterHealing {
       changes.changeNode(next.id(), it -> it.with(Vote.GROWN));
       effects.add(
           new ControllerEffect.Inform(
-              "Node %d becomes a voter, because the cluster has grown".formatted(next.id())));
+              "Node %s becomes a voter, because the cluster has grown".formatted(next.id())));
     }
     return Optional.of(
         new VoterChange.Add(new Voter(next.id(), next.directoryId(), next.address())));

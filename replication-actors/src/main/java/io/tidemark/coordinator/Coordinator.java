@@ -255,7 +255,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
               ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
               "the coordinator is still reading its log; try again"));
     } else if (unanswered.size() >= settings.maxPendingReplies()) {
-      String reason = "%d requests are already waiting for the coordinator's log; try again later";
+      String reason = "%s requests are already waiting for the coordinator's log; try again later";
       reply(
           token, machine.refused(ErrorCode.REQUEST_TIMED_OUT, reason.formatted(unanswered.size())));
     } else {

@@ -138,7 +138,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
       if (response.error() == ErrorCode.MESSAGE_TOO_LARGE) {
         calls.report(
             true,
-            "Coordinator for %s-%d cannot write a record of more than %d bytes, and restarts; on all nodes, set"
+            "Coordinator for %s-%s cannot write a record of more than %s bytes, and restarts; on all nodes, set"
                 + " akka.remote.artery.advanced.maximum-frame-size and maximum-large-frame-size to 2 MiB",
             kind.topic(),
             id.partition(),
@@ -177,7 +177,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
     if (!unreadable) {
       calls.report(
           true,
-          "Coordinator for %s-%d cannot start in epoch %d, and retries every 5 s: its"
+          "Coordinator for %s-%s cannot start in epoch %s, and retries every 5 s: its"
               + " log cannot be read: %s",
           kind.topic(),
           id.partition(),
@@ -196,7 +196,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
         batch.validate();
         if (batch.baseOffset() > next) {
           throw new CorruptRecordException(
-              "offset %d is missing; the next batch begins at offset %d"
+              "offset %s is missing; the next batch begins at offset %s"
                   .formatted(next, batch.baseOffset()));
         }
         if (batch.nextOffset() > highWatermark) {

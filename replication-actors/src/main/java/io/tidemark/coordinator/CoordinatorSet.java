@@ -101,7 +101,7 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
         topic == null ? null : led.get(kind.partitionOf(request, topic.partitions()));
     if (replica == null) {
       String reason =
-          "broker %d is not the coordinator for this id; find the new one, and try again";
+          "broker %s is not the coordinator for this id; find the new one, and try again";
       answer.accept(kind.refused(ErrorCode.NOT_COORDINATOR, reason.formatted(calls.self)));
     } else {
       replica.asked(request, answer);
@@ -118,7 +118,7 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
         // No warning, because an orderly stop also causes this by failing a write in flight.
         calls.report(
             false,
-            "Coordinator for %s-%d restarted in epoch %d",
+            "Coordinator for %s-%s restarted in epoch %s",
             kind.topic(),
             replica.id().partition(),
             replica.epoch());

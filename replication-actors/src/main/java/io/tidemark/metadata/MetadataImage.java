@@ -103,7 +103,7 @@ public record MetadataImage(
   public MetadataImage apply(long offset, MetadataRecord record) {
     require(
         offset == nextOffset,
-        "expected the record at offset %d, but got offset %d",
+        "expected the record at offset %s, but got offset %s",
         nextOffset,
         offset);
     Draft draft = new Draft(this);
@@ -135,14 +135,14 @@ public record MetadataImage(
       draft.brokers =
           brokers.plus(r.brokerId(), broker(r.brokerId(), r.brokerEpoch()).withShuttingDown());
     } else if (record instanceof MetadataRecord.BrokerUnregistered r) {
-      require(partitionsOn(r.brokerId()).isEmpty(), "broker %d has replicas", r.brokerId());
+      require(partitionsOn(r.brokerId()).isEmpty(), "broker %s has replicas", r.brokerId());
       draft.brokers = brokers.minus(broker(r.brokerId(), r.brokerEpoch()).id());
       draft.assignments = assignments.minus(r.brokerId());
       draft.versions = versions.without(r.brokerId());
       draft.nodes = nodes.with(r.brokerId(), NodeState.ACTIVE);
       draft.settings = settings.with(SettingsOwner.broker(r.brokerId()), Map.of());
     } else if (record instanceof MetadataRecord.NodeChanged r) {
-      require(brokers.containsKey(r.brokerId()), "broker %d is not registered", r.brokerId());
+      require(brokers.containsKey(r.brokerId()), "broker %s is not registered", r.brokerId());
       draft.nodes = nodes.with(r.brokerId(), r.state());
     } else if (record instanceof MetadataRecord.DirectoriesSeen r) {
       draft.nodes = nodes.with(r);
@@ -213,7 +213,7 @@ public record MetadataImage(
    */
   public String nameOf(PartitionId partition) {
     Topic topic = topicsById.get(partition.topicId());
-    return "partition %d of topic '%s'"
+    return "partition %s of topic '%s'"
         .formatted(partition.partition(), topic == null ? partition.topicId() : topic.name());
   }
 
@@ -320,7 +320,7 @@ public record MetadataImage(
     Broker broker = brokers.get(id);
     require(
         broker != null && broker.epoch() == epoch,
-        "broker %d is not registered with epoch %d",
+        "broker %s is not registered with epoch %s",
         id,
         epoch);
     return broker;

@@ -50,7 +50,7 @@ public record TimestampRules(long beforeMaxMs, long afterMaxMs, boolean logAppen
   }
 
   private static String problem(long timestamp, long limitMs, String where, long wallClockMs) {
-    return "timestamp %d is more than %d ms %s the leader's clock (%d); check the record's timestamp and both clocks"
+    return "timestamp %s is more than %s ms %s the leader's clock (%s); check the record's timestamp and both clocks"
         .formatted(timestamp, limitMs, where, wallClockMs);
   }
 }

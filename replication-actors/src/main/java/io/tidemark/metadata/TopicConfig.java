@@ -207,7 +207,7 @@ public record TopicConfig(
             .formatted(setting.getKey());
       }
       if (setting.getValue().length() > MAX_VALUE_LENGTH) {
-        return "the value of '%s' has more than %d characters"
+        return "the value of '%s' has more than %s characters"
             .formatted(setting.getKey(), MAX_VALUE_LENGTH);
       }
     }
@@ -348,8 +348,8 @@ public record TopicConfig(
     if (asked <= transportBytes || asked == Integer.MAX_VALUE) {
       return null;
     }
-    return ("%s = %d, but the nodes can replicate batches of at most %d bytes; on all nodes and native clients, set"
-            + " akka.remote.artery.advanced.maximum-frame-size and maximum-large-frame-size to at least %d MiB")
+    return ("%s = %s, but the nodes can replicate batches of at most %s bytes; on all nodes and native clients, set"
+            + " akka.remote.artery.advanced.maximum-frame-size and maximum-large-frame-size to at least %s MiB")
         .formatted(
             MAX_MESSAGE_BYTES,
             asked,

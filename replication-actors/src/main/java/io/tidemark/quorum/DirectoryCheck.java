@@ -153,7 +153,7 @@ public class DirectoryCheck {
         ? new Accept()
         : new Renew(
             own,
-            "is an old copy: its metadata ends at offset %d, but it has had offset %d"
+            "is an old copy: its metadata ends at offset %s, but it has had offset %s"
                 .formatted(state.endOffset(), expected.endOffset()));
   }
 }

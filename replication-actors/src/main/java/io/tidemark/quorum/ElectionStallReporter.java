@@ -39,7 +39,7 @@ final class ElectionStallReporter {
   void electionStalled(Ballot lost, QuorumStep step) {
     stalled(
         () ->
-            "%d of %d votes are needed, but these voters did not answer: %s"
+            "%s of %s votes are needed, but these voters did not answer: %s"
                 .formatted(lost.needed(), lost.voters(), namesOf(lost.missing())),
         step);
   }
@@ -60,7 +60,7 @@ final class ElectionStallReporter {
     } else if (step.now() >= reportAt) {
       reportAt = step.now() + NEXT_REPORT;
       String message =
-          "no controller for %d s: %s. This node's address is %s%s"
+          "no controller for %s s: %s. This node's address is %s%s"
               .formatted(
                   (step.now() - since) / NANOS_PER_SECOND, reason.get(), me.address(), hint());
       step.replicate(out -> out.add(new ReplicaEffect.Report(true, message)));
@@ -83,7 +83,7 @@ final class ElectionStallReporter {
 
   private static String namesOf(List<Voter> voters) {
     return voters.stream()
-        .map(voter -> "broker %d at %s".formatted(voter.id(), voter.address()))
+        .map(voter -> "broker %s at %s".formatted(voter.id(), voter.address()))
         .collect(Collectors.joining(", "));
   }
 

@@ -133,7 +133,7 @@ final class FollowerRole {
     long known = Math.max(committed, core.highWatermark());
     if (whole.endOffset() < known) {
       broken =
-          "leader %d of epoch %d wants to replace this log by a %s, but this log is committed up to offset %d"
+          "leader %s of epoch %s wants to replace this log by a %s, but this log is committed up to offset %s"
               .formatted(leader(), core.following().leaderEpoch(), whole, known);
     } else {
       step.replicate(out -> writer.write(new SnapshotInstalled(whole), out));
@@ -223,11 +223,11 @@ final class FollowerRole {
     long known = Math.max(committed, core.highWatermark());
     if (event instanceof LogTruncated cut && cut.endOffset() < known) {
       broken =
-          "leader %d of epoch %d wants to truncate this log to offset %d, but it is committed up to offset %d"
+          "leader %s of epoch %s wants to truncate this log to offset %s, but it is committed up to offset %s"
               .formatted(leader(), core.following().leaderEpoch(), cut.endOffset(), known);
     } else if (event instanceof LogRestarted restarted) {
       broken =
-          "leader %d of epoch %d has no records before offset %d, but this log ends at offset %d"
+          "leader %s of epoch %s has no records before offset %s, but this log ends at offset %s"
               .formatted(
                   leader(),
                   core.following().leaderEpoch(),

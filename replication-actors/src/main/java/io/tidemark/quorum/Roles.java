@@ -87,7 +87,7 @@ class Roles {
     if (!reachable && named != rejectedEpoch) {
       rejectedEpoch = named;
       warn(
-          "rejected a message with epoch %d: elections cannot have reached it from epoch %d"
+          "rejected a message with epoch %s: elections cannot have reached it from epoch %s"
               .formatted(named, epoch()),
           step);
     }
@@ -154,7 +154,7 @@ class Roles {
     voters = newer;
     if (hasLostVote() && !hadLostVote) {
       String message =
-          "broker %d was a voter with another directory. It cannot vote until it has caught up; the"
+          "broker %s was a voter with another directory. It cannot vote until it has caught up; the"
               + " controller then makes it a voter again";
       warn(message.formatted(me.self()), step);
     }
@@ -181,7 +181,7 @@ class Roles {
     QuorumVote vote = voteStore.vote();
     if (Epochs.isDamaged(log)) {
       String message =
-          "the stored quorum epoch %d is damaged, because the log ends in epoch %d; broker %d does not"
+          "the stored quorum epoch %s is damaged, because the log ends in epoch %s; broker %s does not"
               + " take part in the controller quorum. Stop it and run 'tidemark quorum repair' on its"
               + " directory";
       warn(message.formatted(vote.epoch(), log.lastEpoch(), me.self()), step);
@@ -346,7 +346,7 @@ class Roles {
   /** Resigns because of this member's disk, and says so. */
   void resignForDisk(String problem, QuorumStep step) {
     warn(
-        "broker %d resigns as the controller, and another voter takes over: its disk %s"
+        "broker %s resigns as the controller, and another voter takes over: its disk %s"
             .formatted(me.self(), problem),
         step);
     resign(step);

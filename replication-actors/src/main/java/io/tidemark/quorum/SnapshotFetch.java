@@ -78,7 +78,7 @@ final class SnapshotFetch {
     }
     received.flip();
     if (!isValidContent(received)) {
-      String message = "rejected a damaged snapshot from broker %d; fetching it again";
+      String message = "rejected a damaged snapshot from broker %s; fetching it again";
       step.replicate(out -> out.add(new Report(true, message.formatted(who.leader()))));
       drop();
       return null;

@@ -91,7 +91,7 @@ final class VoterChanges {
     if (voters.contains(newcomer.id())) {
       return new Refusal(
           ErrorCode.DUPLICATE_VOTER,
-          "broker %d is already a voter with another directory; remove that voter first"
+          "broker %s is already a voter with another directory; remove that voter first"
               .formatted(newcomer.id()));
     }
     FollowerProgress progress = core.followers().get(newcomer.id());
@@ -104,18 +104,18 @@ final class VoterChanges {
         ? Refusal.NONE
         : new Refusal(
             ErrorCode.REQUEST_TIMED_OUT,
-            "broker %d has not caught up with offset %d yet; try again"
+            "broker %s has not caught up with offset %s yet; try again"
                 .formatted(newcomer.id(), core.highWatermark()));
   }
 
   private Refusal checkRemoval(int id, List<Voter> next) {
     if (!voters.contains(id)) {
-      return new Refusal(ErrorCode.VOTER_NOT_FOUND, "broker %d is not a voter".formatted(id));
+      return new Refusal(ErrorCode.VOTER_NOT_FOUND, "broker %s is not a voter".formatted(id));
     }
     return next.isEmpty()
         ? new Refusal(
             ErrorCode.INVALID_REQUEST,
-            "broker %d is the last voter and cannot be removed".formatted(id))
+            "broker %s is the last voter and cannot be removed".formatted(id))
         : Refusal.NONE;
   }
 
@@ -138,11 +138,11 @@ final class VoterChanges {
     boolean gone = silent.stream().allMatch(voter -> contact.isGone(voter.id(), now));
     String names =
         silent.stream()
-            .map(voter -> "broker %d at %s".formatted(voter.id(), voter.address()))
+            .map(voter -> "broker %s at %s".formatted(voter.id(), voter.address()))
             .collect(Collectors.joining(", "));
     return new Refusal(
         gone ? ErrorCode.INVALID_REQUEST : ErrorCode.REQUEST_TIMED_OUT,
-        ("this change would stop the controller quorum: %d of the %d remaining voters must run, but"
+        ("this change would stop the controller quorum: %s of the %s remaining voters must run, but"
                 + " these do not answer: %s. Start them, or remove them first")
             .formatted(needed, next.size(), names));
   }

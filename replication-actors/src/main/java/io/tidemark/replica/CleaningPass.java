@@ -237,7 +237,7 @@ final class CleaningPass {
     if (bytes > Math.max(0, disk.freeBytes())) {
       outcome =
           new Outcome.Failed(
-              "the surviving records need %d more bytes, but the disk has only %d; add space or delete records"
+              "the surviving records need %s more bytes, but the disk has only %s; add space or delete records"
                   .formatted(bytes, Math.max(0, disk.freeBytes())));
     }
     return outcome == null;

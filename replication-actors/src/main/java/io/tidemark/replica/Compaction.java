@@ -319,7 +319,7 @@ final class Compaction {
       report(null, 1, done.freedBytes(), done.deadBytes());
       step.add(
           new ReplicaEffect.Report(
-              false, "a cleaning pass freed %d bytes".formatted(done.freedBytes())));
+              false, "a cleaning pass freed %s bytes".formatted(done.freedBytes())));
       while (passIsRequested && !waiting.isEmpty() && waiting.peek().endOffset() <= done.seenTo()) {
         answer(waiting.poll(), ErrorCode.NONE, "", done.freedBytes(), step);
       }
@@ -330,7 +330,7 @@ final class Compaction {
       step.add(
           new ReplicaEffect.Report(
               true,
-              "compaction failed, and is retried in %d s; no record is lost: %s"
+              "compaction failed, and is retried in %s s; no record is lost: %s"
                   .formatted(backoffMs.last() / 1_000, failed.reason())));
       fail(ErrorCode.KAFKA_STORAGE_ERROR, failed.reason(), step);
     } else if (!(outcome instanceof Outcome.Obsolete)) {
@@ -364,8 +364,8 @@ final class Compaction {
       since = unstableSince;
       reason =
           (stable < at.log().lastStableOffset(highWatermark)
-                  ? "the record at offset %d is not uploaded"
-                  : "the record at offset %d is not committed, or its transaction is open")
+                  ? "the record at offset %s is not uploaded"
+                  : "the record at offset %s is not committed, or its transaction is open")
               .formatted(stable);
     }
     long allowed =

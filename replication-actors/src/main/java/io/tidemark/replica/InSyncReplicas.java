@@ -254,7 +254,7 @@ class InSyncReplicas implements CommitRule {
               || (progress != null && progress.isCaughtUp(endOffset, step.now(), lagNanos()));
         });
     if (!lagging.isEmpty() && !isPending()) {
-      String reason = "they are offline, have restarted or have not kept up for %d ms";
+      String reason = "they are offline, have restarted or have not kept up for %s ms";
       remove(lagging, reason.formatted(settings.lagTimeMaxMs()), leader, step);
     }
   }

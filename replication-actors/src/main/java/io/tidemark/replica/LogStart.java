@@ -86,7 +86,7 @@ final class LogStart {
       step.add(
           new ReplicaEffect.Report(
               false,
-              "retention deletes the offsets %d to %d".formatted(log.startOffset(), start - 1)));
+              "retention deletes the offsets %s to %s".formatted(log.startOffset(), start - 1)));
     }
     advance(Math.max(start, withoutObjects()), step);
     if (uploads != null && check.diskNearlyFull()) {
@@ -181,7 +181,7 @@ final class LogStart {
       if (uploads != null
           && start > Math.max(uploads.archivedOffset(), writer.log().localStartOffset())) {
         String message =
-            "the disk is nearly full, so the offsets below %d are deleted before their upload; backups that need them stay incomplete";
+            "the disk is nearly full, so the offsets below %s are deleted before their upload; backups that need them stay incomplete";
         step.add(new ReplicaEffect.Report(true, message.formatted(start)));
       }
       requestedStart = start;

@@ -173,7 +173,7 @@ final class PartitionLeaderCore implements Role.Active {
       end = uploads == null ? 0 : uploads.archivedOffset();
       failure =
           uploads == null
-              ? "broker %d has no store; set tidemark.backup.url on all nodes"
+              ? "broker %s has no store; set tidemark.backup.url on all nodes"
                   .formatted(leader.self())
               : Objects.requireNonNullElse(uploads.failure(), "");
     }

@@ -193,7 +193,7 @@ final class PartitionTransactions {
       produces.fail(
           ask.token(),
           ErrorCode.TRANSACTION_COORDINATOR_FENCED,
-          "a coordinator of epoch %d has written a marker".formatted(last.coordinatorEpoch()),
+          "a coordinator of epoch %s has written a marker".formatted(last.coordinatorEpoch()),
           step);
     } else if (marker.producerEpoch() == last.producerEpoch()
         && marker.isBefore(last.transaction() + 1)) {
@@ -233,7 +233,7 @@ final class PartitionTransactions {
       step.add(
           new ReplicaEffect.Report(
               true,
-              "the transaction at offset %d has been open for over 20 minutes and blocks read_committed; end it with: kafka-transactions abort --topic TOPIC --partition NUMBER --start-offset %d"
+              "the transaction at offset %s has been open for over 20 minutes and blocks read_committed; end it with: kafka-transactions abort --topic TOPIC --partition NUMBER --start-offset %s"
                   .formatted(oldest, oldest)));
     }
     oldestOpen = oldest;

@@ -117,7 +117,7 @@ final class PendingProduces {
   private boolean requireMinInsync(long token, Step step) {
     if (!isr.hasMinInsync()) {
       String message =
-          "%d replicas are in sync, but min.insync.replicas requires %d"
+          "%s replicas are in sync, but min.insync.replicas requires %s"
               .formatted(isr.size(), isr.view().effectiveMinInsync());
       fail(token, ErrorCode.NOT_ENOUGH_REPLICAS, message, step);
     }
@@ -137,7 +137,7 @@ final class PendingProduces {
     if (ask.internal() && batch.baseOffset() > 0 && batch.baseOffset() != endOffset()) {
       // A standby names the offset of a batch that depends on an earlier one, which was refused.
       String message =
-          "the batch belongs at offset %d, but the log ends at %d; nothing was written";
+          "the batch belongs at offset %s, but the log ends at %s; nothing was written";
       fail(
           token,
           ErrorCode.NOT_ENOUGH_REPLICAS,
@@ -177,12 +177,12 @@ final class PendingProduces {
       waitFor(token, acks, duplicate.baseOffset(), duplicate.lastOffset() + 1, step);
     } else if (verdict instanceof Verdict.OutOfOrder order) {
       String message =
-          "sequence %d of producer %d is out of order; expected %d"
+          "sequence %s of producer %s is out of order; expected %s"
               .formatted(batch.baseSequence(), batch.producerId(), order.expected());
       fail(token, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, message, step);
     } else if (verdict instanceof Verdict.Fenced fenced) {
       String message =
-          "epoch %d of producer %d was replaced by epoch %d"
+          "epoch %s of producer %s was replaced by epoch %s"
               .formatted(batch.producerEpoch(), batch.producerId(), fenced.currentEpoch());
       fail(token, ErrorCode.INVALID_PRODUCER_EPOCH, message, step);
     } else if (!(verdict instanceof Verdict.Accept)) {
@@ -190,7 +190,7 @@ final class PendingProduces {
     } else if (!firstBatches.admits(batch, producers, step.now())) {
       // All clients retry this error, and know from it that nothing was written.
       String message =
-          "the leader has no batch of producer %d before sequence %d; retry from the first one that has no result"
+          "the leader has no batch of producer %s before sequence %s; retry from the first one that has no result"
               .formatted(batch.producerId(), batch.baseSequence());
       fail(token, ErrorCode.NOT_ENOUGH_REPLICAS, message, step);
     } else {
@@ -237,7 +237,7 @@ final class PendingProduces {
   private void refuseForNow(long token, RecordBatch batch, Step step) {
     firstBatches.refused(batch, producers, step.now());
     String message =
-        "the leader's disk is too slow: %d bytes and %d requests are waiting; nothing was written"
+        "the leader's disk is too slow: %s bytes and %s requests are waiting; nothing was written"
             .formatted(pendingBytes, forAll.size() + forLeader.size());
     fail(token, ErrorCode.REQUEST_TIMED_OUT, message, step);
   }

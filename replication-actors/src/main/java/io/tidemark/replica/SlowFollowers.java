@@ -155,7 +155,7 @@ class SlowFollowers {
     if (maySpare(isr.size() - punctualMembers())) {
       isr.remove(
           isr.view().state().isr().stream().filter(this::isLate).toList(),
-          "for at least %d ms (slow-follower-time-max), they have held up records that the others had; they return when they keep up"
+          "for at least %s ms (slow-follower-time-max), they have held up records that the others had; they return when they keep up"
               .formatted(leastNanos / ReplicaSettings.NANOS_PER_MS),
           leader,
           step);

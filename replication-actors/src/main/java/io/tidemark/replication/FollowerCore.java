@@ -335,7 +335,7 @@ public final class FollowerCore {
       step.add(
           new Report(
               true,
-              "rejected records from broker %d in epoch %d: %s"
+              "rejected records from broker %s in epoch %s: %s"
                   .formatted(who.leader(), who.leaderEpoch(), checked.problem())));
     }
     if (!checked.good().list().isEmpty()) {
@@ -435,7 +435,7 @@ public final class FollowerCore {
     step.add(
         new Report(
             !log.isEmpty(),
-            "copying the whole log from broker %d, which has compacted it up to offset %d; this log ended at %d"
+            "copying the whole log from broker %s, which has compacted it up to offset %s; this log ended at %s"
                 .formatted(who.leader(), cleaned.highWatermark(), log.endOffset())));
     write(
         new LogRestarted(leaderStart, cleaned.highWatermark(), cleaned.tombstonesRemovedBelow()),
@@ -507,7 +507,7 @@ public final class FollowerCore {
             && log.epochs().epochAt(highWatermark - 1) >= uncleanEpoch;
     if (aheadOfLeader) {
       String message =
-          "broker %d leads epoch %d, but lacks the committed records from offset %d to %d; it may run on an old copy of its directory. This replica keeps its log, and does not follow. See 'A leader lacks committed records' in docs/how-to/operating.md";
+          "broker %s leads epoch %s, but lacks the committed records from offset %s to %s; it may run on an old copy of its directory. This replica keeps its log, and does not follow. See 'A leader lacks committed records' in docs/how-to/operating.md";
       step.add(
           new Report(
               true, message.formatted(who.leader(), who.leaderEpoch(), from, highWatermark)));
@@ -524,7 +524,7 @@ public final class FollowerCore {
     step.add(
         new Report(
             lost > 0,
-            "truncating the log from offset %d to %d to follow broker %d in epoch %d%s"
+            "truncating the log from offset %s to %s to follow broker %s in epoch %s%s"
                 .formatted(
                     log.endOffset(),
                     end,
@@ -586,7 +586,7 @@ public final class FollowerCore {
     step.add(
         new Report(
             true,
-            "ignored an invalid answer from broker %d in epoch %d: %s; asking again"
+            "ignored an invalid answer from broker %s in epoch %s: %s; asking again"
                 .formatted(who.leader(), who.leaderEpoch(), what)));
     backOff(step.now());
   }
@@ -601,7 +601,7 @@ public final class FollowerCore {
     step.add(
         new Report(
             true,
-            "restarting the log at offset %d to follow broker %d, which has none of the records in this log [%d, %d)"
+            "restarting the log at offset %s to follow broker %s, which has none of the records in this log [%s, %s)"
                 .formatted(offset, who.leader(), log.startOffset(), log.endOffset())));
     write(new LogRestarted(offset), step);
   }

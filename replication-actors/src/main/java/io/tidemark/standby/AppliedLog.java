@@ -194,7 +194,7 @@ final class AppliedLog implements StateHost {
       long next = applied;
       for (RecordBatch batch : batches) {
         if (!batch.checksumMatches() || batch.baseOffset() > next) {
-          throw new CorruptRecordException("offset %d is damaged or missing".formatted(next));
+          throw new CorruptRecordException("offset %s is damaged or missing".formatted(next));
         }
         next = batch.nextOffset();
       }
@@ -210,7 +210,7 @@ final class AppliedLog implements StateHost {
   private void waitUnreadable(Object reason) {
     if (!unreadable) {
       warn(
-          "cannot read its log at offset %d, and retries every 5 s: %s".formatted(applied, reason));
+          "cannot read its log at offset %s, and retries every 5 s: %s".formatted(applied, reason));
     }
     unreadable = true;
     caughtUp = false;
@@ -383,7 +383,7 @@ final class AppliedLog implements StateHost {
   public void warn(String message) {
     calls.report(
         true,
-        "State of %s-%d on broker %d: %s",
+        "State of %s-%s on broker %s: %s",
         calls.image.topicsById().get(partition.topicId()).name(),
         partition.partition(),
         calls.self,

@@ -93,7 +93,7 @@ final class SessionCommands {
 
   private SessionResponse open(long secret) {
     if (sessions.size() >= MAX_SESSIONS) {
-      return retry("the partition already has %d sessions".formatted(MAX_SESSIONS));
+      return retry("the partition already has %s sessions".formatted(MAX_SESSIONS));
     }
     // Only sessions count here: a client needs one to delete what else fills the memory.
     if (applied.sessionMemory.isAboveShare()) {
@@ -201,13 +201,13 @@ final class SessionCommands {
     } else if (session == null || session.secret() != request.secret()) {
       return SessionResponse.failed(
           ErrorCode.SESSION_ENDED,
-          "the session has ended, because its leader heard nothing from it for %d s"
+          "the session has ended, because its leader heard nothing from it for %s s"
               .formatted(timeoutNanos / 1_000_000_000));
     } else if (request.first() < Math.max(session.acknowledged(), request.position())
         || request.first() > Math.max(session.next(), request.position())
         || request.first() > Long.MAX_VALUE / 2) {
       return retry(
-          "command %d is out of order; expected %d".formatted(request.first(), session.next()));
+          "command %s is out of order; expected %s".formatted(request.first(), session.next()));
     }
     return log.isBusy() ? retry("too many commands are not committed yet") : null;
   }

@@ -191,7 +191,7 @@ public final class Standby implements CoordinatorCore {
     } else if (leader != null) {
       leader.asked(request, answer::accept);
     } else {
-      String reason = "broker %d does not lead this partition".formatted(setup.self());
+      String reason = "broker %s does not lead this partition".formatted(setup.self());
       answer.accept(SessionResponse.failed(ErrorCode.NOT_COORDINATOR, reason));
     }
     return advance(false);

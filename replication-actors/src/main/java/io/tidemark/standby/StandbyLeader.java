@@ -214,7 +214,7 @@ final class StandbyLeader {
     } else {
       if (!error.isRetriable()) {
         applied.warn(
-            "its append for offset %d ended with %s; it reads the result from its log, and goes on"
+            "its append for offset %s ended with %s; it reads the result from its log, and goes on"
                 .formatted(applied.applied(), response));
       }
       stop();

@@ -97,14 +97,14 @@ final class StandbyReads {
 
   void asked(SessionRequest request, Consumer<SessionResponse> answer) {
     if (!log.isCaughtUp()) {
-      String reason = "broker %d is still loading this partition".formatted(calls.self);
+      String reason = "broker %s is still loading this partition".formatted(calls.self);
       answer.accept(SessionResponse.failed(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, reason));
     } else if (request.kind() == Kind.WATCH
         && request.position() == 0
         && open.size() >= SessionRequest.MAX_WATCHES) {
       answer.accept(SessionResponse.failed(ErrorCode.OVERLOADED, SessionRequest.TOO_MANY_WATCHES));
     } else if (open.size() >= MAX_OPEN || openBytes >= MAX_OPEN_BYTES) {
-      String reason = "%d reads already wait on broker %d".formatted(open.size(), calls.self);
+      String reason = "%s reads already wait on broker %s".formatted(open.size(), calls.self);
       answer.accept(SessionResponse.failed(ErrorCode.REQUEST_TIMED_OUT, reason));
     } else {
       Read read = new Read(request, answer, calls.now);
@@ -220,7 +220,7 @@ final class StandbyReads {
     }
     List<ByteBuffer> first = Arrays.stream(read.answers).takeWhile(Objects::nonNull).toList();
     if (first.isEmpty() || !log.isComplete()) {
-      String reason = "broker %d cannot serve this state now".formatted(calls.self);
+      String reason = "broker %s cannot serve this state now".formatted(calls.self);
       fail(read, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, reason);
     } else {
       finish(read, SessionResponse.of(log.applied(), Parts.fitting(first, log.maxBytes())));
@@ -244,7 +244,7 @@ final class StandbyReads {
     for (Read read : late) {
       boolean hasBegun = read.answers != null && read.request.kind() != Kind.PEER;
       if (calls.now - read.arrivedAt >= (hasBegun ? QUERY_TIMEOUT_NANOS : TIMEOUT_NANOS)) {
-        fail(read, ErrorCode.REQUEST_TIMED_OUT, "broker %d is behind".formatted(calls.self));
+        fail(read, ErrorCode.REQUEST_TIMED_OUT, "broker %s is behind".formatted(calls.self));
       } else if (read.endWatch != null) {
         changed.add(read);
       }

@@ -152,7 +152,7 @@ class ManyUploadsTest extends QuietPort {
     BackupCheck check = finish(new Verification());
 
     String counts =
-        "%d requests to restore, %s to verify; %d bytes uploaded, %d rewritten"
+        "%s requests to restore, %s to verify; %s bytes uploaded, %s rewritten"
             .formatted(toRestore, requests, uploadedBytes, rewrittenBytes);
     System.out.println(counts);
     assertEquals(100_000, restored.endOffset());

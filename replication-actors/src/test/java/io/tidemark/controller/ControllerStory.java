@@ -62,7 +62,7 @@ public final class ControllerStory implements Story {
       String leader = state.leader() < 0 ? "no leader" : "leader " + state.leader();
       String removing = state.removing().isEmpty() ? "" : ", removing " + state.removing();
       trace.accept(
-          "%s, epoch %d, ISR %s, ELR %s, replicas %s%s"
+          "%s, epoch %s, ISR %s, ELR %s, replicas %s%s"
               .formatted(
                   leader,
                   state.leaderEpoch(),

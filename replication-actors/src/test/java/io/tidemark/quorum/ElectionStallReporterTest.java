@@ -22,7 +22,7 @@ class ElectionStallReporterTest {
     List<String> reports = reportsOf(member, 70);
 
     String report =
-        "no controller for %d s: the first start needs all voters, but these did not answer:"
+        "no controller for %s s: the first start needs all voters, but these did not answer:"
             + " host2:1. This node's address is host1:1";
     assertEquals(List.of(report.formatted(5), report.formatted(65)), reports);
   }
@@ -65,7 +65,7 @@ class ElectionStallReporterTest {
     List<String> reports = reportsOf(member, 70);
 
     String report =
-        "no controller for %d s: 2 of 3 votes are needed, but these voters did not answer:"
+        "no controller for %s s: 2 of 3 votes are needed, but these voters did not answer:"
             + " broker 2 at host2:1, broker 3 at host3:1. This node's address is host1:1";
     assertEquals(List.of(report.formatted(5), report.formatted(65)), reports);
     member.give(new QuorumInput.BeginArrived(new BeginQuorumEpoch(5, 3, directory(1)))).pass(10);

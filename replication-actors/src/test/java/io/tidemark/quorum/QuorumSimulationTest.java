@@ -28,7 +28,7 @@ class QuorumSimulationTest {
   @BeforeAll
   static void print() {
     System.out.printf(
-        "QuorumSimulationTest: -Dtidemark.quorum.runs=%d -Dtidemark.quorum.seed=%d%n", RUNS, FIRST);
+        "QuorumSimulationTest: -Dtidemark.quorum.runs=%s -Dtidemark.quorum.seed=%s%n", RUNS, FIRST);
   }
 
   @Test

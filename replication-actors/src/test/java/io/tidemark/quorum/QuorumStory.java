@@ -56,7 +56,7 @@ public final class QuorumStory implements Story {
   private static String describe(Node node, QuorumEffect effect) {
     if (effect instanceof QuorumEffect.SendVote vote) {
       String kind = vote.request().preVote() ? "pre-vote" : "vote";
-      return " asks %d for a %s in epoch %d".formatted(vote.to(), kind, vote.request().epoch());
+      return " asks %s for a %s in epoch %s".formatted(vote.to(), kind, vote.request().epoch());
     } else if (effect instanceof QuorumEffect.AnswerVote answer) {
       return answer.response().granted() ? " grants it" : " refuses it";
     } else if (effect instanceof QuorumEffect.BecameLeader led) {

@@ -126,7 +126,7 @@ final class S3Store implements ObjectStore {
     int read = body.readNBytes(bytes, 0, bytes.length);
     if (read < bytes.length) {
       throw RetryableException.create(
-          "the answer ended after %d of %d bytes".formatted(read, bytes.length));
+          "the answer ended after %s of %s bytes".formatted(read, bytes.length));
     }
     return ByteBuffer.wrap(bytes);
   }

@@ -129,11 +129,11 @@ abstract class ObjectStoreContract {
   @Test
   void a_listing_may_be_longer_than_a_page() {
     ObjectStore opened = store();
-    List<String> names = IntStream.range(0, 1_003).mapToObj("p/%04d"::formatted).toList();
+    List<String> names = IntStream.range(0, 1_003).mapToObj(index -> "p/" + (1_000 + index)).toList();
     names.parallelStream().forEach(it -> opened.put(it, List.of(ByteBuffer.allocate(0))));
 
     assertEquals(names, opened.list("p/", "", ALL));
-    assertEquals(names.subList(1, 1_002), opened.list("p/", "p/0000", 1_001));
+    assertEquals(names.subList(1, 1_002), opened.list("p/", "p/1000", 1_001));
   }
 
   @Test

@@ -50,7 +50,7 @@ final class AccountLog {
       read = batch.nextOffset();
       if (unwritten != 0) {
         throw new Violation(
-            "46", "%s lacks %d messages at %d".formatted(partition, unwritten, read));
+            "46", "%s lacks %s messages at %s".formatted(partition, unwritten, read));
       }
       filled.keySet().forEach(it -> checkList(it, List.copyOf(entriesOf(it)), "the log"));
     }
@@ -94,7 +94,7 @@ final class AccountLog {
     if (!expected.equals(found)) {
       throw new Violation(
           "48",
-          "%s lists %s as '%s', but %s is committed at %d"
+          "%s lists %s as '%s', but %s is committed at %s"
               .formatted(holder, found, list, balances, read));
     }
   }

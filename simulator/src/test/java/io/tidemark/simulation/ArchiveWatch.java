@@ -164,7 +164,7 @@ final class ArchiveWatch implements Workload {
       if (batch.nextOffset() > watch.oracle().end() || !hasEnded) {
         throw new Violation(
             "26",
-            "%s uploads offset %d, which is not stable".formatted(by.node, batch.baseOffset()));
+            "%s uploads offset %s, which is not stable".formatted(by.node, batch.baseOffset()));
       }
     }
   }
@@ -225,7 +225,7 @@ final class ArchiveWatch implements Workload {
       if (!partition.uploaded.contains(offset << 24 | log.epochs().epochAt(offset))) {
         throw new Violation(
             "26",
-            "%s gives up offset %d of %s, which is not uploaded"
+            "%s gives up offset %s of %s, which is not uploaded"
                 .formatted(replica.node, offset, replica.log));
       }
     }
@@ -383,7 +383,7 @@ final class ArchiveWatch implements Workload {
       return false;
     }
     if (cover.start() > Math.max(noted.range.start(), of(id).deletedTo)) {
-      throw new Violation("26", "the backup %s begins at %d".formatted(noted.range, cover.start()));
+      throw new Violation("26", "the backup %s begins at %s".formatted(noted.range, cover.start()));
     }
     LogState log = LogState.EMPTY.apply(cover.firstEvent(folderOf(id)));
     List<RecordBatch> restored = new ArrayList<>();

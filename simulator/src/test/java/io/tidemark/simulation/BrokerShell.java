@@ -171,7 +171,7 @@ final class BrokerShell {
     if (newer.nextOffset() < metadataOffset) {
       throw new Violation(
           "30",
-          "the metadata of %s went back from offset %d to %d"
+          "the metadata of %s went back from offset %s to %s"
               .formatted(node, metadataOffset, newer.nextOffset()));
     }
     metadataOffset = newer.nextOffset();

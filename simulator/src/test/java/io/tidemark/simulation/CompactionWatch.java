@@ -141,7 +141,7 @@ final class CompactionWatch implements Workload {
     }
     if (next != state.endOffset()) {
       throw new Violation(
-          "22", "%s serves no batch for offset %d of %s".formatted(holder, next, log));
+          "22", "%s serves no batch for offset %s of %s".formatted(holder, next, log));
     }
     List<RecordBatch> originals = log.batches().stream().map(SimulatedBatch::batch).toList();
     List<Long> expected = KeyedRecords.live(originals, start);
@@ -171,7 +171,7 @@ final class CompactionWatch implements Workload {
       if (original == null || original.epoch() != batch.leaderEpoch()) {
         throw new Violation(
             "22",
-            "%s has epoch %d at offset %d, where %s was written"
+            "%s has epoch %s at offset %s, where %s was written"
                 .formatted(holder, batch.leaderEpoch(), offset, original));
       }
     }
@@ -182,7 +182,7 @@ final class CompactionWatch implements Workload {
       if (record.offset() >= from
           && !written.apply(record.offset()).batch().records().contains(record)) {
         throw new Violation(
-            "22", "%s has another record at offset %d".formatted(holder, record.offset()));
+            "22", "%s has another record at offset %s".formatted(holder, record.offset()));
       }
     }
   }

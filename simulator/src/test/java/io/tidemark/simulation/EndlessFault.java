@@ -52,7 +52,7 @@ final class EndlessFault {
       node.readNanos = read;
       node.flushNanos = flush;
     }
-    sim.trace.note("a read takes %d ms, a flush %d ms".formatted(read / MS, flush / MS));
+    sim.trace.note("a read takes %s ms, a flush %s ms".formatted(read / MS, flush / MS));
   }
 
   /**
@@ -80,7 +80,7 @@ final class EndlessFault {
       node.isDead = true;
     } else {
       long oneWay = random.between(200, 1_500) * MS;
-      sim.trace.note("a message between %s and %s takes %d ms".formatted(node, other, oneWay / MS));
+      sim.trace.note("a message between %s and %s takes %s ms".formatted(node, other, oneWay / MS));
       sim.network.slow(node.id, other.id, oneWay);
     }
   }

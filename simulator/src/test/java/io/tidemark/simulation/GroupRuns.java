@@ -79,11 +79,11 @@ final class GroupRuns {
               .map(entry -> "\"" + entry.getKey() + "\":" + entry.getValue())
               .collect(Collectors.joining(","));
       out.printf(
-          "{\"seeds\":%d,\"violations\":%d,\"mutant\":\"%s\",\"coverage\":{%s}}%n",
+          "{\"seeds\":%s,\"violations\":%s,\"mutant\":\"%s\",\"coverage\":{%s}}%n",
           seeds, violations, Options.title(mutant), counts);
     } else {
-      coverage.forEach((name, count) -> out.printf("%12d %s%n", count, name));
-      out.printf("%d seeds, %d violations%n", seeds, violations);
+      coverage.forEach((name, count) -> out.printf("%12s %s%n", count, name));
+      out.printf("%s seeds, %s violations%n", seeds, violations);
     }
     return violations;
   }

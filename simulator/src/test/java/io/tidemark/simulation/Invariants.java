@@ -80,7 +80,7 @@ final class Invariants {
       NodeState.Mode mode = image.nodes().of(node).mode();
       if (mode != NodeState.Mode.ACTIVE && (before == null || !before.replicas().contains(node))) {
         throw new Violation(
-            "51", "node %d is %s, and gets a replica: %s".formatted(node, mode, after));
+            "51", "node %s is %s, and gets a replica: %s".formatted(node, mode, after));
       }
     }
   }
@@ -120,7 +120,7 @@ final class Invariants {
 
   private void brokerChanged(Node node, Broker before, Broker broker) {
     if (before != null && broker.epoch() < before.epoch()) {
-      throw new Violation("9", "the epoch of broker %d went back".formatted(node.id));
+      throw new Violation("9", "the epoch of broker %s went back".formatted(node.id));
     }
     if (node.isOldCopy
         && node.isUp()

@@ -168,7 +168,7 @@ final class JournalHistory {
     if (number != expected || !text.isEmpty() && offsetsByText.put(text, record.offset()) != null) {
       throw new Violation(
           "60",
-          "%s has '%s' as number %d at offset %d: it is repeated, or %d was next"
+          "%s has '%s' as number %s at offset %s: it is repeated, or %s was next"
               .formatted(id.key(), text, number, record.offset(), expected));
     }
     items.put(number, text);

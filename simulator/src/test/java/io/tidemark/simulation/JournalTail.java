@@ -85,7 +85,7 @@ final class JournalTail {
       if (isFound == history().isPurged(write, page.end().offset())) {
         throw new Violation(
             "64",
-            "the outbox has %s write at %d"
+            "the outbox has %s write at %s"
                 .formatted(isFound ? "got the purged" : "missed the", write));
       }
     }

@@ -203,7 +203,7 @@ final class JournalUser {
           Set<String> left = new HashSet<>(watch.history(stream).last(stream).items().values());
           if (before.items().headMap(to + 1).values().stream().anyMatch(left::contains)) {
             throw new Violation(
-                "61", "%s still has %s after a deletion to %d".formatted(id, left, to));
+                "61", "%s still has %s after a deletion to %s".formatted(id, left, to));
           }
         });
   }
@@ -263,7 +263,7 @@ final class JournalUser {
                 if (!found.isEmpty()
                     && it.sequenceNr() != found.lastKey() + 1 + JournalHistory.gapBefore(it)) {
                   throw new Violation(
-                      "62", "event %d follows %s".formatted(it.sequenceNr(), found));
+                      "62", "event %s follows %s".formatted(it.sequenceNr(), found));
                 }
                 found.put(it.sequenceNr(), JournalHistory.textOf(it.payload()));
               }

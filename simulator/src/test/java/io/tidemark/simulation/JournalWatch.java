@@ -235,7 +235,7 @@ final class JournalWatch implements Workload {
                 if (!found.equals(expected)) {
                   throw new Violation(
                       "63",
-                      "broker %d has %s for %s, not %s"
+                      "broker %s has %s for %s, not %s"
                           .formatted(replica, found, id.key(), expected));
                 }
               });

@@ -98,7 +98,7 @@ final class LogOracle {
     }
     if (end < highWatermark) {
       throw new Violation(
-          "7", "committed up to %d, but the log is %s".formatted(highWatermark, log));
+          "7", "committed up to %s, but the log is %s".formatted(highWatermark, log));
     }
     log.verified = end;
   }
@@ -117,7 +117,7 @@ final class LogOracle {
     if (batch.firstSequence() != expected) {
       throw new Violation(
           "14",
-          "producer %d wrote sequence %d at offset %d, where %d is next"
+          "producer %s wrote sequence %s at offset %s, where %s is next"
               .formatted(batch.producerId(), batch.firstSequence(), batch.base(), expected));
     }
   }
@@ -192,7 +192,7 @@ final class LogOracle {
       int known = log.state().epochs().epochAt(Math.max(batch.base(), log.state().startOffset()));
       if (known != batch.epoch()) {
         throw new Violation(
-            "12", "%s has %s, its epochs say %d: %s".formatted(holder, batch, known, log));
+            "12", "%s has %s, its epochs say %s: %s".formatted(holder, batch, known, log));
       }
       if (batch.chain() == 0) {
         continue;

@@ -180,7 +180,7 @@ final class MachineCaller extends SessionCaller {
   private void checkRevision(Call call, long revision) {
     if (revision <= call.earlierRevision) {
       throw new Violation(
-          "41", "%s got revision %d after %d".formatted(call, revision, call.earlierRevision));
+          "41", "%s got revision %s after %s".formatted(call, revision, call.earlierRevision));
     }
     watch.revisions.merge(call.id, revision, Math::max);
   }
@@ -228,7 +228,7 @@ final class MachineCaller extends SessionCaller {
     if (!isRight || call.position > history.end()) {
       throw new Violation(
           call.kind == Kind.COMMANDS ? "41" : "42",
-          "%s got '%s' at %d; it began at %d, and '%s' is committed at %d"
+          "%s got '%s' at %s; it began at %s, and '%s' is committed at %s"
               .formatted(
                   call,
                   call.reply,
@@ -258,6 +258,6 @@ final class MachineCaller extends SessionCaller {
         return "the watch of %s stays at '%s'".formatted(id, each.getValue());
       }
     }
-    return open == 0 ? null : "caller %s waits for %d results".formatted(name, open);
+    return open == 0 ? null : "caller %s waits for %s results".formatted(name, open);
   }
 }

@@ -497,7 +497,7 @@ class MachineScenariosTest {
   void timers_and_their_machines_are_read_from_a_cleaned_log() {
     start(Mutant.NONE, machines -> machines.settings = machines.settings.withMaxInMemory(1));
     for (int i = 0; i < 40; i++) {
-      await(caller.command("m" + i % 2, "at", " t%d 30000".formatted(i % 30)));
+      await(caller.command("m" + i % 2, "at", " t%s 30000".formatted(i % 30)));
     }
     cleanAndRestartAll();
     sim.machines.until(() -> statusOn(leader()).timers() == 30);

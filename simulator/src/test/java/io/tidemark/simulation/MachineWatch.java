@@ -149,7 +149,7 @@ final class MachineWatch implements Workload {
     }
     if (machines.inMemory() > settings.maxInMemory()) {
       throw new Violation(
-          "43", "%s has %d machines in its heap".formatted(node, machines.inMemory()));
+          "43", "%s has %s machines in its heap".formatted(node, machines.inMemory()));
     }
     if (machines.parked() > 0) {
       sim.coverage.count("timer-parked");

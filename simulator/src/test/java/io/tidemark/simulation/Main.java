@@ -80,7 +80,7 @@ public final class Main {
       new Report(options, out).violation(outcome, faults);
     }
     out.printf(
-        "seed %s, %d steps, %d violations, hash %016x%n",
+        "seed %s, %s steps, %s violations, hash %016x%n",
         Long.toUnsignedString(outcome.seed()),
         outcome.steps(),
         outcome.isViolation() ? 1 : 0,
@@ -96,7 +96,7 @@ public final class Main {
     }
     new Report(options, out).violation(shrunk.outcome(), shrunk.faults());
     out.printf(
-        "%d of %d faults are left after %d runs%n",
+        "%s of %s faults are left after %s runs%n",
         shrunk.faults().size(), shrunk.outcome().plan().size(), shrunk.runs());
     return 1;
   }

@@ -57,16 +57,16 @@ final class MutantSeeds {
       String name = Options.title(mutant);
       Outcome found = known.find(mutant);
       if (found == null) {
-        out.printf("%s: NOT FOUND in %d seeds%n", name, LIMIT);
+        out.printf("%s: NOT FOUND in %s seeds%n", name, LIMIT);
         exitCode = 1;
       } else if (run(found.seed(), mutant.profile, Mutant.NONE).isViolation()) {
         out.printf(
-            "%s: seed %d of %s has a VIOLATION without it%n",
+            "%s: seed %s of %s has a VIOLATION without it%n",
             name, found.seed(), Options.title(mutant.profile));
         exitCode = 1;
       } else {
         out.printf(
-            "%s: seed %d, invariant %s%n", name, found.seed(), found.violation().invariant());
+            "%s: seed %s, invariant %s%n", name, found.seed(), found.violation().invariant());
         known.save(name, found.seed());
       }
     }

@@ -86,7 +86,7 @@ class OverloadScenariosTest {
 
   private void assertAtLeast(long least, List<Call> calls, Predicate<Call> which) {
     long found = count(calls, which);
-    assertTrue(found >= least, "%d of %d; expected %d".formatted(found, calls.size(), least));
+    assertTrue(found >= least, "%s of %s; expected %s".formatted(found, calls.size(), least));
   }
 
   private Node leader() {
@@ -138,7 +138,7 @@ class OverloadScenariosTest {
     Call next = await(List.of(caller.command(ID, "add", ""))).get(0);
 
     assertNotNull(late.error);
-    assertEquals("a%d,".formatted(CAPACITY + 3), next.reply);
+    assertEquals("a%s,".formatted(CAPACITY + 3), next.reply);
   }
 
   @Test

@@ -99,7 +99,7 @@ final class PartitionWatch {
       } else if (leads && highWatermark < seen.highWatermark) {
         throw new Violation(
             "7",
-            "%s leads epoch %d, and its high watermark went back from %d to %d"
+            "%s leads epoch %s, and its high watermark went back from %s to %s"
                 .formatted(replica.node, epoch, seen.highWatermark, highWatermark));
       }
       isWithinLog(replica, core);
@@ -138,7 +138,7 @@ final class PartitionWatch {
     if (other != null && other != replica) {
       throw new Violation(
           "9",
-          "%s leads epoch %d, which %s led%s"
+          "%s leads epoch %s, which %s led%s"
               .formatted(
                   replica.node,
                   epoch,
@@ -162,7 +162,7 @@ final class PartitionWatch {
     if (hw < core.log().startOffset() || hw > core.log().endOffset()) {
       throw new Violation(
           "7",
-          "%s has high watermark %d and a log of [%d, %d)"
+          "%s has high watermark %s and a log of [%s, %s)"
               .formatted(replica.node, hw, core.log().startOffset(), core.log().endOffset()));
     }
   }
@@ -203,14 +203,14 @@ final class PartitionWatch {
     if (end < oracle.end()) {
       throw new Violation(
           invariant,
-          "%s ends at %d, but all up to %d is committed, and it is counted on: %s"
+          "%s ends at %s, but all up to %s is committed, and it is counted on: %s"
               .formatted(node, end, oracle.end(), state));
     }
     if (log != null) {
       if (log.state().startOffset() > oracle.deletedTo()) {
         throw new Violation(
             invariant,
-            "%s has a log that starts at %d, but only what is before %d was deleted, and it is counted on: %s"
+            "%s has a log that starts at %s, but only what is before %s was deleted, and it is counted on: %s"
                 .formatted(node, log.state().startOffset(), oracle.deletedTo(), state));
       }
       oracle.verify(log, oracle.end(), invariant, node);
@@ -228,7 +228,7 @@ final class PartitionWatch {
     for (int member : state.isr()) {
       if (!SimReplica.isInMaximalIsr(core, member)) {
         throw new Violation(
-            "5", "%s leads and does not wait for %d: %s".formatted(replica.node, member, state));
+            "5", "%s leads and does not wait for %s: %s".formatted(replica.node, member, state));
       }
     }
     if (!SimReplica.isIsrPending(core)
@@ -236,7 +236,7 @@ final class PartitionWatch {
       for (int id : state.replicas()) {
         if (SimReplica.isInMaximalIsr(core, id) && !state.isr().contains(id)) {
           throw new Violation(
-              "5", "%s leads and waits for %d: %s".formatted(replica.node, id, state));
+              "5", "%s leads and waits for %s: %s".formatted(replica.node, id, state));
         }
       }
     }

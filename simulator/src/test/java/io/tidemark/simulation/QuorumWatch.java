@@ -80,7 +80,7 @@ final class QuorumWatch {
       sim.coverage.count("metadata-read-without-disk");
       if (read.endOffset() > oracle.end()) {
         throw violation(
-            member, "reads up to %d, committed is %d".formatted(read.endOffset(), oracle.end()));
+            member, "reads up to %s, committed is %s".formatted(read.endOffset(), oracle.end()));
       }
     } else if (effect instanceof QuorumEffect.SnapshotRead read) {
       sim.coverage.count("snapshot-read-without-disk");
@@ -100,7 +100,7 @@ final class QuorumWatch {
       long before = oracle.endBefore(led.epoch());
       if (log.state().endOffset() < before) {
         throw violation(
-            member, "leads epoch %d without all that older ones committed".formatted(led.epoch()));
+            member, "leads epoch %s without all that older ones committed".formatted(led.epoch()));
       }
       oracle.verify(log, before, "13", member.node);
     } else if (effect instanceof QuorumEffect.Replicate replicate
@@ -157,7 +157,7 @@ final class QuorumWatch {
   private void isCommitted(QuorumShell member, LogSnapshot snapshot) {
     long end = snapshot.endOffset();
     if (end < member.seenHighWatermark || end > oracle.end()) {
-      throw violation(member, "loads a %s, committed is %d".formatted(snapshot, oracle.end()));
+      throw violation(member, "loads a %s, committed is %s".formatted(snapshot, oracle.end()));
     }
     if (!sim.metadata.isSnapshotOf(imageAt(member, end), snapshot)) {
       throw violation(member, "loads other metadata than was committed: " + snapshot);
@@ -190,7 +190,7 @@ final class QuorumWatch {
     long holders =
         voters.stream().filter(voter -> disks.get(voter.directoryId()).holdsFlushed(batch)).count();
     if (holders <= voters.size() / 2) {
-      throw violation(member, "calls %s committed, which %d voters have".formatted(batch, holders));
+      throw violation(member, "calls %s committed, which %s voters have".formatted(batch, holders));
     }
   }
 

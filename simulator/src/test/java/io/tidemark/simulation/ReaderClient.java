@@ -166,7 +166,7 @@ final class ReaderClient {
         && !sim.invariants.partition(id).oracle().isDeleted(requestedOffset)) {
       throw new Violation(
           "8",
-          "a reader at %d of %s gets the response that it is out of range"
+          "a reader at %s of %s gets the response that it is out of range"
               .formatted(requestedOffset, id));
     }
     onlyBroker = -1;
@@ -185,7 +185,7 @@ final class ReaderClient {
     if (!sim.invariants.partition(id).wasUnclean()) {
       throw new Violation(
           "8",
-          "a reader at %d gets the response that %s diverges at %d"
+          "a reader at %s gets the response that %s diverges at %s"
               .formatted(offset, id, divergesAt));
     }
     offset = divergesAt;

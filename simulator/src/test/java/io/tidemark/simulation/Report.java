@@ -2,6 +2,7 @@ package io.tidemark.simulation;
 
 import java.io.PrintStream;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -25,7 +26,7 @@ final class Report {
   void violation(Outcome outcome, List<Integer> faults) {
     Violation violation = outcome.violation();
     out.printf(
-        "VIOLATION of invariant %s in seed %s at step %d, %.3f ms: %s%n",
+        Locale.ROOT, "VIOLATION of invariant %s in seed %s at step %d, %.3f ms: %s%n",
         violation.invariant(),
         Long.toUnsignedString(outcome.seed()),
         outcome.steps(),
@@ -38,7 +39,7 @@ final class Report {
     out.println("faults until then:");
     for (Fault fault : outcome.plan()) {
       if (fault.step() <= outcome.steps() && (faults == null || faults.contains(fault.index()))) {
-        out.printf("  %2d at step %5d: %s%n", fault.index(), fault.step(), fault.kind());
+        out.printf("  %2s at step %5s: %s%n", fault.index(), fault.step(), fault.kind());
       }
     }
     out.println("last events:");
@@ -66,9 +67,9 @@ final class Report {
   }
 
   void text(Totals totals, Coverage coverage) {
-    coverage.counts().forEach((name, count) -> out.printf("%12d %s%n", count, name));
+    coverage.counts().forEach((name, count) -> out.printf("%12s %s%n", count, name));
     out.printf(
-        "%d seeds, %d steps, %d violations, hash %016x, %.1f s, %.1f seeds/s%n",
+        Locale.ROOT, "%d seeds, %d steps, %d violations, hash %016x, %.1f s, %.1f seeds/s%n",
         totals.seeds(),
         totals.steps(),
         totals.violations(),
@@ -86,8 +87,8 @@ final class Report {
     json.append(",\"profile\":\"").append(Options.title(options.profile())).append('"');
     json.append(",\"mutant\":\"").append(Options.title(options.mutant())).append('"');
     json.append(",\"hash\":\"").append("%016x".formatted(totals.hash())).append('"');
-    json.append(",\"seconds\":").append("%.3f".formatted(totals.seconds()));
-    json.append(",\"seedsPerSecond\":").append("%.1f".formatted(totals.seedsPerSecond()));
+    json.append(",\"seconds\":").append(String.format(Locale.ROOT, "%.3f", totals.seconds()));
+    json.append(",\"seedsPerSecond\":").append(String.format(Locale.ROOT, "%.1f", totals.seedsPerSecond()));
     if (violated != null) {
       json.append(",\"violatedSeed\":").append(Long.toUnsignedString(violated.seed()));
       json.append(",\"violatedStep\":").append(violated.steps());

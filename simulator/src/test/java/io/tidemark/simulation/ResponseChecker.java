@@ -40,7 +40,7 @@ final class ResponseChecker {
     if (!holds) {
       throw new Violation(
           all ? "3" : "log",
-          "%s says that a batch is at offset %d with acks=%s, where %s is"
+          "%s says that a batch is at offset %s with acks=%s, where %s is"
               .formatted(
                   by.node,
                   response.baseOffset(),
@@ -71,7 +71,7 @@ final class ResponseChecker {
         && response.offset() < before.committed()) {
       throw new Violation(
           "8",
-          "%s says that offset %d is the latest, but all up to %d was committed before"
+          "%s says that offset %s is the latest, but all up to %s was committed before"
               .formatted(before.asked().node, response.offset(), before.committed()));
     }
   }
@@ -97,7 +97,7 @@ final class ResponseChecker {
         && request.fetchOffset() <= watch.oracle().end()) {
       throw new Violation(
           "8",
-          "%s leads and does not know offset %d, which is committed"
+          "%s leads and does not know offset %s, which is committed"
               .formatted(by.node, request.fetchOffset()));
     }
   }
@@ -116,7 +116,7 @@ final class ResponseChecker {
     if (before != null && before.epoch() > lastEpoch) {
       throw new Violation(
           "8",
-          "a reader goes on at offset %d behind a record of epoch %d, where %s is committed"
+          "a reader goes on at offset %s behind a record of epoch %s, where %s is committed"
               .formatted(expected, lastEpoch, before));
     }
     SimulatedBatch known = watch.oracle().at(batch.baseOffset());
@@ -129,7 +129,7 @@ final class ResponseChecker {
     if (!same || batch.baseOffset() > expected) {
       throw new Violation(
           "8",
-          "a reader at offset %d got the batch at %d of epoch %d, where %s is committed"
+          "a reader at offset %s got the batch at %s of epoch %s, where %s is committed"
               .formatted(
                   expected,
                   batch.baseOffset(),
@@ -142,7 +142,7 @@ final class ResponseChecker {
     PartitionWatch watch = sim.invariants.partition(id);
     if (!watch.wasUnclean() && !watch.oracle().isAnyDeleted()) {
       throw new Violation(
-          "14", "producer %d received offset %d after %d".formatted(producer, offset, before));
+          "14", "producer %s received offset %s after %s".formatted(producer, offset, before));
     }
   }
 

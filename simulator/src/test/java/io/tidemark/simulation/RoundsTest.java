@@ -18,6 +18,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -160,7 +161,7 @@ class RoundsTest {
     pass(millis);
     Collections.sort(latencies);
     System.out.printf(
-        "%d calls, %d appends, p50 %.2f ms, p99 %.2f ms%n",
+        Locale.ROOT, "%d calls, %d appends, p50 %.2f ms, p99 %.2f ms%n",
         latencies.size(), appends, percentileMs(50), percentileMs(99));
   }
 

@@ -225,7 +225,7 @@ final class SickDisk {
       if (writer.longestWait() > boundFor(writer.partition)) {
         throw new Violation(
             "32",
-            "a write to %s has waited for %d ms (%s: %s)"
+            "a write to %s has waited for %s ms (%s: %s)"
                 .formatted(writer.partition, writer.longestWait() / MS, sick, kind));
       }
     }
@@ -276,7 +276,7 @@ final class SickDisk {
     if (!isRetried && count > allowed) {
       throw new Violation(
           "33",
-          "the ISR of %s has shrunk %d times (%s: %s)".formatted(partition, count, sick, kind));
+          "the ISR of %s has shrunk %s times (%s: %s)".formatted(partition, count, sick, kind));
     }
   }
 

@@ -56,6 +56,6 @@ record SimulatedBatch(
 
   @Override
   public String toString() {
-    return "[%d, %d) of epoch %d (crc %08x)".formatted(base, end, epoch, crc);
+    return "[%s, %s) of epoch %s (crc %08x)".formatted(base, end, epoch, crc);
   }
 }

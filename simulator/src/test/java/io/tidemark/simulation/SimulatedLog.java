@@ -371,7 +371,7 @@ final class SimulatedLog {
   @Override
   public String toString() {
     LogState state = state();
-    return "[%d, %d) hw %d epochs %s"
+    return "[%s, %s) hw %s epochs %s"
         .formatted(state.startOffset(), state.endOffset(), state.highWatermark(), state.epochs());
   }
 }

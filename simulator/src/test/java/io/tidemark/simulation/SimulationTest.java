@@ -211,7 +211,7 @@ class SimulationTest {
   private static void isWell(Outcome outcome) {
     if (outcome.isViolation()) {
       throw new AssertionError(
-          "seed %d, step %d, invariant %s: %s%n%s"
+          "seed %s, step %s, invariant %s: %s%n%s"
               .formatted(
                   outcome.seed(),
                   outcome.steps(),

@@ -96,7 +96,7 @@ record TagMachine(MachineSettings settings, Runnable work) implements MachineLog
     long ms = Long.parseLong(words[3]);
     long now = context.timestampMs();
     long failsMs = words[0].equals("faulty") ? ms : 0;
-    Payload later = payload("fire f%s %s %d %d".formatted(words[1], words[2], now, now + failsMs));
+    Payload later = payload("fire f%s %s %s %s".formatted(words[1], words[2], now, now + failsMs));
     return words[0].equals("at")
         ? new Timer(words[2], later, -1, now + ms)
         : new Timer(words[2], later, ms - failsMs, -1);

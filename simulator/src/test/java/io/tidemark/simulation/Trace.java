@@ -3,6 +3,7 @@ package io.tidemark.simulation;
 import io.tidemark.simulation.Scheduler.Event;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.Consumer;
 
 /** What happened last, and the hash of all that ever happened. */
@@ -65,8 +66,7 @@ final class Trace {
 
   private static String line(long step, Event event) {
     String text =
-        "%6d %12.3f ms %-8s %s %s"
-            .formatted(
+        String.format(Locale.ROOT, "%6d %12.3f ms %-8s %s %s", 
                 step,
                 event.at() / 1e6,
                 event.kind(),

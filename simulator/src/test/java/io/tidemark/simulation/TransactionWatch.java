@@ -141,7 +141,7 @@ final class TransactionWatch implements Workload {
                 || highWatermark < replica.seen.stableAt
                 || wasUnclean(replica.partition)),
         "18",
-        "the last stable offset of %s went from %d to %d",
+        "the last stable offset of %s went from %s to %s",
         replica.node,
         replica.seen.stable,
         stable);
@@ -182,7 +182,7 @@ final class TransactionWatch implements Workload {
         check(
             shown.contains(batch) == isVisible(id, batch),
             "17",
-            "%s %s the batch at %d",
+            "%s %s the batch at %s",
             by.node,
             shown.contains(batch) ? "shows" : "hides",
             batch.baseOffset());
@@ -197,7 +197,7 @@ final class TransactionWatch implements Workload {
       check(
           shown && written != null && isVisible(by.partition, written.batch()),
           "17",
-          "%s hides the cleaned record at %d, or it is not committed",
+          "%s hides the cleaned record at %s, or it is not committed",
           by.node,
           record.offset());
     }
@@ -215,7 +215,7 @@ final class TransactionWatch implements Workload {
       }
     }
     throw new Violation(
-        "17", "the transaction at offset %d of %s has not ended".formatted(batch.baseOffset(), id));
+        "17", "the transaction at offset %s of %s has not ended".formatted(batch.baseOffset(), id));
   }
 
   /** Invariant 19: what has yet to end; null for nothing. */
@@ -265,7 +265,7 @@ final class TransactionWatch implements Workload {
       check(
           holds,
           "17",
-          "transaction %d shows %d of %d records",
+          "transaction %s shows %s of %s records",
           each.number,
           each.visible.size(),
           each.records);
@@ -296,7 +296,7 @@ final class TransactionWatch implements Workload {
       check(
           sim.node(broker).log(id).state().transactions().open().isEmpty(),
           "19",
-          "a transaction hangs in %s on node %d",
+          "a transaction hangs in %s on node %s",
           id,
           broker);
     }
@@ -311,7 +311,7 @@ final class TransactionWatch implements Workload {
           check(
               oracle.isAnyDeleted(),
               "17",
-              "the record at %d of %s is there twice",
+              "the record at %s of %s is there twice",
               record.offset(),
               id);
         }

@@ -182,7 +182,7 @@ final class TransferWatch implements Workload {
       for (int replica : stateOf(log).replicas()) {
         StandbyShell it = standbyOf(log, replica);
         if (it == null || !it.isLoaded() || it.host.applied() < log.end() || hasWork(it)) {
-          return "node %d has not settled %s: %s"
+          return "node %s has not settled %s: %s"
               .formatted(replica, log.partition, it == null ? null : it.status);
         }
       }
@@ -280,7 +280,7 @@ final class TransferWatch implements Workload {
         if (!Long.toString(log.balanceOf(id)).equals(found)) {
           throw new Violation(
               "43",
-              "node %d has %s for %s, but %d is committed"
+              "node %s has %s for %s, but %s is committed"
                   .formatted(replica, found, id, log.balanceOf(id)));
         }
       }

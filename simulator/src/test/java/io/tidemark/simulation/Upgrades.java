@@ -140,7 +140,7 @@ final class Upgrades implements Workload {
 
   private void end(Node node, String counter, int level) {
     if (node.build.supports(level)) {
-      throw new Violation("59", "%s is refused, but supports level %d".formatted(node, level));
+      throw new Violation("59", "%s is refused, but supports level %s".formatted(node, level));
     }
     sim.coverage.count(counter);
     installed.put(node.id, NEW);
@@ -175,7 +175,7 @@ final class Upgrades implements Workload {
       if (build != null && !build.supports(level)) {
         throw new Violation(
             "58",
-            "broker %d is registered with %s at level %d".formatted(broker.id(), build, level));
+            "broker %s is registered with %s at level %s".formatted(broker.id(), build, level));
       }
     }
     for (Node node : sim.nodes()) {

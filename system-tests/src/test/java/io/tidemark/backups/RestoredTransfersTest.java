@@ -136,7 +136,7 @@ class RestoredTransfersTest {
         String which = teller + " in " + moment;
         long committed = checkTransactions(which, teller, bookings);
         Bank.Accounts accounts = await(banks.refFor(teller).ask(new Bank.Get()));
-        System.out.printf("%s: %d transactions, %s%n", which, committed, accounts);
+        System.out.printf("%s: %s transactions, %s%n", which, committed, accounts);
 
         assertEquals(0, accounts.balances().stream().mapToLong(it -> it).sum(), which);
         assertEquals(Bank.Accounts.after(accounts.last()), accounts, which);

@@ -93,7 +93,7 @@ class TieredTopicTest {
         mounted.add(disk);
       }
     }
-    System.out.printf("%d disks of %d MiB are mounted%n", mounted.size(), DISK >> 20);
+    System.out.printf("%s disks of %s MiB are mounted%n", mounted.size(), DISK >> 20);
   }
 
   private static boolean run(String... command) throws IOException, InterruptedException {

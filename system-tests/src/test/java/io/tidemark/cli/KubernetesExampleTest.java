@@ -121,7 +121,7 @@ class KubernetesExampleTest {
     Files.writeString(dir.resolve("hosts"), hosts);
     for (int id = 0; id < count; id++) {
       addresses.put(id, "127.0.9." + ++lastAddress);
-      hosts.append("%s tidemark-%d.tidemark\n".formatted(addresses.get(id), id));
+      hosts.append("%s tidemark-%s.tidemark\n".formatted(addresses.get(id), id));
       start(id);
     }
     Polling.untilContains(() -> Files.readString(logOf(0)), "until its name tidemark-0");

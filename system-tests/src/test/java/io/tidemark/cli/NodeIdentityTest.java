@@ -52,7 +52,7 @@ class NodeIdentityTest {
     int port = FreePorts.find(1).get(0);
     List<String> node =
         List.of(
-            "node --id 1 --dir %s --port %d --seed 127.0.0.1:%2$d"
+            "node --id 1 --dir %s --port %s --seed 127.0.0.1:%2$s"
                 .formatted(dir.resolve("data"), port)
                 .split(" "));
     CommandLineProcess first = new CommandLineProcess(dir, node);

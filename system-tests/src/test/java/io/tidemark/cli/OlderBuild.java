@@ -34,7 +34,7 @@ final class OlderBuild {
         sources.values().stream()
             .flatMap(
                 text ->
-                    Pattern.compile("@SinceLevel\\(%d\\)\\s+record (\\w+)".formatted(LEVEL + 1))
+                    Pattern.compile("@SinceLevel\\(%s\\)\\s+record (\\w+)".formatted(LEVEL + 1))
                         .matcher(text)
                         .results())
             .map(it -> it.group(1))
@@ -60,8 +60,8 @@ final class OlderBuild {
                       .formatted(kinds),
                   "")
               .replace(
-                  "static final int MAX = %d;".formatted(LEVEL + 1),
-                  "static final int MAX = %d;".formatted(LEVEL));
+                  "static final int MAX = %s;".formatted(LEVEL + 1),
+                  "static final int MAX = %s;".formatted(LEVEL));
       // The compiler has copied the limit into Build.
       if (!older.equals(source.getValue()) || source.getKey().endsWith("version/Build.java")) {
         arguments.add(

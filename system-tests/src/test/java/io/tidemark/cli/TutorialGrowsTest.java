@@ -75,8 +75,8 @@ class TutorialGrowsTest {
 
       buyForAll(2, 3);
       for (int i = 0; i < CUSTOMERS; i++) {
-        assertEquals("taken", call(3, "PUT", "/eve/s%d/1".formatted(i)));
-        assertEquals("[s%1$d/1, s%1$d/2, s%1$d/3]".formatted(i), call(3, "GET", "/c" + i));
+        assertEquals("taken", call(3, "PUT", "/eve/s%s/1".formatted(i)));
+        assertEquals("[s%1$s/1, s%1$s/2, s%1$s/3]".formatted(i), call(3, "GET", "/c" + i));
       }
       nodes.discard();
     }
@@ -85,7 +85,7 @@ class TutorialGrowsTest {
   private void buyForAll(int node, int seat) throws IOException {
     Polling.until("the service listens", () -> servicePort(node), NodeProcesses::accepts);
     for (int i = 0; i < CUSTOMERS; i++) {
-      assertEquals("yours", call(node, "PUT", "/c%1$d/s%1$d/%2$d".formatted(i, seat)));
+      assertEquals("yours", call(node, "PUT", "/c%1$s/s%1$s/%2$s".formatted(i, seat)));
     }
   }
 

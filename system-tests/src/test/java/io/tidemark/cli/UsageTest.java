@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Locale;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -111,6 +112,6 @@ class UsageTest {
 
     assertEquals(0, result.exitCode(), result::error);
     assertEquals("", result.error());
-    assertTrue(result.output().toLowerCase().contains("tidemark"), result::output);
+    assertTrue(result.output().toLowerCase(Locale.ROOT).contains("tidemark"), result::output);
   }
 }

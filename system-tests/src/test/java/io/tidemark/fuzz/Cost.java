@@ -53,6 +53,6 @@ record Cost(long bytes, long nanos) {
 
   @Override
   public String toString() {
-    return "%d MiB and %d ms".formatted(bytes >> 20, nanos / 1_000_000);
+    return "%s MiB and %s ms".formatted(bytes >> 20, nanos / 1_000_000);
   }
 }

@@ -60,7 +60,7 @@ final class Probe {
       budget = budget(request.length, entries, Math.min(entries, forwarded.getAsLong() - before));
     } while (++attempts < ATTEMPTS && cost.shareOf(budget) > 1);
     String result =
-        "%s: %d bytes took %s; allowed: %s".formatted(name, request.length, cost, budget);
+        "%s: %s bytes took %s; allowed: %s".formatted(name, request.length, cost, budget);
     byShare.put(cost.shareOf(budget), result);
     if (cost.shareOf(budget) > 1) {
       System.out.println("Too expensive: " + result);
@@ -91,7 +91,7 @@ final class Probe {
       for (boolean waits = write(socket, request); waits && !isAnswered(in); ) {
         Cost cost = Cost.since(before);
         if (cost.shareOf(budget) > HOPELESS) {
-          fail("%s: %d bytes took %s, without an answer".formatted(name, request.length, cost));
+          fail("%s: %s bytes took %s, without an answer".formatted(name, request.length, cost));
         }
         // Some requests wait, for example for the other members of a group.
         waits = cost.nanos() - nanos > IDLE_MS * 100_000L;
@@ -129,11 +129,11 @@ final class Probe {
   }
 
   void assertAllWereCheap() {
-    System.out.printf("%d requests, %d answers; the most expensive:%n", requests, answers);
+    System.out.printf("%s requests, %s answers; the most expensive:%n", requests, answers);
     byShare.descendingMap().values().stream().limit(8).forEach(System.out::println);
     assertEquals(List.of(), faults);
     if (answers < requests / 3) {
-      fail("only %d of %d requests were understood".formatted(answers, requests));
+      fail("only %s of %s requests were understood".formatted(answers, requests));
     }
   }
 }

@@ -118,7 +118,7 @@ class RandomAdministrationTest {
       long grown = attack(Node.of(nodes.get(0)).broker()::image) - before;
 
       System.out.printf(
-          "%s native and %s Kafka answers; the heap grew by %d MiB%n",
+          "%s native and %s Kafka answers; the heap grew by %s MiB%n",
           nativeAnswers, kafkaAnswers, grown >> 20);
       assertEquals(Set.of(), failures);
       assertTrue(grown <= nodes.size() * SHARE, grown + " bytes");
@@ -135,7 +135,7 @@ class RandomAdministrationTest {
             id ->
                 """
                 include required(classpath("tidemark-journal.conf"))
-                tidemark { ports.client = %d, kafka.port = %d, memory = %d, backup.url = "%s" }
+                tidemark { ports.client = %s, kafka.port = %s, memory = %s, backup.url = "%s" }
                 """
                     .formatted(ports.get(id - 1), ports.get(id + 2), SHARE, store.toUri()))
         .onStart(

@@ -90,8 +90,8 @@ class RequestCostTest {
       TidemarkTestKit.singleNode()
           .withSettings(
               """
-              tidemark { kafka.port = %d, ports.client = %d, security.authorization = on }
-              akka.management.http { hostname = "127.0.0.1", port = %d }
+              tidemark { kafka.port = %s, ports.client = %s, security.authorization = on }
+              akka.management.http { hostname = "127.0.0.1", port = %s }
               """
                   .formatted(PORTS.toArray()));
 

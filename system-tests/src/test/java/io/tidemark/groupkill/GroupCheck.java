@@ -53,7 +53,7 @@ final class GroupCheck {
 
     @Override
     public String toString() {
-      return "%s read %d to %d of partition %d".formatted(session.name, first, last, partition);
+      return "%s read %s to %s of partition %s".formatted(session.name, first, last, partition);
     }
   }
 
@@ -167,7 +167,7 @@ final class GroupCheck {
       hold.run = run;
       runs.add(run);
     } else if (offset != run.last + 1) {
-      violated("%s, then %d", run, offset);
+      violated("%s, then %s", run, offset);
     }
     run.last = offset;
     consumed++;
@@ -205,19 +205,19 @@ final class GroupCheck {
     for (Read read : all) {
       long offset = read.offset();
       if (offset > high) {
-        violated("nobody had read %d of partition %d when %s", high, partition, read.run());
+        violated("nobody had read %s of partition %s when %s", high, partition, read.run());
       }
       Run before = readers.put(offset, read.run());
       if (before != null) {
         repeated++;
       }
       if (before != null && !before.isBroken() && !isStale(read.run(), before)) {
-        violated("%d was read again: %s, then %s", offset, before, read.run());
+        violated("%s was read again: %s, then %s", offset, before, read.run());
       }
       Integer number = acknowledged.get(offset);
       if (number == null || number != read.number()) {
         violated(
-            "%s, with %d at %d; acknowledged is %s", read.run(), read.number(), offset, number);
+            "%s, with %s at %s; acknowledged is %s", read.run(), read.number(), offset, number);
       }
       high = Math.max(high, offset + 1);
     }
@@ -236,10 +236,10 @@ final class GroupCheck {
     for (Map.Entry<Long, Integer> record : acknowledged.entrySet()) {
       if (!found.contains(record.getKey())) {
         violated(
-            "%d of partition %d is acknowledged, and was not consumed", record.getKey(), partition);
+            "%s of partition %s is acknowledged, and was not consumed", record.getKey(), partition);
       }
       if (record.getValue() <= before) {
-        violated("%d of partition %d is not in the order of writing", record.getKey(), partition);
+        violated("%s of partition %s is not in the order of writing", record.getKey(), partition);
       }
       before = record.getValue();
     }
@@ -253,13 +253,13 @@ final class GroupCheck {
             .max()
             .orElse(0);
     if (run.first < committed) {
-      violated("%s, although all below %d was committed before", run, committed);
+      violated("%s, although all below %s was committed before", run, committed);
     }
   }
 
   private void checkEnd(Run run) {
     if (!run.isBroken() && run.committed < run.last) {
-      violated("%s, and committed no more than %d", run, run.committed);
+      violated("%s, and committed no more than %s", run, run.committed);
     }
   }
 }

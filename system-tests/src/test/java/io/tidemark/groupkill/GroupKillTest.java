@@ -11,6 +11,7 @@ import io.tidemark.protocol.GroupRequests;
 import io.tidemark.protocol.TopicName;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -94,7 +95,7 @@ class GroupKillTest {
         killLeadersAndMembers(writer);
         await(writer.end());
         awaitConsumed();
-        printLine("nodes were killed %d times, and all is consumed", kills);
+        printLine("nodes were killed %s times, and all is consumed", kills);
         standStill(writer.next());
         closed.leave();
         check();
@@ -104,8 +105,8 @@ class GroupKillTest {
 
   private void printLine(String format, Object... arguments) {
     System.out.printf(
-        "GroupKillTest: after %.1f s: %s%n",
-        (System.nanoTime() - began) / 1e9, format.formatted(arguments));
+        Locale.ROOT, "GroupKillTest: after %.1f s: %s%n",
+        (System.nanoTime() - began) / 1e9, String.format(Locale.ROOT, format, arguments));
   }
 
   private SteadyWriter write(int first, Load load) {
@@ -217,8 +218,8 @@ class GroupKillTest {
         .forEach((partition, it) -> committed.put(partition.partition(), it.committed()));
     GroupCheck check = ledger.check();
     printLine(
-        "%d acknowledged, %d consumed, %d of them again; partitions assigned %d times, revoked %d,"
-            + " lost %d; %d commits",
+        "%s acknowledged, %s consumed, %s of them again; partitions assigned %s times, revoked %s,"
+            + " lost %s; %s commits",
         ledger.acknowledged(),
         check.consumed(),
         check.repeated(),

@@ -29,7 +29,7 @@ record MemberEvent(Kind kind, long nanos, int partition, long offset, int number
   }
 
   String line() {
-    return "%s %d %d %d %d\n"
+    return "%s %s %s %s %s\n"
         .formatted(kind.name().toLowerCase(Locale.ROOT), nanos, partition, offset, number);
   }
 

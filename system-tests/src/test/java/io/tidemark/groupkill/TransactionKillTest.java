@@ -92,7 +92,7 @@ class TransactionKillTest {
                 .runForeach(stored::add, cluster.system()));
       }
       assertEquals(expected, stored.stream().sorted().toList());
-      System.out.printf("%d records, each once, after %d kills%n", expected.size(), KILLS);
+      System.out.printf("%s records, each once, after %s kills%n", expected.size(), KILLS);
     } finally {
       if (application != null) {
         application.destroyForcibly();

@@ -243,7 +243,7 @@ class ClientsTest {
         .runWith(Committer.sink(CommitterSettings.create(brokers.client())), brokers.system());
     try (Program kcat =
             Program.start(
-                "kcat -b %s -u -q -X auto.offset.reset=earliest -X heartbeat.interval.ms=500 -X session.timeout.ms=%d -G shared shared",
+                "kcat -b %s -u -q -X auto.offset.reset=earliest -X heartbeat.interval.ms=500 -X session.timeout.ms=%s -G shared shared",
                 brokers.bootstrap(), SESSION_MS);
         Program java =
             KafkaTools.start(
@@ -274,7 +274,7 @@ class ClientsTest {
           Numbers.from(1, 600), Polling.until("the takeover", all, it -> it.size() >= 600));
       long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - killedAt);
       System.out.printf(
-          "All records read %d ms after the kill; the session has %d ms%n", tookMs, SESSION_MS);
+          "All records read %s ms after the kill; the session has %s ms%n", tookMs, SESSION_MS);
       assertTrue(tookMs < 4 * SESSION_MS, "another timeout than the member's own was applied");
     }
   }

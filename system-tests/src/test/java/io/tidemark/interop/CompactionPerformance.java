@@ -110,7 +110,7 @@ public final class CompactionPerformance {
   private static void write(Brokers brokers, String topic, Load load) throws Exception {
     List<String> command =
         Program.words(
-            "kafka/programs/FillKeys.java %s %s %d %d %d",
+            "kafka/programs/FillKeys.java %s %s %s %s %s",
             brokers.bootstrap(), topic, load.records(), load.keys(), load.valueBytes());
     Program.java(List.of("-Xmx512m", "-XX:+UseSerialGC"), KafkaTools.classPath(), command).result();
   }
@@ -137,6 +137,6 @@ public final class CompactionPerformance {
         (after.written() - before.written()) / 1e6,
         (after.nanoTime() - before.nanoTime()) / 1e9);
     KafkaTools.run(
-        "kafka-topics --bootstrap-server %s --delete --topic keys-%d", brokers.bootstrap(), topics);
+        "kafka-topics --bootstrap-server %s --delete --topic keys-%s", brokers.bootstrap(), topics);
   }
 }

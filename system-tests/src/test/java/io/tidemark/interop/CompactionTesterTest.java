@@ -37,7 +37,7 @@ class CompactionTesterTest {
       for (Compression codec : Compression.values()) {
         testers.add(
             KafkaTools.start(
-                "org.apache.kafka.tools.LogCompactionTester --bootstrap-server %s --messages %d --duplicates %d --percent-deletes 10 --compression-type %s --sleep 5",
+                "org.apache.kafka.tools.LogCompactionTester --bootstrap-server %s --messages %s --duplicates %s --percent-deletes 10 --compression-type %s --sleep 5",
                 brokers.bootstrap(),
                 RECORDS,
                 RECORDS / KEYS,
@@ -121,7 +121,7 @@ class CompactionTesterTest {
   }
 
   private static void signal(Program tester, String name) throws Exception {
-    Program.start("kill -%s %d", name, tester.process().pid()).result();
+    Program.start("kill -%s %s", name, tester.process().pid()).result();
   }
 
   private static void assertVerifiedAfterCompaction(String printed) {

@@ -146,7 +146,7 @@ class ConnectAndStreamsTest {
         """
         bootstrap.servers=%s
         group.id=%s
-        listeners=http://127.0.0.1:%d
+        listeners=http://127.0.0.1:%s
         key.converter=org.apache.kafka.connect.storage.StringConverter
         value.converter=org.apache.kafka.connect.storage.StringConverter
         config.storage.topic=connect-configs
@@ -174,7 +174,7 @@ class ConnectAndStreamsTest {
     HttpRequest request =
         HttpRequest.newBuilder(
                 URI.create(
-                    "http://127.0.0.1:%d/connectors/%s/config".formatted(restPorts.get(0), type)))
+                    "http://127.0.0.1:%s/connectors/%s/config".formatted(restPorts.get(0), type)))
             .header("Content-Type", "application/json")
             .timeout(Polling.TIMEOUT)
             .PUT(HttpRequest.BodyPublishers.ofString(settings))

@@ -22,7 +22,7 @@ class EmbeddedPortTest {
                 Program.SMALL,
                 "target/clients/connector/*:" + ForkedJava.productionClassPath(),
                 Program.words(
-                    "kafka/programs/ConnectorApplication.java %d %d %s",
+                    "kafka/programs/ConnectorApplication.java %s %s %s",
                     ports.get(0), ports.get(1), Program.directory("embedded")))
             .result();
     assertTrue(

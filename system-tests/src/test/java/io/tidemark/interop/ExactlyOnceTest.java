@@ -72,7 +72,7 @@ class ExactlyOnceTest {
   /** It reads its offset before it fences its predecessor, and so waits for that one's timeout. */
   private Program copier(int transactionSize) throws Exception {
     return KafkaTools.start(
-        "org.apache.kafka.tools.TransactionalMessageCopier --broker-list %s --input-topic input --input-partition 0 --output-topic copies --consumer-group copier --transactional-id copier --enable-random-aborts --transaction-timeout 20000 --transaction-size %d",
+        "org.apache.kafka.tools.TransactionalMessageCopier --broker-list %s --input-topic input --input-partition 0 --output-topic copies --consumer-group copier --transactional-id copier --enable-random-aborts --transaction-timeout 20000 --transaction-size %s",
         brokers.bootstrap(), transactionSize);
   }
 
@@ -111,7 +111,7 @@ class ExactlyOnceTest {
     int words = Kcat.read(brokers, "words", "").size() + 2;
     assertEquals(Numbers.from(1, words), countsAfter(words));
     System.out.printf(
-        "%d kills: %d records copied, %d words counted%n", KILLS, INPUT.size(), words);
+        "%s kills: %s records copied, %s words counted%n", KILLS, INPUT.size(), words);
   }
 
   /** Adds a last line to each partition, and waits until both are counted. */

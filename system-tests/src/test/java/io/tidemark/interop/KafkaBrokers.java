@@ -24,7 +24,7 @@ final class KafkaBrokers implements Brokers {
         IDS.stream()
             .map(
                 id ->
-                    "%d@127.0.0.1:%d:%s"
+                    "%s@127.0.0.1:%s:%s"
                         .formatted(id, controllerPort(id), id + CLUSTER.substring(1)))
             .collect(Collectors.joining(","));
     for (int id : IDS) {
@@ -38,20 +38,20 @@ final class KafkaBrokers implements Brokers {
     for (int id : IDS) {
       Polling.until(
           "Kafka's start",
-          () -> KafkaTools.run("kafka-cluster list-endpoints -b 127.0.0.1:%d", port(id)),
+          () -> KafkaTools.run("kafka-cluster list-endpoints -b 127.0.0.1:%s", port(id)),
           it -> it.lines().filter(line -> line.contains("unfenced")).count() == IDS.size());
     }
   }
 
   private String settingsOf(int id) {
     return """
-        node.id=%1$d
-        broker.rack=rack-%1$d
+        node.id=%1$s
+        broker.rack=rack-%1$s
         process.roles=controller,broker
-        listeners=PLAINTEXT://127.0.0.1:%2$d,CONTROLLER://127.0.0.1:%3$d
+        listeners=PLAINTEXT://127.0.0.1:%2$s,CONTROLLER://127.0.0.1:%3$s
         controller.listener.names=CONTROLLER
-        controller.quorum.bootstrap.servers=127.0.0.1:%4$d
-        log.dirs=%5$s/%1$d
+        controller.quorum.bootstrap.servers=127.0.0.1:%4$s
+        log.dirs=%5$s/%1$s
         offsets.topic.num.partitions=8
         group.initial.rebalance.delay.ms=0
         auto.leader.rebalance.enable=false

@@ -60,7 +60,7 @@ class LeaderKillTest {
             Objects.requireNonNullElse(last.put(it.partition(), it.value()), -1) < it.value(),
             it::toString);
       }
-      System.out.printf("%d records acknowledged, %d read%n", acknowledged.size(), read.size());
+      System.out.printf("%s records acknowledged, %s read%n", acknowledged.size(), read.size());
     }
   }
 

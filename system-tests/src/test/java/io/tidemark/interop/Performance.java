@@ -55,7 +55,7 @@ public final class Performance {
   }
 
   private static String topicOf(Brokers brokers, int round) {
-    return "--bootstrap-server %s --topic round-%d".formatted(brokers.bootstrap(), round);
+    return "--bootstrap-server %s --topic round-%s".formatted(brokers.bootstrap(), round);
   }
 
   /** Replaces the topic of the previous round. */
@@ -71,7 +71,7 @@ public final class Performance {
         measure(
             brokers,
             "(?m)^" + RECORDS + " records sent, ([\\d.]+)",
-            "kafka-producer-perf-test %s --num-records %d --throughput -1 --payload-file %s --command-property acks=all batch.size=65536"
+            "kafka-producer-perf-test %s --num-records %s --throughput -1 --payload-file %s --command-property acks=all batch.size=65536"
                 .formatted(where, RECORDS, Program.file("x".repeat(1_024))));
     Program.start("sync").result();
     return written;
@@ -81,7 +81,7 @@ public final class Performance {
     return measure(
         brokers,
         ", " + RECORDS + ", .*, ([\\d.]+)",
-        "kafka-consumer-perf-test %s --num-records %d"
+        "kafka-consumer-perf-test %s --num-records %s"
             .formatted(topicOf(brokers, writtenInRound), RECORDS));
   }
 

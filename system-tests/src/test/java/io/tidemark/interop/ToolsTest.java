@@ -95,7 +95,7 @@ class ToolsTest {
 
   private static List<String> consume(int count, String address) throws Exception {
     String command =
-        "kafka-console-consumer --topic payments --group ledger --from-beginning --max-messages %d";
+        "kafka-console-consumer --topic payments --group ledger --from-beginning --max-messages %s";
     return KafkaTools.start(command + address, count).result();
   }
 

@@ -135,7 +135,7 @@ final class ForkedJvms {
 
   private static String lastLines(Forked jvm, int exitCode, List<String> output) {
     List<String> last = output.subList(Math.max(0, output.size() - LAST_LINES), output.size());
-    return "%s ended with exit code %d; its output ends with%n%s"
+    return "%s ended with exit code %s; its output ends with%n%s"
         .formatted(jvm.name(), exitCode, String.join("\n", last));
   }
 }

@@ -138,7 +138,7 @@ final class Ledger {
           Integer before = last.put(writer, number);
           assertTrue(
               before == null || before < number,
-              () -> "offset %d has '%s' behind number %d".formatted(offset, text, before));
+              () -> "offset %s has '%s' behind number %s".formatted(offset, text, before));
         });
   }
 

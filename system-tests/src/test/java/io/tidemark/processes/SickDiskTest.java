@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -161,7 +162,7 @@ class SickDiskTest {
     long ms =
         writers.stream().filter(which).mapToLong(it -> it.longestNanos.get()).max().orElse(0)
             / 1_000_000;
-    System.out.printf("longest wait, %s: %d ms%n", who, ms);
+    System.out.printf("longest wait, %s: %s ms%n", who, ms);
     assertTrue(!Boolean.getBoolean(MEASURE) || ms <= boundMs, who + ": " + ms + " ms");
   }
 
@@ -180,7 +181,7 @@ class SickDiskTest {
     awaitWrites(20);
     Polling.untilContains(
         () -> Files.readString(cluster.nodes().logOf(sick)),
-        "Disk of broker %d %s".formatted(sick, fault.logged));
+        "Disk of broker %s %s".formatted(sick, fault.logged));
     String role = fault + (controller ? ", controller and " : ", ");
     waited(role + "follower", led.negate(), controller ? 6_000 : 1_000);
     waited(role + "leader", led, 6_000);
@@ -245,8 +246,7 @@ class SickDiskTest {
   /** Stops all threads of a node, as its collector does. */
   private static void pause(int id, int millis, int thenRunsMillis) throws Exception {
     String script =
-        "kill -STOP %1$d; sleep 0.%2$03d; kill -CONT %1$d"
-            .formatted(cluster.process(id).pid(), millis);
+        String.format(Locale.ROOT, "kill -STOP %1$d; sleep 0.%2$03d; kill -CONT %1$d", cluster.process(id).pid(), millis);
     assertEquals(0, new ProcessBuilder("sh", "-c", script).start().waitFor());
     Thread.sleep(thenRunsMillis);
   }
@@ -254,7 +254,7 @@ class SickDiskTest {
   private void changedAtMost(int most, String load, TopicDescription before) {
     int changes = epochs(awaitTopic("the topic", it -> true)) - epochs(before);
     long written = writers.stream().mapToLong(it -> it.written.get()).sum();
-    System.out.printf("ISR changes, %s: %d in %d writes%n", load, changes, written);
+    System.out.printf("ISR changes, %s: %s in %s writes%n", load, changes, written);
     assertTrue(changes <= most, load + ": " + changes + " changes");
   }
 

@@ -73,10 +73,10 @@ class ClientPortTest {
     String settings =
         """
         include classpath("tidemark-node.conf")
-        akka.remote.artery.canonical.port = %d
+        akka.remote.artery.canonical.port = %s
         akka.coordinated-shutdown.run-by-actor-system-terminate = off
         akka.cluster.sharding.retry-interval = 100 ms
-        tidemark { broker.id = 1, controller.voters = ["127.0.0.1:%1$d"], storage.directory = "%2$s" }
+        tidemark { broker.id = 1, controller.voters = ["127.0.0.1:%1$s"], storage.directory = "%2$s" }
         tidemark.security.quotas.overrides = [{ principal = "User:guest", bytes-in = 200 kB }]
         """
             .formatted(FreePorts.find(1).get(0), dir.resolve("data"));

@@ -216,7 +216,7 @@ final class ApplicationNodes {
     for (int id : ids) {
       if (hasExited(id) && !startsAgain(id)) {
         throw new IllegalStateException(
-            "Node %d has exited with code %d. See %s"
+            "Node %s has exited with code %s. See %s"
                 .formatted(id, processes.process(id).exitValue(), log(id)));
       }
     }
@@ -258,7 +258,7 @@ final class ApplicationNodes {
     children.forEach(ProcessHandle::destroyForcibly);
     if (hangs) {
       throw new IllegalStateException(
-          "Node %d did not end within %d s after SIGTERM, and was killed. See %s"
+          "Node %s did not end within %s s after SIGTERM, and was killed. See %s"
               .formatted(id, Waiting.TIMEOUT.toSeconds(), log(id)));
     }
   }

@@ -143,7 +143,7 @@ public final class MachineSamples {
         }
       } catch (RuntimeException e) {
         throw new AssertionError(
-            "Today's code does not read line %d of %s as it was written: %s%n%s"
+            "Today's code does not read line %s of %s as it was written: %s%n%s"
                 .formatted(i + 1, file, e.getMessage(), lines.get(i)),
             e);
       }

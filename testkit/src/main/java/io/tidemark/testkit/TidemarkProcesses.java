@@ -238,7 +238,7 @@ public final class TidemarkProcesses extends TestCluster {
   /** Waits until the node's {@link #log} contains the text. */
   public void awaitLog(int id, String text) {
     Waiting.until(
-        "'%s' in the log of node %d".formatted(text, checked(id)),
+        "'%s' in the log of node %s".formatted(text, checked(id)),
         () -> checkedLog(id),
         log -> log.text().contains(text));
   }
@@ -251,7 +251,7 @@ public final class TidemarkProcesses extends TestCluster {
   public void awaitReady(int id) {
     nodes().process(checked(id));
     Waiting.until(
-        "node %d to be ready: it must call Tidemark.get, join the Akka cluster, and listen on %s"
+        "node %s to be ready: it must call Tidemark.get, join the Akka cluster, and listen on %s"
             .formatted(id, application.ports().isEmpty() ? "its ports" : application.ports()),
         START_TIMEOUT,
         () -> checkedLog(id),

@@ -30,7 +30,7 @@ final class Waiting {
       }
       if (System.nanoTime() - start > timeout.toNanos()) {
         throw new IllegalStateException(
-            "Waited %d s for %s. Last seen: %s".formatted(timeout.toSeconds(), what, found));
+            "Waited %s s for %s. Last seen: %s".formatted(timeout.toSeconds(), what, found));
       }
       try {
         // Questions cost processor time, which starting nodes lack.

@@ -116,7 +116,7 @@ class LockSimulationTest {
         run.withFaults();
       } catch (AssertionError e) {
         throw new AssertionError(
-            "seed %d: %s%n%s".formatted(seed, e.getMessage(), run.time.story()), e);
+            "seed %s: %s%n%s".formatted(seed, e.getMessage(), run.time.story()), e);
       }
     }
   }
@@ -182,7 +182,7 @@ class LockSimulationTest {
       }
 
       void pause(long nanos) {
-        time.step(() -> "contender %d pauses for %d ms".formatted(node, nanos / MS));
+        time.step(() -> "contender %s pauses for %s ms".formatted(node, nanos / MS));
         pausedUntil = Math.max(pausedUntil, time.now() + nanos);
       }
 
@@ -219,7 +219,7 @@ class LockSimulationTest {
           own.answered(token, now());
         }
         if (before == Phase.WAITING && own.phase() == Phase.HELD) {
-          time.step(() -> "contender %d holds the lock with token %d".formatted(node, token));
+          time.step(() -> "contender %s holds the lock with token %s".formatted(node, token));
           if (contenders.stream().filter(Contender::holds).count() > 1) {
             time.fail("two holders", null);
           } else if (token <= lastToken) {

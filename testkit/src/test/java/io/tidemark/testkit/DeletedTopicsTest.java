@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -74,7 +75,7 @@ class DeletedTopicsTest {
     assertEquals(2, Files.readAllLines(directory.resolve("journal/.manifest")).size());
     long startAfter = restart();
     System.out.printf(
-        "%d topics: heap %+d bytes; start %d ms before, %d ms after%n",
+        Locale.ROOT, "%d topics: heap %+d bytes; start %d ms before, %d ms after%n",
         TOPICS, grown, startBefore, startAfter);
     assertTrue(grown < (1 << 20) + (long) TOPICS * BYTES_PER_TOPIC, "heap grew by " + grown);
     assertEquals(

@@ -126,7 +126,7 @@ class ErasureTest {
               assertEquals(List.of(), filesWithSecret());
             });
     System.out.printf(
-        "erased after %d of %d ms%n", (System.nanoTime() - began) / 1_000_000, LAG_MS);
+        "erased after %s of %s ms%n", (System.nanoTime() - began) / 1_000_000, LAG_MS);
   }
 
   /** Begins again when a file is deleted or renamed meanwhile. */

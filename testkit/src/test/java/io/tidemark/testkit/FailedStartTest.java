@@ -39,9 +39,9 @@ class FailedStartTest {
         """
         include classpath("tidemark-node.conf")
         akka.coordinated-shutdown.exit-jvm = on
-        akka.remote.artery.canonical.port = %1$d
+        akka.remote.artery.canonical.port = %1$s
         tidemark.broker.id = 1
-        tidemark.controller.voters = ["127.0.0.1:%1$d"]
+        tidemark.controller.voters = ["127.0.0.1:%1$s"]
         tidemark.storage.directory = "%2$s/below-a-file"
         """
             .formatted(FreePorts.find(1).get(0), settings));

@@ -336,7 +336,7 @@ class MachinesTest {
               .toCompletableFuture()
               .join();
       assertEquals(called, right);
-      System.out.printf("%d machines in %d ms%n", called, (System.nanoTime() - began) / 1_000_000);
+      System.out.printf("%s machines in %s ms%n", called, (System.nanoTime() - began) / 1_000_000);
     }
 
     for (int node = 1; node <= 3; node++) {

@@ -107,10 +107,10 @@ class RandomValuesTest {
     StringBuilder members = new StringBuilder();
     for (int i = 0; i < TYPES; i++) {
       RandomTypes.Type type = types.root();
-      members.append("record Put%d(%s value) implements Put {}%n".formatted(i, type.name()));
+      members.append("record Put%s(%s value) implements Put {}%n".formatted(i, type.name()));
       for (String value : List.of(type.next(), type.next(), type.next())) {
         members.append(
-            "public static Object value%d() { return new Put%d(%s); }%n"
+            "public static Object value%s() { return new Put%s(%s); }%n"
                 .formatted(sources.size(), i, value));
         sources.add(value);
       }

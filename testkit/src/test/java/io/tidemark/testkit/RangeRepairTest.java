@@ -234,7 +234,7 @@ class RangeRepairTest {
     assertAllBecomeWhole(records, List.of(damaged));
     long sent = receivedBytes() - sentBefore;
     System.out.printf(
-        "%d MiB: %d KiB of traffic, %d ms%n",
+        "%s MiB: %s KiB of traffic, %s ms%n",
         MIB, sent >> 10, (System.nanoTime() - began) / 1_000_000);
     assertNotEquals(leader, TIDEMARK.leader(topic, 0));
     assertTrue(sent > 0 && sent < ((long) MIB << 20) / 8, sent + " bytes");

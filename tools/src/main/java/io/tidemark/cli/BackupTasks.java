@@ -115,7 +115,7 @@ final class BackupTasks {
       long waited = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
       if (waited >= PATIENCE_SECONDS) {
         throw new IOException(
-            "%s has not served the request for %d s: %s. Repeat the command to continue, with any node"
+            "%s has not served the request for %s s: %s. Repeat the command to continue, with any node"
                 .formatted(api.at(), waited, failure.getMessage()),
             failure);
       }

@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -226,8 +227,7 @@ final class Demo {
           if (lines.length() > MAX_RECORD_BYTES) {
             rejected++;
             progress.report(
-                "%s:%d: rejected, a record of %,d bytes is above the maximum of %,d"
-                    .formatted(file, number, lines.length(), MAX_RECORD_BYTES));
+                String.format(Locale.ROOT, "%s:%d: rejected, a record of %,d bytes is above the maximum of %,d", file, number, lines.length(), MAX_RECORD_BYTES));
           } else {
             send(producer, value, room, records);
           }

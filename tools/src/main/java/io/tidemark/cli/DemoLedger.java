@@ -2,6 +2,7 @@ package io.tidemark.cli;
 
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Locale;
 import java.util.zip.CRC32C;
 
 /** The records that were sent and acknowledged, and the longest wait of each partition. */
@@ -133,8 +134,7 @@ final class DemoLedger {
     if (longestStallNanos == 0) {
       return "no record waited";
     }
-    return "partition %d, from %,d ms after the %s"
-        .formatted(
+    return String.format(Locale.ROOT, "partition %d, from %,d ms after the %s", 
             longestStallPartition,
             Math.max(0, longestStallAt - (killed ? killedAt : firstSendAt)) / 1_000_000,
             killed ? "kill" : "first record");

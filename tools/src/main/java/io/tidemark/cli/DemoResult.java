@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.common.PartitionState;
 import java.io.PrintStream;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * The result of the demo.
@@ -85,7 +86,7 @@ record DemoResult(
     out.printf("%-10s %-22s %-22s %s%n", "partition", "leader@epoch before", "after", "in sync");
     for (int i = 0; i < after.size(); i++) {
       out.printf(
-          "%-10d %-22s %-22s %s%n",
+          "%-10s %-22s %-22s %s%n",
           i, leader(before.get(i)), leader(after.get(i)), after.get(i).isr());
     }
     out.println();
@@ -96,14 +97,14 @@ record DemoResult(
         "stall         a time in which a partition acknowledged none of its waiting records");
     out.println();
     out.printf(
-        "records     %,d sent, %,d acknowledged, %,d rejected, %,d/s%n",
+        Locale.ROOT, "records     %,d sent, %,d acknowledged, %,d rejected, %,d/s%n",
         f.records(), f.acked(), f.rejected(), f.recordsPerSecond());
     out.printf(
-        "read back   %,d; lost %,d, duplicated %,d, reordered %,d, never sent %,d%n",
+        Locale.ROOT, "read back   %,d; lost %,d, duplicated %,d, reordered %,d, never sent %,d%n",
         f.read(), f.lost(), f.duplicated(), f.reordered(), strange);
     String killed = f.killedBroker() < 0 ? "none" : String.valueOf(f.killedBroker());
     out.printf(
-        "killed      %s; longest stall %,d ms (%s); %,d records truncated to follow new leaders%n",
+        Locale.ROOT, "killed      %s; longest stall %,d ms (%s); %,d records truncated to follow new leaders%n",
         f.killedBroker() == 0 ? "all" : killed, f.failoverMs(), stall, truncated);
     out.printf(
         "replicas    %s, in-sync replicas %s%n",

@@ -42,7 +42,7 @@ final class HistoryCommand implements Callable<Integer> {
     long next = from;
     long deletedTo = 0;
     do {
-      String call = "entity?id=%s&from=%d".formatted(URLEncoder.encode(id, UTF_8), next);
+      String call = "entity?id=%s&from=%s".formatted(URLEncoder.encode(id, UTF_8), next);
       page = DashboardApi.fetch(api.uri(call), mapper, "events");
       page.get("events").forEach(it -> print("", it));
       next = page.get("next").asLong();
@@ -52,10 +52,10 @@ final class HistoryCommand implements Callable<Integer> {
       print("durable state ", page.get("state"));
     }
     System.err.printf(
-        "%s: the highest sequence number is %d%s%n",
+        "%s: the highest sequence number is %s%s%n",
         id,
         page.get("highest").asLong(),
-        deletedTo > 0 ? "; events up to %d are deleted".formatted(deletedTo) : "");
+        deletedTo > 0 ? "; events up to %s are deleted".formatted(deletedTo) : "");
     return 0;
   }
 
@@ -66,7 +66,7 @@ final class HistoryCommand implements Callable<Integer> {
     }
     // An event may have any characters, also those that control a terminal.
     String line =
-        "%s%d  %s  %s %s"
+        "%s%s  %s  %s %s"
             .formatted(
                 prefix,
                 it.get("sequenceNr").asLong(),

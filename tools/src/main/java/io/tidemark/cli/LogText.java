@@ -62,7 +62,7 @@ final class LogText implements LogOutput {
             ? "serializer " + it.serializerId() + " manifest " + quoted(it.manifest())
             : "DAMAGED";
     out.printf(
-        "snapshot %d at %s, %d bytes, %s%n",
+        "snapshot %s at %s, %s bytes, %s%n",
         it.sequenceNr(), Instant.ofEpochMilli(it.timestamp()), it.bytes(), what);
   }
 
@@ -77,7 +77,7 @@ final class LogText implements LogOutput {
             .map(field -> " " + field.getKey() + " " + printable(String.valueOf(field.getValue())))
             .collect(Collectors.joining());
     out.printf(
-        "%d at %s in %s:%d %s%s, %d bytes%n",
+        "%s at %s in %s:%s %s%s, %s bytes%n",
         it.sequenceNr(),
         Instant.ofEpochMilli(it.timestamp()),
         Path.of(it.file()).getFileName(),
@@ -95,7 +95,7 @@ final class LogText implements LogOutput {
 
   private void batch(RecordBatch it) {
     out.printf(
-        "  batch offsets %d..%d epoch %d producer %d/%d sequence %d..%d records %d bytes %d codec"
+        "  batch offsets %s..%s epoch %s producer %s/%s sequence %s..%s records %s bytes %s codec"
             + " %s crc %s%n",
         it.baseOffset(),
         it.lastOffset(),
@@ -131,7 +131,7 @@ final class LogText implements LogOutput {
               .append(value(header.value()));
         }
         out.printf(
-            "    %d at %s key %s value %s%s%n",
+            "    %s at %s key %s value %s%s%n",
             it.offset(),
             Instant.ofEpochMilli(it.timestamp()),
             value(it.key()),
@@ -152,18 +152,18 @@ final class LogText implements LogOutput {
     }
     if (it.unfinished() > 0) {
       out.printf(
-          "%s: %d bytes behind sequence number %d are an unfinished write, which the next start"
+          "%s: %s bytes behind sequence number %s are an unfinished write, which the next start"
               + " cuts%n",
           named(it.persistenceId()), it.unfinished(), it.highest());
     }
     if (it.waiting() > 0) {
       out.printf(
-          "%s: %d records wait in write-ahead files; the next start writes them to the log%n",
+          "%s: %s records wait in write-ahead files; the next start writes them to the log%n",
           named(it.persistenceId()), it.waiting());
     }
     for (Damaged damaged : it.damages()) {
       out.printf(
-          "%s: DAMAGED at sequence number %d, %s at position %d: %s%n",
+          "%s: DAMAGED at sequence number %s, %s at position %s: %s%n",
           named(it.persistenceId()),
           damaged.sequenceNr(),
           damaged.file(),
@@ -219,7 +219,7 @@ final class LogText implements LogOutput {
   /** As Kafka's leader-epoch-checkpoint files are. */
   private void epochs(LogReport.Offsets offsets) {
     out.printf(
-        "log start offset %d, log end offset %d, high watermark %d%n",
+        "log start offset %s, log end offset %s, high watermark %s%n",
         offsets.start(), offsets.end(), offsets.highWatermark());
     if (offsets.cleanedEnd() > 0) {
       out.println("compaction may have removed records below offset " + offsets.cleanedEnd());

@@ -77,7 +77,7 @@ final class MachineCommand implements Callable<Integer> {
     if (id.isEmpty()) {
       JsonNode parked = api.call("GET", path("parked"), "parked");
       parked.forEach(json ? System.out::println : MachineCommand::printParked);
-      System.err.printf("Parked work of type '%s': %d listed%n", type, parked.size());
+      System.err.printf("Parked work of type '%s': %s listed%n", type, parked.size());
       return 0;
     }
     JsonNode machine = api.call("GET", path("machine") + "&from=" + encode(from), "machine");
@@ -98,7 +98,7 @@ final class MachineCommand implements Callable<Integer> {
           spec.commandLine(), "--discard-messages-to concerns all machines; give no ID and no key");
     }
     JsonNode count = api.call("DELETE", path("parked") + "&to=" + encode(receiver), "discarded");
-    System.out.printf("Discarded %d messages to type '%s'%n", count.asLong(), receiver);
+    System.out.printf("Discarded %s messages to type '%s'%n", count.asLong(), receiver);
     return 0;
   }
 
@@ -122,7 +122,7 @@ final class MachineCommand implements Callable<Integer> {
 
   private static void printParked(JsonNode it) {
     print(
-        "%s  %s  %s  attempt %d: %s"
+        "%s  %s  %s  attempt %s: %s"
             .formatted(
                 it.get("machineId").asText(),
                 it.get("key").asText(),
@@ -145,7 +145,7 @@ final class MachineCommand implements Callable<Integer> {
         "%nEvents in the log, newest first:%s%n", it.events().isEmpty() ? " none" : "");
     for (MachineView.Event event : it.events()) {
       print(
-          "  %d  %s  %s %s"
+          "  %s  %s  %s %s"
               .formatted(
                   event.number(),
                   Instant.ofEpochMilli(event.timeMs()),
@@ -164,7 +164,7 @@ final class MachineCommand implements Callable<Integer> {
     String status =
         progress.attempts() == 0
             ? "pending"
-            : "PARKED after attempt %d, key '%s'".formatted(progress.attempts(), it.key());
+            : "PARKED after attempt %s, key '%s'".formatted(progress.attempts(), it.key());
     print(
         "    "
             + status

@@ -42,7 +42,7 @@ public final class ManagementPort implements ManagementRouteProvider {
   static void open(ActorSystem<?> system) {
     int port = TidemarkManagement.start(system).toCompletableFuture().join();
     System.out.printf(
-        "Dashboard: http://%s:%d/tidemark/%n", system.address().getHost().orElseThrow(), port);
+        "Dashboard: http://%s:%s/tidemark/%n", system.address().getHost().orElseThrow(), port);
   }
 
   @Override

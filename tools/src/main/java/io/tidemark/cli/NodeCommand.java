@@ -24,6 +24,7 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -136,7 +137,7 @@ final class NodeCommand implements Callable<Integer> {
     String name = id == null ? "The node" : "Node " + id;
     // On busy cores, the first line of the log can take a minute.
     System.out.printf(
-        "%1$tT.%1$tL %2$s starts its actor system%n", LocalTime.now(ZoneId.systemDefault()), name);
+        Locale.ROOT, "%1$tT.%1$tL %2$s starts its actor system%n", LocalTime.now(ZoneId.systemDefault()), name);
     while (runOnce(settings)) {
       System.out.println(
           name
@@ -298,7 +299,7 @@ final class NodeCommand implements Callable<Integer> {
       probe.getLocalPort();
     } catch (IOException e) {
       throw new IllegalStateException(
-          "cannot listen on %s:%d: %s; stop what uses it, or give another %s"
+          "cannot listen on %s:%s: %s; stop what uses it, or give another %s"
               .formatted(host, port, e.getMessage(), option),
           e);
     }

@@ -18,7 +18,7 @@ final class OwnName {
       return;
     }
     System.out.printf(
-        "The node waits up to %d min until its name %s has an address of this machine%n",
+        "The node waits up to %s min until its name %s has an address of this machine%n",
         LIMIT.toMinutes(), host);
     long began = System.nanoTime();
     while (!isLocal(host)) {

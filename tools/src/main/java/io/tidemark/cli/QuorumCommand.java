@@ -51,11 +51,11 @@ final class QuorumCommand implements Runnable {
           int after = Epochs.repaired(state);
           log.write(new LogEvent.VoteRecorded(new LogEvent.QuorumVote(after, -1, -1, null)));
           System.out.println(
-              "%s: replaced the damaged quorum epoch %d by %d; the node can be started"
+              "%s: replaced the damaged quorum epoch %s by %s; the node can be started"
                   .formatted(node.directory(), before, after));
         } else {
           System.out.println(
-              "%s: quorum epoch %d is sound; nothing was changed"
+              "%s: quorum epoch %s is sound; nothing was changed"
                   .formatted(node.directory(), before));
         }
       }

@@ -32,7 +32,7 @@ final class RaiseLevelCommand implements Callable<Integer> {
       throw api.noAnswer(e);
     }
     System.out.println(
-        "The cluster is at feature level %d, the highest one that all nodes support"
+        "The cluster is at feature level %s, the highest one that all nodes support"
             .formatted(answer.get("level").asInt()));
     return 0;
   }

@@ -48,7 +48,7 @@ final class RecoverCommand implements Callable<Integer> {
       node.check(self != null, "its node has no metadata of a cluster yet; choose another node");
 
       System.out.println(
-          "Node %d has the metadata up to epoch %d, offset %d. Its voters are %s."
+          "Node %s has the metadata up to epoch %s, offset %s. Its voters are %s."
               .formatted(
                   id,
                   state.lastEpoch(),
@@ -57,7 +57,7 @@ final class RecoverCommand implements Callable<Integer> {
       describeRisks(id, image, log.storage().persistenceIds());
       if (!force) {
         System.out.println(
-            "Nothing was changed. With --force, node %d becomes the only voter.".formatted(id));
+            "Nothing was changed. With --force, node %s becomes the only voter.".formatted(id));
         return 0;
       }
       long generation =
@@ -67,7 +67,7 @@ final class RecoverCommand implements Callable<Integer> {
       directory.recordGeneration(generation);
       log.recover(image);
       System.out.println(
-          "Node %d is the only voter of generation %d. Start it, and then all other nodes."
+          "Node %s is the only voter of generation %s. Start it, and then all other nodes."
               .formatted(id, generation));
     }
     return 0;
@@ -105,7 +105,7 @@ final class RecoverCommand implements Callable<Integer> {
     System.out.println(title + ": " + names.size());
     names.stream().sorted().limit(MAX_NAMES).forEach(name -> System.out.println("  " + name));
     if (names.size() > MAX_NAMES) {
-      System.out.println("  and %d more".formatted(names.size() - MAX_NAMES));
+      System.out.println("  and %s more".formatted(names.size() - MAX_NAMES));
     }
   }
 }

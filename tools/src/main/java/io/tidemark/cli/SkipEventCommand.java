@@ -49,7 +49,7 @@ final class SkipEventCommand implements Callable<Integer> {
                 DashboardApi.encode(id),
                 number);
     api.call("PUT", call, "skipped");
-    System.out.printf("%s skips event %d of %s at its next retry%n", reader, number, id);
+    System.out.printf("%s skips event %s of %s at its next retry%n", reader, number, id);
     return 0;
   }
 }

@@ -74,7 +74,7 @@ final class StatusText {
     }
     lines.add(backupLine(status.backup()));
     lines.add("");
-    lines.add("Last events, as node %d saw them:".formatted(status.reportedBy()));
+    lines.add("Last events, as node %s saw them:".formatted(status.reportedBy()));
     status.events().stream()
         .limit(EVENTS)
         .forEach(
@@ -105,7 +105,7 @@ final class StatusText {
   private static String levelOf(Status status) {
     String level = "Feature level " + status.featureLevel();
     if (status.commonLevel() > status.featureLevel()) {
-      return "%s. All nodes support level %d: run 'tidemark raise-level' when you need no roll-back"
+      return "%s. All nodes support level %s: run 'tidemark raise-level' when you need no roll-back"
           .formatted(level, status.commonLevel());
     }
     return status.nodes().stream().anyMatch(it -> it.maxLevel() > status.featureLevel())

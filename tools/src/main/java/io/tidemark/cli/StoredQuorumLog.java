@@ -132,7 +132,7 @@ final class StoredQuorumLog implements AutoCloseable {
       ByteBuffer batches = reader.read(now, image.nextOffset(), now.endOffset(), READ_BYTES);
       if (!batches.hasRemaining()) {
         throw new IOException(
-            "%s: the metadata log lacks offset %d".formatted(directory, image.nextOffset()));
+            "%s: the metadata log lacks offset %s".formatted(directory, image.nextOffset()));
       }
       image = MetadataFeed.change(image, batches, now.endOffset()).after();
     }

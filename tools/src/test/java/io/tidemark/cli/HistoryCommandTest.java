@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 class HistoryCommandTest {
   private static final String PAGE =
       """
-      {"highest": 3, "deletedTo": 0, "next": %d, "state": null,
-       "events": [{"sequenceNr": %d, "timeMs": 0, "type": "Paid", "tags": [], "value": "a\\u001bb"}]}
+      {"highest": 3, "deletedTo": 0, "next": %s, "state": null,
+       "events": [{"sequenceNr": %s, "timeMs": 0, "type": "Paid", "tags": [], "value": "a\\u001bb"}]}
       """;
 
   @Test

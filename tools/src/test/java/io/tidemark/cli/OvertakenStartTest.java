@@ -51,7 +51,7 @@ public class OvertakenStartTest {
             "akka.management.health-checks.liveness-checks.slow = \"%s\""
                 .formatted(SlowCheck.class.getName()));
     String command =
-        "node --id 1 --dir %s --config %s --http %d --port %d --seed 127.0.0.1:%4$d"
+        "node --id 1 --dir %s --config %s --http %s --port %s --seed 127.0.0.1:%4$s"
             .formatted(dir.resolve("data"), config, ports.get(0), ports.get(1));
     var exit = CompletableFuture.supplyAsync(() -> Main.execute(command.split(" ")));
     var alive = URI.create("http://127.0.0.1:" + ports.get(0) + "/alive").toURL();

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -40,7 +41,7 @@ final class SteadyLoad implements AutoCloseable {
     reported = all.size();
     if (nanos.length > 0) {
       System.out.printf(
-          "%s: %d writes, p99 %.1f ms, slowest %.1f ms%n",
+          Locale.ROOT, "%s: %d writes, p99 %.1f ms, slowest %.1f ms%n",
           phase, nanos.length, nanos[nanos.length * 99 / 100] / 1e6, nanos[nanos.length - 1] / 1e6);
     }
   }

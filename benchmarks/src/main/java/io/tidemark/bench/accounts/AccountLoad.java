@@ -297,7 +297,7 @@ public final class AccountLoad {
 
   /** Answers for the first account as a second owner would. The checks must notice it. */
   public void plantSecondOwner() {
-    actor.tell("%s 0 0 second-owner %d %2$d 0".formatted(accounts[0].id, System.nanoTime()), actor);
+    actor.tell("%s 0 0 second-owner %s %2$s 0".formatted(accounts[0].id, System.nanoTime()), actor);
   }
 
   /** Purges the events of the second account. The checks must notice it. */

@@ -34,7 +34,7 @@ public final class Accounts extends AbstractExtensionId<Accounts.Region>
     Cluster cluster = Cluster.get(system);
     Address self = cluster.selfAddress();
     String owner =
-        "%s:%d#%d"
+        "%s:%s#%s"
             .formatted(
                 self.getHost().orElse(""),
                 self.getPort().orElse(0),

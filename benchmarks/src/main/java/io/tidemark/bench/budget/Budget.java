@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
@@ -56,9 +57,8 @@ public final class Budget {
       return Optional.empty();
     }
     return Optional.of(
-        ("%s %s is %.4f, usually %.4f, and at %s %.4f. Remove the new cost, or change the line in %s"
-                + " and say why")
-            .formatted(
+        String.format(Locale.ROOT, "%s %s is %.4f, usually %.4f, and at %s %.4f. Remove the new cost, or change the line in %s"
+                + " and say why", 
                 work,
                 count,
                 measured,

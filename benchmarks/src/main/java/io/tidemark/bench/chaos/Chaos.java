@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.LongStream;
@@ -188,8 +189,7 @@ public final class Chaos {
             "nodes %s ended after %s".formatted(ended, episode));
     if (recovered) {
       report(
-          "  recovered in %.1f s; nodes that ended: %s; longest stalls in ms: %s"
-              .formatted((System.nanoTime() - healedAt - CALM_NANOS) / 1e9, ended, stalls));
+          String.format(Locale.ROOT, "  recovered in %.1f s; nodes that ended: %s; longest stalls in ms: %s", (System.nanoTime() - healedAt - CALM_NANOS) / 1e9, ended, stalls));
     }
     log.end = System.nanoTime();
     return recovered && (log.end - sampledAt < SAMPLE_NANOS || sampleResources());
@@ -211,7 +211,7 @@ public final class Chaos {
         if (now - reportedAt >= REPORT_NANOS) {
           reportedAt = now;
           long seconds = NANOSECONDS.toSeconds(starved);
-          String note = "; a starting node has waited %d s for a processor".formatted(seconds);
+          String note = "; a starting node has waited %s s for a processor".formatted(seconds);
           report("  waiting: " + found + (seconds > 0 ? note : ""));
         }
         problem = found;
@@ -224,7 +224,7 @@ public final class Chaos {
       }
       superviseUntil(now + MILLISECONDS.toNanos(HEALTH_POLL_MILLIS));
     }
-    String text = "%s, %d s after %s".formatted(problem, plan.recoverySeconds(), cause);
+    String text = "%s, %s s after %s".formatted(problem, plan.recoverySeconds(), cause);
     report("  not recovered: " + text);
     log.findingsOf(CLUSTER).add(Check.STUCK, 1, text);
     dumpThreads();
@@ -282,7 +282,6 @@ public final class Chaos {
   /** With the time of day, as in the nodes' logs. */
   private void report(String text) {
     progress.report(
-        "%1$tT.%1$tL %2$4.0f s  %3$s"
-            .formatted(LocalTime.now(), log.secondsAt(System.nanoTime()), text));
+        String.format(Locale.ROOT, "%1$tT.%1$tL %2$4.0f s  %3$s", LocalTime.now(), log.secondsAt(System.nanoTime()), text));
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.bench.chaos;
 
+import java.util.Locale;
 import java.util.Set;
 
 /**
@@ -18,16 +19,16 @@ record Fault(FaultKind kind, int node, int peer, long amountMs, long startMs, lo
   /** Short enough for the chart. */
   String label() {
     return switch (kind) {
-      case CUT -> "cut %d-%d".formatted(node, peer);
-      case CUT_ONE_WAY -> "cut %d>%d".formatted(node, peer);
-      case SLOW_DISK, SLOW_DNS -> "%s %d (%d ms)".formatted(kind, node, amountMs);
-      case CLOCK_JUMP -> "%s %d (%+d s)".formatted(kind, node, amountMs / 1_000);
+      case CUT -> "cut %s-%s".formatted(node, peer);
+      case CUT_ONE_WAY -> "cut %s>%s".formatted(node, peer);
+      case SLOW_DISK, SLOW_DNS -> "%s %s (%s ms)".formatted(kind, node, amountMs);
+      case CLOCK_JUMP -> String.format(Locale.ROOT, "%s %d (%+d s)", kind, node, amountMs / 1_000);
       case KILL, RESTART, PAUSE, HANGING_DISK, FULL_DISK, BLOCKED_DISPATCHER -> kind + " " + node;
     };
   }
 
   @Override
   public String toString() {
-    return "%s for %.1f s".formatted(label(), (endMs - startMs) / 1e3);
+    return String.format(Locale.ROOT, "%s for %.1f s", label(), (endMs - startMs) / 1e3);
   }
 }

@@ -40,7 +40,7 @@ public final class Findings {
     counts.forEach(
         (check, count) ->
             lines.add(
-                "%s %d (%s)%s"
+                "%s %s (%s)%s"
                     .formatted(check.field(), count, check.label(), examples.get(check))));
     return lines;
   }

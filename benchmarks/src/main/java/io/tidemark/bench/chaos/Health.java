@@ -35,7 +35,7 @@ final class Health {
       controller = nodes.controllerId();
       if (controller < 0 || nodes.unfenced().size() < cluster.nodes().count()) {
         inSync.forget();
-        return "the controller is %d, and nodes %s serve".formatted(controller, nodes.unfenced());
+        return "the controller is %s, and nodes %s serve".formatted(controller, nodes.unfenced());
       }
       String behind = null;
       for (String topic : answer(cluster.client().admin().listTopics()).keySet()) {

@@ -121,6 +121,6 @@ final class PartitionHistory {
   }
 
   private void report(Check check, int number, long offset) {
-    findings.add(check, 1, "record %d at offset %d of %s".formatted(number, offset, name));
+    findings.add(check, 1, "record %s at offset %s of %s".formatted(number, offset, name));
   }
 }

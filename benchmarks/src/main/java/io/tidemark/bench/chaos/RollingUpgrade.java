@@ -116,7 +116,7 @@ public final class RollingUpgrade {
   }
 
   private void stop(int id, boolean up) throws InterruptedException {
-    report.accept("node %d changes to the %s build".formatted(id, up ? "newer" : "older"));
+    report.accept("node %s changes to the %s build".formatted(id, up ? "newer" : "older"));
     nodes.stop(id);
     choose(id, up);
   }

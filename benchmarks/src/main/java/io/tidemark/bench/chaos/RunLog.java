@@ -62,7 +62,7 @@ public final class RunLog {
     StringBuilder csv = new StringBuilder("seconds,node,heapBytes,threads,openFiles\n");
     for (Resources it : resources) {
       csv.append(
-          "%d,%d,%d,%d,%d\n"
+          "%s,%s,%s,%s,%s\n"
               .formatted(
                   Math.round(secondsAt(it.at())),
                   it.node(),

@@ -80,7 +80,7 @@ public final class Calls {
 
   static void requirePatience(long since, String what) {
     long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - since);
-    require(seconds < PATIENCE_SECONDS, "%s for %d s", what, seconds);
+    require(seconds < PATIENCE_SECONDS, "%s for %s s", what, seconds);
   }
 
   static void require(boolean holds, String format, Object... arguments) {

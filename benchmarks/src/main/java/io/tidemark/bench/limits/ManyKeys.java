@@ -59,6 +59,6 @@ public final class ManyKeys implements Part {
 
   private static CompletionStage<?> expect(CompletionStage<Long> reply, long right, String what) {
     return reply.thenAccept(
-        it -> Calls.require(it == right, "%s replies %d instead of %d", what, it, right));
+        it -> Calls.require(it == right, "%s replies %s instead of %s", what, it, right));
   }
 }

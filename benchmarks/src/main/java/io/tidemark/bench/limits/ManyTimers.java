@@ -50,15 +50,15 @@ public final class ManyTimers implements Part {
     long fired = fired();
     long leftMs = dueMs - System.currentTimeMillis();
     Calls.require(
-        leftMs > 0 || isRestarted, "the timers were due %d ms too soon; raise --due", -leftMs);
-    Calls.require(leftMs <= 0 || fired == 0, "%d timers have fired early", fired);
+        leftMs > 0 || isRestarted, "the timers were due %s ms too soon; raise --due", -leftMs);
+    Calls.require(leftMs <= 0 || fired == 0, "%s timers have fired early", fired);
     isRestarted = true;
   }
 
   @Override
   public void finish() throws InterruptedException {
     long leftMs = Math.max(0, dueMs - System.currentTimeMillis());
-    calls.report("the timers are due in %d s".formatted(leftMs / 1_000));
+    calls.report("the timers are due in %s s".formatted(leftMs / 1_000));
     Thread.sleep(leftMs);
     long firedAt = System.nanoTime();
     // One more round after the last timer shows those that fire again.
@@ -69,7 +69,7 @@ public final class ManyTimers implements Part {
       firedAt = now > before ? System.nanoTime() : firedAt;
       Calls.requirePatience(firedAt, "no timer has fired");
       calls.report(
-          "fired: %d of %d, in %d s; the slowest command took %d ms"
+          "fired: %s of %s, in %s s; the slowest command took %s ms"
               .formatted(now, timers, (System.currentTimeMillis() - dueMs) / 1_000, slowestMs));
     }
   }
@@ -99,7 +99,7 @@ public final class ManyTimers implements Part {
                     state -> {
                       long sum = state % LimitMachines.HAS_TIMERS;
                       long own = LimitMachines.shareOf(i, counters.size(), timers);
-                      Calls.require(sum <= own, "%d timers have fired %d times", own, sum);
+                      Calls.require(sum <= own, "%s timers have fired %s times", own, sum);
                       all.addAndGet(sum);
                     }));
     return all.get();

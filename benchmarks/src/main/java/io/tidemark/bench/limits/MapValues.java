@@ -46,7 +46,7 @@ public final class MapValues implements Part {
                     it ->
                         Calls.require(
                             it.isPresent() && it.get().value().equals(value(i)),
-                            "key-%d has lost its value",
+                            "key-%s has lost its value",
                             i)));
   }
 }

@@ -18,7 +18,7 @@ public final class GapHeader {
   /** The record is the only one in this range of offsets, whose end is exclusive. */
   public static List<Header> addTo(List<Header> headers, int partition, long from, long until) {
     String text =
-        "compaction has left one record of the offsets %d to %d in partition %d"
+        "compaction has left one record of the offsets %s to %s in partition %s"
             .formatted(from, until - 1, partition);
     List<Header> all = new ArrayList<>(headers);
     all.add(new Header(NAME, UTF_8.encode(text)));

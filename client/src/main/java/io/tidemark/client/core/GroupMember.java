@@ -366,7 +366,7 @@ public final class GroupMember {
         commits.overdue(now),
         new Failed(
             ErrorCode.REQUEST_TIMED_OUT,
-            "the group's coordinator did not accept the commit within %d ms: %s"
+            "the group's coordinator did not accept the commit within %s ms: %s"
                 .formatted(settings.commitTimeoutMs(), lastFailure())),
         out);
     expireUnanswered(now, out);
@@ -395,8 +395,8 @@ public final class GroupMember {
       return "no coordinator found; check that the brokers run and can be reached";
     }
     return lastRefusal.isEmpty()
-        ? "broker %d does not answer".formatted(coordinator)
-        : "broker %d answered: %s".formatted(coordinator, lastRefusal);
+        ? "broker %s does not answer".formatted(coordinator)
+        : "broker %s answered: %s".formatted(coordinator, lastRefusal);
   }
 
   private void expireUnanswered(long now, List<MemberEffect> out) {

@@ -64,7 +64,7 @@ final class PendingCall {
     if (isOverload) {
       fail(ErrorCode.OVERLOADED, Admission.REASON);
     } else {
-      String reason = "the leader could not start it early enough to reply within %d ms";
+      String reason = "the leader could not start it early enough to reply within %s ms";
       fail(ErrorCode.REQUEST_TIMED_OUT, reason.formatted(call.timeoutNanos() / 1_000_000));
     }
   }
@@ -78,7 +78,7 @@ final class PendingCall {
     if (!ended && now >= deadline) {
       fail(
           ErrorCode.REQUEST_TIMED_OUT,
-          "no reply within %d ms: %s".formatted(call.timeoutNanos() / 1_000_000, lastProblem));
+          "no reply within %s ms: %s".formatted(call.timeoutNanos() / 1_000_000, lastProblem));
     }
     return ended;
   }

@@ -100,7 +100,7 @@ public final class ProducerCore {
     int partition = partitioner.choose(record, partitionCount, withLeader);
     if (record.bytes > maxBatchBytes) {
       String reason =
-          ("the record needs %d bytes, but the limit is %d; it follows from the topic's max-message-bytes, and from"
+          ("the record needs %s bytes, but the limit is %s; it follows from the topic's max-message-bytes, and from"
                   + " akka.remote.artery.advanced.maximum-frame-size on this client and the brokers")
               .formatted(record.bytes, maxBatchBytes);
       return List.of(refusal(record, partition, ErrorCode.MESSAGE_TOO_LARGE, reason));
@@ -237,7 +237,7 @@ public final class ProducerCore {
     return topicId == null
         ? "topic '%s' was not found within the delivery timeout of %s; create it, or check the name"
             .formatted(topic, settings.deliveryTimeout())
-        : "topic '%s' only has partitions 0 to %d".formatted(topic, partitionCount - 1);
+        : "topic '%s' only has partitions 0 to %s".formatted(topic, partitionCount - 1);
   }
 
   /**

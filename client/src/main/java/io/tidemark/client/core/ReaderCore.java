@@ -463,14 +463,14 @@ public class ReaderCore {
     if (isLeaderEpochStale()) {
       return new ReaderEffect.ReadError(
           ErrorCode.UNKNOWN_LEADER_EPOCH,
-          ("records of leader epoch %d were read before, but the brokers that answer only know epoch %d;"
+          ("records of leader epoch %s were read before, but the brokers that answer only know epoch %s;"
                   + " check that all brokers run and can be reached, or reset an offset that was copied from another cluster")
               .formatted(leastEpoch, state.leaderEpoch()));
     }
     if (isFixed() && !state.replicas().contains(onlyBroker)) {
       return new ReaderEffect.ReadError(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-          "broker %d has no replica of this partition; the brokers %s have one"
+          "broker %s has no replica of this partition; the brokers %s have one"
               .formatted(onlyBroker, state.replicas()));
     }
     if (!isFixed() && state.leader() == PartitionState.NO_LEADER) {
@@ -482,10 +482,10 @@ public class ReaderCore {
     return lastError != ErrorCode.NONE
         ? new ReaderEffect.ReadError(
             lastError,
-            "broker %d returned this error; see its log for the reason".formatted(broker))
+            "broker %s returned this error; see its log for the reason".formatted(broker))
         : new ReaderEffect.ReadError(
             ErrorCode.REQUEST_TIMED_OUT,
-            "the replica on broker %d does not answer; it is starting, or its node is down or unreachable"
+            "the replica on broker %s does not answer; it is starting, or its node is down or unreachable"
                 .formatted(broker));
   }
 

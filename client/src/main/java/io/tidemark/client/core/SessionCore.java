@@ -102,7 +102,7 @@ public final class SessionCore {
     SessionCall call = pending.call;
     int index = call.partitionOf().applyAsInt(partitions.size());
     if (index < 0 || index >= partitions.size()) {
-      String reason = "topic '%s' has %d partitions, but the call is for partition %d";
+      String reason = "topic '%s' has %s partitions, but the call is for partition %s";
       pending.fail(
           ErrorCode.INVALID_PARTITIONS, reason.formatted(setup.topic(), partitions.size(), index));
       return;
@@ -110,7 +110,7 @@ public final class SessionCore {
     Partition partition = partitions.get(index);
     int maxBytes = partition.link().maxCallBytes();
     if (call.body().remaining() > maxBytes) {
-      String reason = "it has %d bytes; allowed: %d".formatted(call.body().remaining(), maxBytes);
+      String reason = "it has %s bytes; allowed: %s".formatted(call.body().remaining(), maxBytes);
       pending.fail(ErrorCode.MESSAGE_TOO_LARGE, reason);
     } else if (call.kind() == Kind.COMMANDS) {
       partition.commands().add(pending, countQueued());

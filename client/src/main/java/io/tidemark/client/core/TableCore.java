@@ -109,7 +109,7 @@ public final class TableCore<K, V> {
   public List<TableEffect<K, V>> fetched(TableRows.Fetch<K, V> fetch) {
     if (rows.mayMissTombstone(fetch)) {
       return readFailed(
-          "tombstones of partition %d expired before they were read; raise delete.retention.ms"
+          "tombstones of partition %s expired before they were read; raise delete.retention.ms"
               .formatted(fetch.partition()));
     }
     List<TableEffect<K, V>> out = new ArrayList<>();

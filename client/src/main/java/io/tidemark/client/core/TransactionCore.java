@@ -186,7 +186,7 @@ public final class TransactionCore {
 
   private void failOnTimeout() {
     String reason =
-        "no answer from the coordinator within the delivery timeout of %d ms: %s"
+        "no answer from the coordinator within the delivery timeout of %s ms: %s"
             .formatted(settings.deliveryTimeout().toMillis(), lastFailure);
     if (requests.peek() instanceof GroupRequest) {
       abortBecause(new Aborted(ErrorCode.REQUEST_TIMED_OUT, reason));

@@ -40,7 +40,7 @@ public final class ProducerConfig {
     if (transactionalId.length() > TransactionalProducer.MAX_ID_LENGTH) {
       throw new IllegalArgumentException(
           PATH
-              + "transactional-id has %d characters; allowed: up to %d"
+              + "transactional-id has %s characters; allowed: up to %s"
                   .formatted(transactionalId.length(), TransactionalProducer.MAX_ID_LENGTH));
     }
     if (!transactionalId.isEmpty() && core.acks() != Acks.ALL) {

@@ -52,7 +52,7 @@ public final class RecordParts {
     } catch (Throwable e) {
       // A missing class or a full heap does not show that the record is bad, so nobody may skip it.
       throw new IllegalStateException(
-          "the deserializer has failed at offset %d of %s-%d: %s"
+          "the deserializer has failed at offset %s of %s-%s: %s"
               .formatted(offset, topic, partition, e),
           e);
     }

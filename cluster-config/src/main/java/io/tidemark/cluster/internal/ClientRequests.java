@@ -179,7 +179,7 @@ final class ClientRequests implements ClientService {
       answer.accept(
           request.refused(
               ErrorCode.INVALID_REQUEST,
-              "the request has %d bytes; allowed: %d".formatted(bytes, MAX_CONTROLLER_BYTES)));
+              "the request has %s bytes; allowed: %s".formatted(bytes, MAX_CONTROLLER_BYTES)));
     } else if (controllerRequests.tryAcquire()) {
       broker.control(
           caller,

@@ -15,7 +15,7 @@ public record Declaration(
     String topic, int partitions, Map<String, String> defaults, Retention retention) {
   /** The error for a topic with another number of partitions. */
   public String conflictWith(int actual) {
-    return "this code declares %d partitions, but topic '%s' has %d. Their number decides where each state is, and cannot change. Declare %d, or use a new name"
+    return "this code declares %s partitions, but topic '%s' has %s. Their number decides where each state is, and cannot change. Declare %s, or use a new name"
         .formatted(partitions, topic, actual, actual);
   }
 

@@ -50,7 +50,7 @@ public final class FreePorts {
     }
     if (ports.size() < count) {
       throw new IllegalStateException(
-          "%d ports are needed, but only %d after port %d are free; stop other nodes"
+          "%s ports are needed, but only %s after port %s are free; stop other nodes"
               .formatted(count, ports.size(), CLAIM.getLocalPort()));
     }
     return List.copyOf(ports);
@@ -84,6 +84,6 @@ public final class FreePorts {
       }
     }
     throw new IllegalStateException(
-        "%d processes already use the ports from %d; stop some of them".formatted(BLOCKS, FIRST));
+        "%s processes already use the ports from %s; stop some of them".formatted(BLOCKS, FIRST));
   }
 }

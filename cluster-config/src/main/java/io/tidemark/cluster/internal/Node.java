@@ -193,7 +193,7 @@ public final class Node implements Extension {
             () ->
                 ready.completeExceptionally(
                     new IllegalStateException(
-                        "Node %d has ended before it was ready".formatted(settings.brokerId()))));
+                        "Node %s has ended before it was ready".formatted(settings.brokerId()))));
     CoordinatedShutdown.get(system)
         .addTask(
             CoordinatedShutdown.PhaseBeforeClusterShutdown(),

@@ -237,7 +237,7 @@ public final class NodeJournal implements Streams {
           @Override
           public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
             String text =
-                "%s-%d has not answered: %s. %s. Check the cluster with bin/tidemark status"
+                "%s-%s has not answered: %s. %s. Check the cluster with bin/tidemark status"
                     .formatted(
                         journal.topic(),
                         partition,
@@ -263,7 +263,7 @@ public final class NodeJournal implements Streams {
   }
 
   private String conflict() {
-    return "the journal's settings have partitions = %d, but its topic %s has %d. That number cannot change: correct the setting, or migrate to a second journal"
+    return "the journal's settings have partitions = %s, but its topic %s has %s. That number cannot change: correct the setting, or migrate to a second journal"
         .formatted(journal.partitions(), journal.topic(), partitions().size());
   }
 

@@ -128,7 +128,7 @@ final class ReplicaFiles implements LogDisk {
     storage.onDamage(
         (persistenceId, damage) -> {
           String reason =
-              "%s in %s at position %d".formatted(damage.what(), damage.file(), damage.position());
+              "%s in %s at position %s".formatted(damage.what(), damage.file(), damage.position());
           ReplicaShards.storedOn(broker, List.of(persistenceId))
               .forEach(partition -> listener.accept(partition, reason));
         });

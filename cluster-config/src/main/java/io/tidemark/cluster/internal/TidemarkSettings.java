@@ -335,7 +335,7 @@ public record TidemarkSettings(
     List<String> warnings = new ArrayList<>();
     if (maxMessageBytes < PREFERRED_FRAME_BYTES) {
       warnings.add(
-          "%s and %s allow %d bytes, so records above that are refused; set both to 2 MiB for records of 1 MiB"
+          "%s and %s allow %s bytes, so records above that are refused; set both to 2 MiB for records of 1 MiB"
               .formatted(FRAME, LARGE_FRAME, maxMessageBytes));
     }
     if (compressesHeaders && voters.size() > 1) {
@@ -345,12 +345,12 @@ public record TidemarkSettings(
     }
     if (replication.lagTimeMaxMs() < LAG_TIME_WARNING_MS) {
       warnings.add(
-          "tidemark.replication.replica-lag-time-max is %d ms: healthy followers will leave the in-sync replicas at every pause; 10 s to 30 s is usual"
+          "tidemark.replication.replica-lag-time-max is %s ms: healthy followers will leave the in-sync replicas at every pause; 10 s to 30 s is usual"
               .formatted(replication.lagTimeMaxMs()));
     }
     if (voters.size() % 2 == 0) {
       warnings.add(
-          "tidemark.controller.voters names %d nodes: use an odd number, because the last voter adds no fault tolerance"
+          "tidemark.controller.voters names %s nodes: use an odd number, because the last voter adds no fault tolerance"
               .formatted(voters.size()));
     }
     return warnings;

@@ -62,7 +62,7 @@ final class TieredRecordsCheck {
     }
     failures.reportBriefly(
         WORK,
-        "the node is not ready, because its store lacks the records of %s below offset %d. Set tidemark.backup.url as it was, or copy the cluster's folder there. To accept the loss, delete those records"
+        "the node is not ready, because its store lacks the records of %s below offset %s. Set tidemark.backup.url as it was, or copy the cluster's folder there. To accept the loss, delete those records"
             .formatted(
                 image.nameOf(tiered.get(0).partition()),
                 tiered.get(0).archive().localStartOffset()));

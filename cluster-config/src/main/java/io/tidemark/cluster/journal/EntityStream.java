@@ -41,7 +41,7 @@ record EntityStream(Streams streams, StreamId id, long since) {
         || text.codePoints().anyMatch(it -> Character.getType(it) == Character.SURROGATE)) {
       throw new JournalException(
           ErrorCode.INVALID_REQUEST,
-          "Entity %.100s: allowed are IDs of up to %d whole characters"
+          "Entity %.100s: allowed are IDs of up to %s whole characters"
               .formatted(text, MAX_ID_CHARS));
     }
   }
@@ -103,7 +103,7 @@ record EntityStream(Streams streams, StreamId id, long since) {
               if (response.error() != ErrorCode.NONE) {
                 throw failure(
                     response.error(),
-                    "its records from offset %d back cannot be read (%s). Check the replicas of %s-%d"
+                    "its records from offset %s back cannot be read (%s). Check the replicas of %s-%s"
                         .formatted(
                             walk.offset(),
                             response.error(),
@@ -141,7 +141,7 @@ record EntityStream(Streams streams, StreamId id, long since) {
     if (!records.isEmpty() && !UTF_8.encode(id.key()).equals(records.get(0).key())) {
       throw failure(
           ErrorCode.CORRUPT_MESSAGE,
-          "its link leads to another stream at offset %d of %s-%d"
+          "its link leads to another stream at offset %s of %s-%s"
               .formatted(page.offset(), streams.journal().topic(), partition()));
     }
     return records;
@@ -184,13 +184,13 @@ record EntityStream(Streams streams, StreamId id, long since) {
   private JournalException refusal(long number, Head head, String writer) {
     String reason =
         head.number() >= number
-            ? "%s has written up to %d. The entity runs twice, or a write has arrived late"
+            ? "%s has written up to %s. The entity runs twice, or a write has arrived late"
                 .formatted(writer, head.number())
-            : "its highest number is %d. It was purged, or an earlier write has failed"
+            : "its highest number is %s. It was purged, or an earlier write has failed"
                 .formatted(head.number());
     return failure(
         ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
-        "the journal refuses number %d from node %d, because %s. Nothing was written; the entity must recover again"
+        "the journal refuses number %s from node %s, because %s. Nothing was written; the entity must recover again"
             .formatted(number, streams.node(), reason));
   }
 
@@ -204,7 +204,7 @@ record EntityStream(Streams streams, StreamId id, long since) {
                 writer[0] = "a writer on node " + state.node();
               } else if (value instanceof JournalRecord.Events it && !it.events().isEmpty()) {
                 writer[0] =
-                    "the writer %s on node %d".formatted(it.events().get(0).writer(), it.node());
+                    "the writer %s on node %s".formatted(it.events().get(0).writer(), it.node());
               } else {
                 return !(value instanceof JournalRecord.Large);
               }

@@ -279,7 +279,7 @@ public final class JournalState implements ReplicatedState {
     if (bytes > host.maxBytes()) {
       return Result.failure(
           ErrorCode.MESSAGE_TOO_LARGE,
-          "the write has %d bytes, but the leader's limit is %d; make it smaller"
+          "the write has %s bytes, but the leader's limit is %s; make it smaller"
               .formatted(bytes, host.maxBytes()));
     }
     // Deletions change no number, and let the cleaner free records.
@@ -318,7 +318,7 @@ public final class JournalState implements ReplicatedState {
     if (name.length() > 255 || !releases && held < 0 && holds.size() >= MAX_HOLDS) {
       return Result.failure(
           ErrorCode.INVALID_REQUEST,
-          "allowed are %d outboxes with names of 249 characters; remove one".formatted(MAX_HOLDS));
+          "allowed are %s outboxes with names of 249 characters; remove one".formatted(MAX_HOLDS));
     }
     if (releases && held >= 0) {
       write(name, keyOf(name), null, List.of(), new Head(Hold.RELEASE, -1));

@@ -78,7 +78,7 @@ public final class LargeValues {
     if (value.remaining() > limit) {
       throw stream.failure(
           ErrorCode.MESSAGE_TOO_LARGE,
-          "%s has %d bytes, but the limit is %d. Make it smaller"
+          "%s has %s bytes, but the limit is %s. Make it smaller"
               .formatted(what, value.remaining(), limit));
     }
   }

@@ -61,7 +61,7 @@ public record ReaderType(Streams streams, String reader, int partition) {
               if (it.error() != ErrorCode.NONE) {
                 throw new JournalException(
                     it.error(),
-                    "%s cannot read its entity type (%s). Check the replicas of %s-%d"
+                    "%s cannot read its entity type (%s). Check the replicas of %s-%s"
                         .formatted(reader, it.error(), streams.journal().topic(), partition));
               }
               return new FieldReader(it.page().records().get(0).value()).list(FieldReader::text);

@@ -95,7 +95,7 @@ public final class Replay {
     if (loaded == unread.element().offset()) {
       return CompletableFuture.failedFuture(
           stream.failure(
-              ErrorCode.CORRUPT_MESSAGE, "its write at offset %d lacks a part".formatted(loaded)));
+              ErrorCode.CORRUPT_MESSAGE, "its write at offset %s lacks a part".formatted(loaded)));
     }
     loaded = unread.element().offset();
     var large = (JournalRecord.Large) JournalRecord.decode(unread.element().value());
@@ -134,7 +134,7 @@ public final class Replay {
               if (hasEmitted && deletedTo >= from) {
                 throw stream.failure(
                     ErrorCode.INVALID_REQUEST,
-                    "its events up to %d were deleted while they were read; read again"
+                    "its events up to %s were deleted while they were read; read again"
                         .formatted(deletedTo));
               }
               return CompletableFuture.completedFuture(eventsOf(records));

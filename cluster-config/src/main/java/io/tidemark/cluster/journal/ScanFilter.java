@@ -14,11 +14,11 @@ public record ScanFilter(List<Term> terms, int minSlice, int maxSlice, boolean n
   public ScanFilter {
     if (minSlice < 0 || maxSlice < minSlice || maxSlice >= StreamId.SLICES) {
       throw new IllegalArgumentException(
-          "slices %d to %d; allowed: a range within 0 to 1023".formatted(minSlice, maxSlice));
+          "slices %s to %s; allowed: a range within 0 to 1023".formatted(minSlice, maxSlice));
     }
     if (terms.size() > MAX_TERMS) {
       throw new IllegalArgumentException(
-          "%d terms; allowed: %d".formatted(terms.size(), MAX_TERMS));
+          "%s terms; allowed: %s".formatted(terms.size(), MAX_TERMS));
     }
   }
 

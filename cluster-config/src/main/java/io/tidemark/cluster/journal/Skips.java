@@ -53,7 +53,7 @@ public record Skips(Streams streams, String reader) {
               }
               throw new JournalException(
                   ErrorCode.INVALID_REQUEST,
-                  "%s does not fail at event %d of %s, so nothing was skipped. bin/tidemark status names the failing events"
+                  "%s does not fail at event %s of %s, so nothing was skipped. bin/tidemark status names the failing events"
                       .formatted(reader, sequenceNr, persistenceId));
             });
   }

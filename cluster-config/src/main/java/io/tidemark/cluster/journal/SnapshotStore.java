@@ -208,7 +208,7 @@ public final class SnapshotStore {
       if (best.size() != first.count()) {
         throw stream.failure(
             ErrorCode.CORRUPT_MESSAGE,
-            "its snapshot %d has only %d of %d parts"
+            "its snapshot %s has only %s of %s parts"
                 .formatted(first.sequenceNr(), best.size(), first.count()));
       }
       ByteBuffer all =

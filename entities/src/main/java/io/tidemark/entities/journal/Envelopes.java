@@ -54,7 +54,7 @@ public final class Envelopes {
     } catch (Error e) {
       throw new JournalException(
           ErrorCode.INVALID_RECORD,
-          "Entity %s: the event adapter fails at event %d. The record is intact; fix the adapter (%s)"
+          "Entity %s: the event adapter fails at event %s. The record is intact; fix the adapter (%s)"
               .formatted(entity, stored.sequenceNr(), e),
           e);
     }

@@ -128,7 +128,7 @@ public final class Payloads {
   private static JournalException unreadable(String persistenceId, Payload payload, Throwable e) {
     return new JournalException(
         ErrorCode.INVALID_RECORD,
-        ("Entity %s: cannot deserialize '%s' with the serializer %d. The record is intact; add"
+        ("Entity %s: cannot deserialize '%s' with the serializer %s. The record is intact; add"
                 + " that serializer, or a migration for the class (%s)")
             .formatted(persistenceId, payload.manifest(), payload.serializerId(), e),
         e);

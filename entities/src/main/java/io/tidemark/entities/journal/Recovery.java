@@ -57,7 +57,7 @@ final class Recovery {
               if (number >= Math.max(1, from)) {
                 throw new JournalException(
                     ErrorCode.SNAPSHOT_NOT_FOUND,
-                    "Entity %s: its events up to %d are deleted, and the recovery lacks snapshot %d. Its load has failed, or another instance has just saved it; the entity must recover again"
+                    "Entity %s: its events up to %s are deleted, and the recovery lacks snapshot %s. Its load has failed, or another instance has just saved it; the entity must recover again"
                         .formatted(id, deletedTo, number));
               }
             });

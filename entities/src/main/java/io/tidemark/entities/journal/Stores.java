@@ -85,7 +85,7 @@ public final class Stores {
     int partitions = config.getInt(path);
     if (partitions < 1 || Journal.MAX_PARTITIONS % partitions != 0) {
       throw new IllegalArgumentException(
-          "%s = %d; allowed: 1, 2, 4, 8 or 16".formatted(path, partitions));
+          "%s = %s; allowed: 1, 2, 4, 8 or 16".formatted(path, partitions));
     }
     String topic = TopicName.JOURNAL + (block.equals(DEFAULT_BLOCK) ? "" : "." + block);
     String problem = TopicName.problemOf(topic);

@@ -127,7 +127,7 @@ public class FailoverCore {
     }
     lease.end();
     String message =
-        "Node %d (%s) ends its actor system: %s. Other nodes run its entities. Start it again";
+        "Node %s (%s) ends its actor system: %s. Other nodes run its entities. Start it again";
     return List.of(
         new Report(true, message.formatted(node.brokerId(), node.address(), reason)),
         new EndNode());
@@ -245,7 +245,7 @@ public class FailoverCore {
       Broker loser = BrokenLinks.loser(self, broker, cluster, brokers);
       if (reportedLinks.add(member.uid())) {
         String message =
-            "Node %d has not reached node %d for %d s, although both reach the controller. Node %d must end. Check the network between them";
+            "Node %s has not reached node %s for %s s, although both reach the controller. Node %s must end. Check the network between them";
         long seconds = patience / 1_000_000_000;
         out.add(new Report(true, message.formatted(self.id(), broker.id(), seconds, loser.id())));
       }
@@ -265,7 +265,7 @@ public class FailoverCore {
     if (downed.add(member.uid())) {
       if (!is(member, Broker::shuttingDown)) {
         String message =
-            "Node %d removes %s from the cluster: %s. Its entities move to other nodes";
+            "Node %s removes %s from the cluster: %s. Its entities move to other nodes";
         out.add(new Report(true, message.formatted(node.brokerId(), member.address(), reason)));
       }
       out.add(new Down(member));

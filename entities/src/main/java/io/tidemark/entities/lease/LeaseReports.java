@@ -24,7 +24,7 @@ final class LeaseReports {
   void lease(boolean isValid, long now, List<FailoverEffect> out) {
     if (isValid) {
       if (!ran || pauseReported) {
-        String message = "Entities run on node %d: the controller quorum has confirmed its session";
+        String message = "Entities run on node %s: the controller quorum has confirmed its session";
         out.add(new Report(false, message.formatted(brokerId)));
       }
       ran = true;
@@ -33,7 +33,7 @@ final class LeaseReports {
     } else if (!pauseReported && now - pausedSince >= (ran ? PAUSE_NANOS : START_NANOS)) {
       pauseReported = true;
       String message =
-          "Entities wait on node %d: no controller quorum confirms its session. They go on when most"
+          "Entities wait on node %s: no controller quorum confirms its session. They go on when most"
               + " voters run and are reached from here";
       out.add(new Report(true, message.formatted(brokerId)));
     }
@@ -43,10 +43,10 @@ final class LeaseReports {
     String message = "";
     if (fallback.blocks()) {
       message =
-          "Entities wait on node %d: most members of the Akka cluster are silent, and may run them. Restore the network. If these members are gone, restart the remaining nodes";
+          "Entities wait on node %s: most members of the Akka cluster are silent, and may run them. Restore the network. If these members are gone, restart the remaining nodes";
     } else if (fallback.runsUntil() > now) {
       message =
-          "Entities continue on node %d without a controller quorum, because it reaches most members. Fail-over is now as slow and as safe as Akka's own. Start the missing voters";
+          "Entities continue on node %s without a controller quorum, because it reaches most members. Fail-over is now as slow and as safe as Akka's own. Start the missing voters";
     }
     if (!message.isEmpty() && !message.equals(reportedFallback)) {
       out.add(new Report(true, message.formatted(brokerId)));

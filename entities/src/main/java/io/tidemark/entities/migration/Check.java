@@ -129,7 +129,7 @@ record Check(StoredJournal source, StoredJournal target, Comparison comparison, 
         .latestSnapshot(id)
         .map(
             it ->
-                "number %d with checksum %x"
+                "number %s with checksum %x"
                     .formatted(
                         it.metadata().sequenceNr(),
                         new Digest(payloads, id).add(it.snapshot(), it.metadata().metadata()).hash))
@@ -144,7 +144,7 @@ record Check(StoredJournal source, StoredJournal target, Comparison comparison, 
     Digest digest = new Digest(payloads, id);
     found.value().ifPresent(it -> digest.add(it, Option.empty()));
     return found.revision() > 0 && comparison.counts(found.value())
-        ? "revision %d with checksum %x".formatted(found.revision(), digest.hash)
+        ? "revision %s with checksum %x".formatted(found.revision(), digest.hash)
         : "missing";
   }
 

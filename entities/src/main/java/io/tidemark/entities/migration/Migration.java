@@ -299,7 +299,7 @@ public final class Migration {
     if (!failures.isEmpty()) {
       throw new JournalException(
           ErrorCode.INVALID_RECORD,
-          "%s. Entities that differ: %d. If the application has already worked on the target, keep the target: it has the newer data. Otherwise, as after a trial or an edit of copied events, begin again with an empty target"
+          "%s. Entities that differ: %s. If the application has already worked on the target, keep the target: it has the newer data. Otherwise, as after a trial or an edit of copied events, begin again with an empty target"
               .formatted(
                   String.join(". ", failures.values().stream().limit(5).toList()),
                   failures.size()));

@@ -89,7 +89,7 @@ public final class EventHandling<E, R> {
   public Source<Handled<R>, NotUsed> partition(int partition, LogPosition from) {
     PartitionWork run =
         new PartitionWork(
-            "%s in %s-%d".formatted(name, stores.journal().topic(), partition), failures);
+            "%s in %s-%s".formatted(name, stores.journal().topic(), partition), failures);
     AtomicReference<LogPosition> at = new AtomicReference<>(from);
     return Restarts.<Handled<R>>forEver(
             run.name,

@@ -89,7 +89,7 @@ public final class FromSnapshots<S, E> {
               if (number < known.number()) {
                 throw new JournalException(
                     ErrorCode.SNAPSHOT_NOT_FOUND,
-                    "Entity %s: its snapshot %d was deleted during a query that starts from it; start again with NoOffset"
+                    "Entity %s: its snapshot %s was deleted during a query that starts from it; start again with NoOffset"
                         .formatted(id.persistenceId(), known.number()));
               }
               seen.put(key, new Head(number, DONE));
@@ -135,7 +135,7 @@ public final class FromSnapshots<S, E> {
               if (it.error() != ErrorCode.NONE && it.error() != ErrorCode.OFFSET_OUT_OF_RANGE) {
                 throw new JournalException(
                     it.error(),
-                    "Entity %s: its record at offset %d cannot be read. Check the cluster with bin/tidemark status"
+                    "Entity %s: its record at offset %s cannot be read. Check the cluster with bin/tidemark status"
                         .formatted(found.entry().id().persistenceId(), previous));
               }
               return it.page().records().isEmpty();

@@ -16,7 +16,7 @@ final class HandlerCalls {
   /** A call that still runs. */
   static final class Overdue extends RuntimeException {
     Overdue(Duration limit) {
-      super("its handler has not completed for %d s".formatted(limit.toSeconds()));
+      super("its handler has not completed for %s s".formatted(limit.toSeconds()));
     }
   }
 

@@ -122,7 +122,7 @@ public final class JournalSources {
   private static JournalException overtaken(StreamId id, long deletedTo) {
     return new JournalException(
         ErrorCode.INVALID_REQUEST,
-        "Entity %s: its events up to %d were deleted while they were read; read again"
+        "Entity %s: its events up to %s were deleted while they were read; read again"
             .formatted(id.persistenceId(), deletedTo));
   }
 

@@ -105,7 +105,7 @@ public final class MachineOutboxLog implements OutboxLog {
     int partition = owned.partition().partition();
     // The former owner may have ended between its commit and its hold.
     lastEntries.put(partition, owned.startOffset());
-    Run run = new Run("outbox/%s in %s-%d".formatted(outbox.name(), topic(), partition), messages);
+    Run run = new Run("outbox/%s in %s-%s".formatted(outbox.name(), topic(), partition), messages);
     CompletionStage<PartitionReader> reader = Node.of(system()).client().reader(topic(), partition);
     return Source.completionStage(
             reader.thenCombine(

@@ -38,13 +38,13 @@ public final class MessageCheck {
     } else if (message.key() == null && topic.config().compaction() != null) {
       return "it is compacted, and needs a key";
     } else if (message.headers().size() > RecordReader.MAX_HEADERS) {
-      return "allowed are %d headers".formatted(RecordReader.MAX_HEADERS);
+      return "allowed are %s headers".formatted(RecordReader.MAX_HEADERS);
     }
     int bytes = RecordBatchBuilder.bytesOfOne(message.key(), message.value(), message.headers());
     int limit = Math.min(topic.config().maxMessageBytes(), image.maxBatchBytes());
     long timestamp = message.timestamp() == ProducerRecord.SEND_TIME ? nowMs : message.timestamp();
     return bytes > limit
-        ? "it needs %d bytes, but the limit is %d".formatted(bytes, limit)
+        ? "it needs %s bytes, but the limit is %s".formatted(bytes, limit)
         : topic.config().timestamps().problemOf(timestamp, nowMs);
   }
 }

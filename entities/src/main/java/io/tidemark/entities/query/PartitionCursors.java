@@ -118,7 +118,7 @@ final class PartitionCursors {
             : "follows records that a restore, a forced recovery or an unclean election has removed";
     return new JournalException(
         ErrorCode.OFFSET_OUT_OF_RANGE,
-        ("Offset %d of %s-%d %s. The read model may have events that this journal lacks. Empty it,"
+        ("Offset %s of %s-%s %s. The read model may have events that this journal lacks. Empty it,"
                 + " and start with NoOffset, or give the projection a new name")
             .formatted(position.offset(), port.topic(), partition, reason));
   }

@@ -21,8 +21,8 @@ final class PartitionWork {
   }
 
   static String advice(String topic, String reader, String id, long number) {
-    return ("event %d of %s holds up this partition. Fix the cause, or run: tidemark skip-event"
-            + " --at HOST:PORT%s %s '%s' %1$d")
+    return ("event %s of %s holds up this partition. Fix the cause, or run: tidemark skip-event"
+            + " --at HOST:PORT%s %s '%s' %1$s")
         .formatted(
             number,
             id,

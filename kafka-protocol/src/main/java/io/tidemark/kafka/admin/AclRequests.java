@@ -98,7 +98,7 @@ public final class AclRequests {
       DeleteAclsRequest request, Caller caller, List<Acl> all) {
     if ((long) request.filters().size() * all.size() > MAX_COMPARISONS) {
       throw Errors.INVALID_REQUEST.exception(
-          "too many filters for %d ACLs; send at most %d in one request"
+          "too many filters for %s ACLs; send at most %s in one request"
               .formatted(all.size(), MAX_COMPARISONS / all.size()));
     }
     DeleteAclsResponseData response = new DeleteAclsResponseData();

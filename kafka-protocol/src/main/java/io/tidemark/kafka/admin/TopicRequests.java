@@ -257,7 +257,7 @@ public final class TopicRequests {
                 error.isSuccess() && wasExtended
                     ? new ApiError(
                         Errors.INVALID_PARTITIONS,
-                        "topic '%s' already has %d partitions"
+                        "topic '%s' already has %s partitions"
                             .formatted(topic.name(), topic.count()))
                     : error);
   }

@@ -125,7 +125,7 @@ public record UserRequests(BrokerApi broker, KafkaSettings settings) {
         error =
             new ApiError(
                 Errors.UNACCEPTABLE_CREDENTIAL,
-                "%d iterations; allowed: %d to %d"
+                "%s iterations; allowed: %s to %s"
                     .formatted(
                         asked.iterations(), mechanism.minIterations(), mechanism.maxIterations()));
       } else if (asked.salt().length == 0 || asked.saltedPassword().length == 0) {

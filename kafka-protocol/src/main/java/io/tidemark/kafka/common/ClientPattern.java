@@ -27,7 +27,7 @@ public final class ClientPattern {
   public static Predicate<String> compile(String expression) {
     if (expression.length() > MAX_LENGTH || expandedLength(expression) > MAX_EXPANDED_LENGTH) {
       throw new InvalidRegularExpression(
-          "the regular expression is too large; allowed: %d characters, and %d with all {n} written out"
+          "the regular expression is too large; allowed: %s characters, and %s with all {n} written out"
               .formatted(MAX_LENGTH, MAX_EXPANDED_LENGTH));
     }
     if (IGNORES_CASE.matcher(expression).find() && BEYOND_ASCII.matcher(expression).find()) {

@@ -74,7 +74,7 @@ public final class CoordinatorRequests {
     if (!TransactionCalls.isValid(key)) {
       return failed(
           Errors.INVALID_REQUEST,
-          "transactional.id must have 1 to %d characters"
+          "transactional.id must have 1 to %s characters"
               .formatted(TransactionalProducer.MAX_ID_LENGTH));
     }
     TransactionRequest any = new TransactionRequest.DescribeTransaction(key);

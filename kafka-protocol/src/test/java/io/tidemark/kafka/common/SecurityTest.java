@@ -60,7 +60,7 @@ class SecurityTest {
           .withSettings(
               """
               tidemark.kafka {
-                port = %d
+                port = %s
                 users = ["alice:with \\\\ and \\" in it"]
                 tls { keystore = "%s", keystore-password = changeit }
                 oauth { jwks-url = "%s", issuer = login, audience = tidemark }

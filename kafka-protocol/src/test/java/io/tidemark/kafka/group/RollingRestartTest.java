@@ -175,7 +175,7 @@ class RollingRestartTest {
     return members.stream()
         .map(
             it ->
-                "%s has %d, in %s"
+                "%s has %s, in %s"
                     .formatted(
                         it.getName(),
                         committed.get(it.group).size(),

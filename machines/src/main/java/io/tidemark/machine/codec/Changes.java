@@ -18,7 +18,7 @@ public record Changes(List<Change> all) {
     for (Change change : more) {
       if (change.version() < version()) {
         throw new Refusal(
-            "the migration to version %d follows that to %d; declare the oldest first",
+            "the migration to version %s follows that to %s; declare the oldest first",
             change.version(), version());
       }
       if (change instanceof Change.Converted it

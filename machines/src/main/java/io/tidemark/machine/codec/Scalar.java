@@ -189,7 +189,7 @@ record Scalar(Class<?> type, Token token, Function<Object, String> print, Functi
 
   private static String bounded(String number) {
     if (number.length() > MAX_NUMBER_LENGTH) {
-      throw new Refusal("a number has %d digits; allowed: %d", number.length(), MAX_NUMBER_LENGTH);
+      throw new Refusal("a number has %s digits; allowed: %s", number.length(), MAX_NUMBER_LENGTH);
     }
     return number;
   }

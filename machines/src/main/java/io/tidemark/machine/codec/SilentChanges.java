@@ -40,7 +40,7 @@ final class SilentChanges {
         if (isSilent(
             type, before.get(first), before.get(last + 1), all.subList(first, all.size()))) {
           throw new Refusal(
-              "code without the steps for %s from version %d would read older data as other values; give a field or constant with a new meaning or unit a new name",
+              "code without the steps for %s from version %s would read older data as other values; give a field or constant with a new meaning or unit a new name",
               type.getSimpleName(), step.version());
         }
       }

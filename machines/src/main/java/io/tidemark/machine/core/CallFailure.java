@@ -81,7 +81,7 @@ final class CallFailure extends RuntimeException {
     if (bytes > maxBytes) {
       throw new CallFailure(
           ErrorCode.MESSAGE_TOO_LARGE,
-          "%s: %d bytes; allowed: %d".formatted(what, bytes, maxBytes));
+          "%s: %s bytes; allowed: %s".formatted(what, bytes, maxBytes));
     }
   }
 

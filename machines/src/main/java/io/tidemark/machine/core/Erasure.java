@@ -72,7 +72,7 @@ record Erasure<S>(MachineParts<S> parts, MachineWriter<S> writer, StateLog log) 
     if (hasEvents && !writer.mayReplaceEvents(tip)) {
       throw new CallFailure(
           ErrorCode.MACHINE_UNAVAILABLE,
-          "it was deleted, but stays on the disks: version %d has written some of its events. Deploy that version again, or give this code a higher one"
+          "it was deleted, but stays on the disks: version %s has written some of its events. Deploy that version again, or give this code a higher one"
               .formatted(tip.otherVersion()));
     }
     String id = tip.id();

@@ -170,7 +170,7 @@ final class Lane {
     if (kept.containsKey(offset)) {
       send(batch);
     } else {
-      failed("the sender cannot read its log at offset %d: %s".formatted(offset, error));
+      failed("the sender cannot read its log at offset %s: %s".formatted(offset, error));
     }
   }
 
@@ -192,7 +192,7 @@ final class Lane {
   private void answered(List<Entry> batch, SessionResponse response) {
     if (response.error() != ErrorCode.NONE || response.position() <= 0) {
       String reason = response.error() == ErrorCode.NONE ? "it is busy" : response.message();
-      failed("its partition %d accepts nothing: %s".formatted(to.partition(), reason));
+      failed("its partition %s accepts nothing: %s".formatted(to.partition(), reason));
       return;
     }
     List<Entry> accepted = batch.subList(0, (int) Math.min(response.position(), batch.size()));

@@ -125,7 +125,7 @@ final class Machine<S> {
       begin(record.offset());
     } else if (link.previous() != tip.offset()) {
       pending = null;
-      fail("its record at offset %d is missing".formatted(link.previous()));
+      fail("its record at offset %s is missing".formatted(link.previous()));
     }
     Snapshot<S> toCompare = null;
     Payload event = MachineRecords.eventOf(record.value(), record.headers());
@@ -162,7 +162,7 @@ final class Machine<S> {
       tip =
           CallFailure.guarded(() -> tip.afterEvent(offset, event, logic.apply(tip.state(), event)));
     } catch (CallFailure e) {
-      fail("its event %s at offset %d failed".formatted(event.type(), offset), e);
+      fail("its event %s at offset %s failed".formatted(event.type(), offset), e);
       return;
     }
     if (check.version() != logic.settings().version()) {
@@ -170,7 +170,7 @@ final class Machine<S> {
     } else if (check.fingerprint() != tip.fingerprint()) {
       hasDiverged = true;
       fail(
-          "its state after the event %s at offset %d differed from the leader's. Event handlers must be deterministic. If you have changed one, or the fields of %s, raise the type's version above %d with withVersion"
+          "its state after the event %s at offset %s differed from the leader's. Event handlers must be deterministic. If you have changed one, or the fields of %s, raise the type's version above %s with withVersion"
               .formatted(
                   event.type(), offset, tip.state().getClass().getSimpleName(), check.version()));
     }
@@ -215,7 +215,7 @@ final class Machine<S> {
     } catch (CallFailure e) {
       fault = null;
       hasDiverged = false;
-      fail("its snapshot at offset %d cannot be read".formatted(offset), e);
+      fail("its snapshot at offset %s cannot be read".formatted(offset), e);
     }
     return null;
   }

@@ -53,7 +53,7 @@ public record MachineCall(Operation operation, String id, String key, Payload me
     }
     if (!isValid) {
       throw new IllegalArgumentException(
-          "invalid %s '%.50s'; allowed: 1 to %d characters of Unicode, except for U+0000"
+          "invalid %s '%.50s'; allowed: 1 to %s characters of Unicode, except for U+0000"
               .formatted(what, text, maxLength));
     }
     return text;

@@ -289,7 +289,7 @@ final class MachineStore<S> implements MachineLoads.Receiver {
       divergences++;
       problems.note(
           id,
-          "its state differed from the leader's snapshot at offset %d, and is loaded again: %s"
+          "its state differed from the leader's snapshot at offset %s, and is loaded again: %s"
               .formatted(offset, difference));
       if (!leads && heap.get(id) == machine) {
         evict(id);

@@ -204,7 +204,7 @@ final class MachineTimers {
     if (!memory.hasRoom((long) TIMER_BYTES * more)) {
       throw new CallFailure(
           ErrorCode.MEMORY_FULL,
-          "its partition has %d timers and calls, and %s".formatted(size(), memory.refusal()));
+          "its partition has %s timers and calls, and %s".formatted(size(), memory.refusal()));
     }
   }
 

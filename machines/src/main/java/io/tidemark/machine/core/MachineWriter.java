@@ -143,7 +143,7 @@ final class MachineWriter<S> {
     if (!mayReplaceEvents(tip)) {
       problems.note(
           tip.id(),
-          "it gets no snapshot, so its log grows: version %d has written some of its events. Deploy that version again, or give this code a higher one"
+          "it gets no snapshot, so its log grows: version %s has written some of its events. Deploy that version again, or give this code a higher one"
               .formatted(tip.otherVersion()));
       return;
     }

@@ -156,7 +156,7 @@ final class MessageSender {
       if (target.type.equals(type)) {
         count = target.queues.stream().mapToLong(Queue::size).sum();
         discards.add(PendingMessages.appendFirsts(target, List.of(host.applied()), log));
-        host.warn("discards %d messages to type '%s' on request".formatted(count, type));
+        host.warn("discards %s messages to type '%s' on request".formatted(count, type));
       }
     }
     return MachineReply.of(new Payload(String.valueOf(count), Parts.NONE));

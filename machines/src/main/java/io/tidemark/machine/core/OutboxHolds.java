@@ -136,7 +136,7 @@ final class OutboxHolds {
     }
     if (newest.size() >= MAX_HOLDS && !newest.containsKey(key)) {
       throw new CallFailure(
-          ErrorCode.INVALID_REQUEST, "allowed are %d outboxes; remove one".formatted(MAX_HOLDS));
+          ErrorCode.INVALID_REQUEST, "allowed are %s outboxes; remove one".formatted(MAX_HOLDS));
     }
     newest.compute(key, (it, old) -> hold);
     log.append(key.duplicate(), hold == null ? null : hold.value(), List.of(), null);

@@ -163,7 +163,7 @@ final class PendingMessages {
     if (!memory.hasRoom(ENTRY_BYTES * more)) {
       throw new CallFailure(
           ErrorCode.MEMORY_FULL,
-          "its partition has %d pending messages, and %s".formatted(size, memory.refusal()));
+          "its partition has %s pending messages, and %s".formatted(size, memory.refusal()));
     }
   }
 
@@ -175,7 +175,7 @@ final class PendingMessages {
     if (backlog >= ASSURED_BACKLOG && !memory.hasRoom(-memory.limit() / OVERDRAFT_FRACTION)) {
       throw new CallFailure(
           ErrorCode.MEMORY_FULL,
-          "its partition has %d %s messages, and %s".formatted(backlog, what, memory.refusal()));
+          "its partition has %s %s messages, and %s".formatted(backlog, what, memory.refusal()));
     }
   }
 

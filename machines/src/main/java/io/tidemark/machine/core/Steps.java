@@ -147,7 +147,7 @@ final class Steps<S> implements WorkRunner.Leader<S> {
     if (pending >= MAX_PENDING) {
       throw new CallFailure(
           ErrorCode.OVERLOADED,
-          "its partition has %d pending or parked messages and calls; allowed: %d. Retry later; 'tidemark status' shows what they wait for"
+          "its partition has %s pending or parked messages and calls; allowed: %s. Retry later; 'tidemark status' shows what they wait for"
               .formatted(pending, MAX_PENDING));
     }
   }

@@ -37,7 +37,7 @@ final class TimerReads {
     TimerRecord timerOrFail() {
       if (timer == null) {
         throw new CallFailure(
-            error, "its record at offset %d cannot be read: %s".formatted(due.offset(), error));
+            error, "its record at offset %s cannot be read: %s".formatted(due.offset(), error));
       }
       return timer;
     }

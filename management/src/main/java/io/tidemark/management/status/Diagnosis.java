@@ -106,21 +106,21 @@ final class Diagnosis {
     if (view.controller() < 0) {
       found.add(
           Kind.NO_CONTROLLER.of(
-              "Node %d knows no controller. Leaders cannot move, and this view may be out of date.",
+              "Node %s knows no controller. Leaders cannot move, and this view may be out of date.",
               view.self()));
     } else if (!view.image().brokers().containsKey(view.self())) {
-      found.add(Kind.NODE_FENCED.of("Node %d is not registered.", view.self()));
+      found.add(Kind.NODE_FENCED.of("Node %s is not registered.", view.self()));
       return;
     }
     for (Voter voter : view.voters()) {
       Broker broker = view.image().brokers().get(voter.id());
       if (broker == null) {
         found.add(
-            Kind.NODE_DOWN.of("Voter %d (%s) is not registered.", voter.id(), voter.address()));
+            Kind.NODE_DOWN.of("Voter %s (%s) is not registered.", voter.id(), voter.address()));
       } else if (!broker.directoryId().equals(voter.directoryId())) {
         found.add(
             Kind.VOTER_LOST.of(
-                "The controller quorum has lost voter %d of its %d voters. That node has a new directory, so it cannot vote yet.",
+                "The controller quorum has lost voter %s of its %s voters. That node has a new directory, so it cannot vote yet.",
                 voter.id(), view.voters().size()));
       }
     }
@@ -133,7 +133,7 @@ final class Diagnosis {
                   && view.voters().stream().noneMatch(it -> it.id() == id)) {
                 found.add(
                     Kind.VOTER_LOST.of(
-                        "Node %d is meant to be a voter, but does not vote yet.", id));
+                        "Node %s is meant to be a voter, but does not vote yet.", id));
               }
             });
   }
@@ -149,7 +149,7 @@ final class Diagnosis {
     GroupLag.Position worst =
         Collections.max(group.partitions(), Comparator.comparingLong(GroupLag.Position::stalledMs));
     return Kind.GROUP_STALLED.of(
-        "Group '%s' has not moved for %s in partition %d of topic '%s', %s. It has %s, and a lag of %s.",
+        "Group '%s' has not moved for %s in partition %s of topic '%s', %s. It has %s, and a lag of %s.",
         group.id(),
         time,
         worst.partition(),
@@ -167,7 +167,7 @@ final class Diagnosis {
     addNodes(view.nodesThatAre(State.DOWN), "down", parts);
     addNodes(view.nodesThatAre(State.UNREACHABLE), "unreachable", parts);
     if (view.controller() < 0) {
-      parts.add("Node %d knows no controller".formatted(view.self()));
+      parts.add("Node %s knows no controller".formatted(view.self()));
     } else if (counts.offline() > 0) {
       parts.add(share(counts.offline(), counts, "has", "have") + " no leader");
     } else if (counts.underMinIsr() > 0) {

@@ -12,7 +12,7 @@ public record EntityMove(long timeMs, int node, boolean silent, int controller, 
     return new Event(
         timeMs,
         Severity.WARNING,
-        "The entities of node %d failed over to other nodes after %d ms"
+        "The entities of node %s failed over to other nodes after %s ms"
             .formatted(node, downtimeMs));
   }
 }

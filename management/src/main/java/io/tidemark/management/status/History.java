@@ -22,22 +22,22 @@ public final class History {
 
   /** The kinds of changes. Each text takes a node and its partitions. */
   public enum Kind {
-    ELECTED(Severity.INFO, "Node %d became the leader of %s"),
+    ELECTED(Severity.INFO, "Node %s became the leader of %s"),
     ELECTED_UNCLEANLY(
         Severity.CRITICAL,
-        "Node %d became the leader of %s in an unclean election. Records may be lost"),
-    LEADERLESS(Severity.CRITICAL, "Node %d no longer leads %s, and no other node can"),
-    ISR_SHRANK(Severity.WARNING, "Node %d left the in-sync replicas of %s"),
-    ISR_EXPANDED(Severity.INFO, "Node %d is in sync in %s"),
-    CREATED(Severity.INFO, "Node %d is the first leader of %s"),
-    DIED(Severity.WARNING, "Node %d was fenced, because its process ended"),
+        "Node %s became the leader of %s in an unclean election. Records may be lost"),
+    LEADERLESS(Severity.CRITICAL, "Node %s no longer leads %s, and no other node can"),
+    ISR_SHRANK(Severity.WARNING, "Node %s left the in-sync replicas of %s"),
+    ISR_EXPANDED(Severity.INFO, "Node %s is in sync in %s"),
+    CREATED(Severity.INFO, "Node %s is the first leader of %s"),
+    DIED(Severity.WARNING, "Node %s was fenced, because its process ended"),
     EXPIRED(
-        Severity.WARNING, "Node %d was fenced, because the controller got no heartbeats from it"),
-    STOPPING(Severity.INFO, "Node %d is shutting down"),
-    UNFENCED(Severity.INFO, "Node %d is in service"),
-    NEW_DIRECTORY(Severity.WARNING, "Node %d started with a new directory"),
-    UNREGISTERED(Severity.INFO, "Node %d was unregistered"),
-    CONTROLLER(Severity.INFO, "Node %d is the active controller");
+        Severity.WARNING, "Node %s was fenced, because the controller got no heartbeats from it"),
+    STOPPING(Severity.INFO, "Node %s is shutting down"),
+    UNFENCED(Severity.INFO, "Node %s is in service"),
+    NEW_DIRECTORY(Severity.WARNING, "Node %s started with a new directory"),
+    UNREGISTERED(Severity.INFO, "Node %s was unregistered"),
+    CONTROLLER(Severity.INFO, "Node %s is the active controller");
 
     private final Severity severity;
     private final String text;

@@ -28,7 +28,7 @@ final class MachineDiagnosis {
         .map(
             it ->
                 Kind.MACHINE_FAILED.of(
-                    "Node %d cannot serve %s of type '%s'.%s",
+                    "Node %s cannot serve %s of type '%s'.%s",
                     node,
                     NumberText.count(it.state().unavailable(), "machine"),
                     it.state().type(),
@@ -38,7 +38,7 @@ final class MachineDiagnosis {
         .map(
             it ->
                 Kind.MACHINE_DIVERGED.of(
-                    "On node %d, machines of type '%s' differed from the leader's in %s.%s",
+                    "On node %s, machines of type '%s' differed from the leader's in %s.%s",
                     node,
                     it.state().type(),
                     NumberText.count(it.state().divergences(), "comparison"),
@@ -54,7 +54,7 @@ final class MachineDiagnosis {
         .map(
             it ->
                 Kind.MACHINES_BLOCKED.of(
-                    "On node %d, partition %d of machine type '%s' has been blocked for %s.",
+                    "On node %s, partition %s of machine type '%s' has been blocked for %s.",
                     node,
                     it.partition().partition(),
                     it.state().type(),
@@ -71,7 +71,7 @@ final class MachineDiagnosis {
         .map(
             it ->
                 Kind.MACHINES_NOT_STARTED.of(
-                    "Node %d has replicas of machine type '%s', but does not run that type.",
+                    "Node %s has replicas of machine type '%s', but does not run that type.",
                     node, it.substring(TopicName.MACHINES.length())))
         .ifPresent(found::add);
     return found;
@@ -80,7 +80,7 @@ final class MachineDiagnosis {
   private static Problem waiting(int node, MachinesStatus sender) {
     var target = sender.messages().waiting().entrySet().iterator().next();
     return Kind.MESSAGES_WAITING.of(
-        "On node %d, messages of type '%s' wait for type '%s': %s.",
+        "On node %s, messages of type '%s' wait for type '%s': %s.",
         node, sender.type(), target.getKey(), target.getValue());
   }
 
@@ -93,7 +93,7 @@ final class MachineDiagnosis {
             .sum();
     Parked oldest = first.oldestParked();
     return Kind.WORK_PARKED.of(
-        "Node %d has parked %s of type '%s'.%s",
+        "Node %s has parked %s of type '%s'.%s",
         node,
         NumberText.count(all, "work item"),
         first.type(),

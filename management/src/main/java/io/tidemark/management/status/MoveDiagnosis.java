@@ -52,13 +52,13 @@ final class MoveDiagnosis {
   private static Problem drainOf(int id, ClusterView view) {
     long replicas = ClusterHealth.replicasOn(id, view.image());
     if (view.mayStop(id)) {
-      return Kind.DRAINING.of("Node %d is drained: it has no replicas and no vote.", id);
+      return Kind.DRAINING.of("Node %s is drained: it has no replicas and no vote.", id);
     }
     return replicas > 0
         ? Kind.DRAINING.of(
-            "Node %d is draining, and still has %s.", id, NumberText.count(replicas, "replica"))
+            "Node %s is draining, and still has %s.", id, NumberText.count(replicas, "replica"))
         : Kind.DRAINING.of(
-            "Node %d is draining, and has only its vote left. If all other nodes vote already, add a node or remove this voter.",
+            "Node %s is draining, and has only its vote left. If all other nodes vote already, add a node or remove this voter.",
             id);
   }
 

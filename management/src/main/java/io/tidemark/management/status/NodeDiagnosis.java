@@ -48,9 +48,9 @@ final class NodeDiagnosis {
     if (state == ClusterView.State.DOWN) {
       String how = broker.shuttingDown() ? "it was shut down" : "its process has ended";
       found.add(
-          Kind.NODE_DOWN.of("Node %d (%s) is down: %s.%s", id, broker.address(), how, votesLeft()));
+          Kind.NODE_DOWN.of("Node %s (%s) is down: %s.%s", id, broker.address(), how, votesLeft()));
     } else if (state == ClusterView.State.FENCED) {
-      found.add(Kind.NODE_FENCED.of("Node %d has registered, and is not in service yet.", id));
+      found.add(Kind.NODE_FENCED.of("Node %s has registered, and is not in service yet.", id));
     } else if (state == ClusterView.State.UNREACHABLE) {
       String why =
           broker.fenced() || view.controller() < 0
@@ -59,7 +59,7 @@ final class NodeDiagnosis {
               : "The controller still receives its heartbeats: the network between the two is cut, or it does not run the module management.";
       found.add(
           Kind.NODE_UNREACHABLE.of(
-              "Node %d (%s) does not answer node %d. %s", id, broker.address(), view.self(), why));
+              "Node %s (%s) does not answer node %s. %s", id, broker.address(), view.self(), why));
     }
   }
 
@@ -69,7 +69,7 @@ final class NodeDiagnosis {
     }
     long left = view.nodesThatAre(ClusterView.State.UP).stream().filter(view::isVoter).count();
     int all = view.voters().size();
-    return " It is a voter: the controller quorum has %d of %d left, and needs %d."
+    return " It is a voter: the controller quorum has %s of %s left, and needs %s."
         .formatted(left, all, all / 2 + 1);
   }
 
@@ -97,26 +97,26 @@ final class NodeDiagnosis {
     if (disk.failure() != null) {
       found.add(
           Kind.DISK_FAILED.of(
-              "The disk of node %d has failed: %s %s.", id, disk.directory(), disk.failure()));
+              "The disk of node %s has failed: %s %s.", id, disk.directory(), disk.failure()));
     } else if (disk.full()) {
       found.add(
           Kind.DISK_FULL.of(
-              "The disk of node %d is full: %s. The node rejects records, to keep its reserve and tidemark.storage.min-free.",
+              "The disk of node %s is full: %s. The node rejects records, to keep its reserve and tidemark.storage.min-free.",
               id, space()));
     } else if (!failed.isEmpty()) {
       found.add(
           Kind.DISK_FAILED.of(
-              "Node %d cannot use the log of %s: %s.", id, names(failed), failed.get(0).failure()));
+              "Node %s cannot use the log of %s: %s.", id, names(failed), failed.get(0).failure()));
     }
     List<ReplicaStatus> ahead = replicas.stream().filter(ReplicaStatus::aheadOfLeader).toList();
     if (!ahead.isEmpty()) {
       found.add(
           Kind.LEADER_LACKS_RECORDS.of(
-              "Node %d has committed records of %s that the leader lacks. It keeps them, and does not follow.",
+              "Node %s has committed records of %s that the leader lacks. It keeps them, and does not follow.",
               id, names(ahead)));
     }
     if (!damaged.isEmpty()) {
-      found.add(Kind.LOG_DAMAGED.of("The log of %s on node %d is damaged.", names(damaged), id));
+      found.add(Kind.LOG_DAMAGED.of("The log of %s on node %s is damaged.", names(damaged), id));
     }
   }
 
@@ -141,7 +141,7 @@ final class NodeDiagnosis {
       if (id < other && theirs != null && theirs.silent().contains(id)) {
         found.add(
             Kind.NODE_UNREACHABLE.of(
-                "Nodes %d and %d both run, but do not reach each other: the network between them is cut.",
+                "Nodes %s and %s both run, but do not reach each other: the network between them is cut.",
                 id, other));
       }
     }
@@ -150,7 +150,7 @@ final class NodeDiagnosis {
   private void checkReplication() {
     String age = NumberText.duration(report.uptimeMs());
     if (!broker.eligible()) {
-      found.add(Kind.NODE_FENCED.of("Node %d started %s ago, and is not in service.", id, age));
+      found.add(Kind.NODE_FENCED.of("Node %s started %s ago, and is not in service.", id, age));
       return;
     }
     List<PartitionId> behind =
@@ -159,7 +159,7 @@ final class NodeDiagnosis {
       long lag = behind.stream().mapToLong(it -> Math.max(0, view.lag(it, id))).sum();
       found.add(
           Kind.FOLLOWER_BEHIND.of(
-              "Node %d is %sbehind the leader in %s. The node has been running for %s.",
+              "Node %s is %sbehind the leader in %s. The node has been running for %s.",
               id,
               lag == 0 ? "" : NumberText.count(lag, "record") + " ",
               NumberText.partitions(behind.size(), view.image().nameOf(behind.get(0))),
@@ -182,7 +182,7 @@ final class NodeDiagnosis {
               "The disk of node %d is slow: a flush takes %,d ms.", id, disk.flushMs()));
     }
     if (!disk.full() && disk.freeBytes() < disk.sizeBytes() / 100 * LOW_PERCENT) {
-      found.add(Kind.DISK_LOW.of("The disk of node %d is almost full: %s.", id, space()));
+      found.add(Kind.DISK_LOW.of("The disk of node %s is almost full: %s.", id, space()));
     }
   }
 
@@ -198,14 +198,14 @@ final class NodeDiagnosis {
     if (!failed.isEmpty()) {
       found.add(
           Kind.COMPACTION_FAILED.of(
-              "Node %d cannot compact %s: %s.",
+              "Node %s cannot compact %s: %s.",
               id, names(failed), failed.get(0).compaction().failure()));
     }
     if (!overdue.isEmpty()) {
       CompactionStatus longest = overdue.get(0).compaction();
       found.add(
           Kind.COMPACTION_OVERDUE.of(
-              "Compaction of %s on node %d is %s overdue: %s.",
+              "Compaction of %s on node %s is %s overdue: %s.",
               names(overdue),
               id,
               NumberText.duration(longest.overdueMs()),
@@ -219,7 +219,7 @@ final class NodeDiagnosis {
     if (!failed.isEmpty()) {
       found.add(
           Kind.OBJECT_STORE_FAILED.of(
-              "Node %d cannot use the object store for %s: %s.",
+              "Node %s cannot use the object store for %s: %s.",
               id, names(failed), failed.get(0).archive().failure()));
     }
   }
@@ -227,7 +227,7 @@ final class NodeDiagnosis {
   private void checkBackgroundWork() {
     report.failures().stream()
         .limit(MAX_FAILURES)
-        .map(it -> Kind.WORK_FAILED.of("%s fails on node %d: %s", it.work(), id, it.reason()))
+        .map(it -> Kind.WORK_FAILED.of("%s fails on node %s: %s", it.work(), id, it.reason()))
         .forEach(found::add);
   }
 
@@ -236,7 +236,7 @@ final class NodeDiagnosis {
     if (ahead != 0) {
       found.add(
           Kind.CLOCK_SKEW.of(
-              "The clock of node %d is %s %s %s.",
+              "The clock of node %s is %s %s %s.",
               id,
               NumberText.duration(Math.abs(ahead)),
               ahead > 0 ? "ahead of" : "behind",

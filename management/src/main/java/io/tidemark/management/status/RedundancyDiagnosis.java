@@ -37,7 +37,7 @@ final class RedundancyDiagnosis {
             .toList();
     if (needed.size() == 1 && view.voters().size() == 1) {
       return List.of(
-          Kind.ALONE.of("Node %d is alone: no other node has a copy of its data.", needed.get(0)));
+          Kind.ALONE.of("Node %s is alone: no other node has a copy of its data.", needed.get(0)));
     }
     RedundancyDiagnosis cluster = new RedundancyDiagnosis(view);
     cluster.checkVoters();
@@ -57,7 +57,7 @@ final class RedundancyDiagnosis {
     if (voters > 0 && voters < ReplicaCount.SAFE) {
       found.add(
           Kind.FEW_VOTERS.of(
-              "The controller quorum has %s, and needs %d to survive the loss of one.",
+              "The controller quorum has %s, and needs %s to survive the loss of one.",
               NumberText.count(voters, "voter"), ReplicaCount.SAFE));
     }
     view.peers()
@@ -66,7 +66,7 @@ final class RedundancyDiagnosis {
               if (peer.report() != null && peer.report().hasOutdatedVoters()) {
                 found.add(
                     Kind.VOTERS_OUTDATED.of(
-                        "Node %d names no other active node in tidemark.controller.voters. With an empty directory, it may not find the cluster, or form a new one.",
+                        "Node %s names no other active node in tidemark.controller.voters. With an empty directory, it may not find the cluster, or form a new one.",
                         id));
               }
             });
@@ -115,7 +115,7 @@ final class RedundancyDiagnosis {
             .toList();
     if (!names.isEmpty()) {
       int shown = Math.min(MAX_NAMES, names.size());
-      String more = shown < names.size() ? " and %d more".formatted(names.size() - shown) : "";
+      String more = shown < names.size() ? " and %s more".formatted(names.size() - shown) : "";
       found.add(
           kind.of(
               text,

@@ -119,7 +119,7 @@ final class OfflineLog {
               segments.get(goodSegment).file,
               badAt,
               badSequenceNr,
-              "unreadable entry that was flushed to disk; %d later entries are readable"
+              "unreadable entry that was flushed to disk; %s later entries are readable"
                   .formatted(behind)));
     }
     return result(unfinished(), null);

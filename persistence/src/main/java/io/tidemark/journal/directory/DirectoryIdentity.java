@@ -71,7 +71,7 @@ public record DirectoryIdentity(
     }
     if (found.brokerId.isPresent()) {
       throw new StorageException(
-          ("Storage directory %s belongs to broker %d, but this node is broker %d. Correct"
+          ("Storage directory %s belongs to broker %s, but this node is broker %s. Correct"
                   + " tidemark.broker.id or tidemark.storage.directory.")
               .formatted(directory, found.brokerId.getAsInt(), brokerId.getAsInt()));
     }
@@ -202,7 +202,7 @@ public record DirectoryIdentity(
     int version = number(file, meta, FORMAT);
     if (version > FORMAT_VERSION) {
       throw new StorageException(
-          ("Storage directory %s has format version %d, but this version of Tidemark reads versions up to %d."
+          ("Storage directory %s has format version %s, but this version of Tidemark reads versions up to %s."
                   + " Run the version that wrote the directory, or a newer one.")
               .formatted(directory, version, FORMAT_VERSION));
     }
@@ -212,7 +212,7 @@ public record DirectoryIdentity(
     }
     if (version < FORMAT_VERSION) {
       throw new StorageException(
-          ("Storage directory %s has format version %d, from a build before the first release. This version of Tidemark needs version %d."
+          ("Storage directory %s has format version %s, from a build before the first release. This version of Tidemark needs version %s."
                   + " Run the build that wrote the directory, or start with an empty one. No file was changed.")
               .formatted(directory, version, FORMAT_VERSION));
     }

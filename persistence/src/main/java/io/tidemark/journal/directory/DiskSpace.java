@@ -135,7 +135,7 @@ public final class DiskSpace {
   }
 
   private String describe(long left) {
-    return ("Disk full: %d of %d MiB free in %s; this node rejects records until %d MiB are free"
+    return ("Disk full: %s of %s MiB free in %s; this node rejects records until %s MiB are free"
             + " (tidemark.storage.min-free). Delete records or shorten their retention")
         .formatted(Math.max(0, left) / MIB, total / MIB, directory, least / MIB);
   }

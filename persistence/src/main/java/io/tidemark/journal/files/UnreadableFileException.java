@@ -14,7 +14,7 @@ public final class UnreadableFileException extends IOException implements LogDam
   private final long position;
 
   private UnreadableFileException(Path file, long position, IOException cause) {
-    super("Cannot read %s at position %d: %s".formatted(file, position, cause));
+    super("Cannot read %s at position %s: %s".formatted(file, position, cause));
     this.file = file;
     this.position = position;
     addSuppressed(cause);

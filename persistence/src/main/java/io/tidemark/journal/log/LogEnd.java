@@ -85,7 +85,7 @@ final class LogEnd {
   void refuseUnlessNext(String persistenceId, long firstSequenceNr) throws WriteRefusedException {
     if (firstSequenceNr != expected) {
       throw new WriteRefusedException(
-          "Log of [%s] expects sequence number %d next, but the write begins with %d. Probably two actors write with this persistence id; stop one of them."
+          "Log of [%s] expects sequence number %s next, but the write begins with %s. Probably two actors write with this persistence id; stop one of them."
               .formatted(persistenceId, expected, firstSequenceNr));
     }
   }

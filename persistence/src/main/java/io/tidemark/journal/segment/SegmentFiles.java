@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.util.Locale;
 
 /** The names of segment files, and the zeros that fill them. */
 public final class SegmentFiles {
@@ -19,7 +20,7 @@ public final class SegmentFiles {
    * entry.
    */
   static String fileName(long firstSequenceNr, int salt) {
-    return String.format("%019d-%08x%s", firstSequenceNr, salt, SUFFIX);
+    return String.format(Locale.ROOT, "%019d-%08x%s", firstSequenceNr, salt, SUFFIX);
   }
 
   /** The first sequence number from the file's name; 0 for a foreign file. */

@@ -14,6 +14,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,7 +25,7 @@ public final class SnapshotFiles {
   /** Identifies a snapshot; the timestamp is in milliseconds since the epoch. */
   public record Key(long sequenceNr, long timestamp) {
     String fileName() {
-      return String.format("%019d-%019d.snap", sequenceNr, timestamp);
+      return String.format(Locale.ROOT, "%019d-%019d.snap", sequenceNr, timestamp);
     }
   }
 

@@ -60,7 +60,7 @@ final class Sweep {
   private void sweep(RecordBatch batch) {
     if (batch.nextOffset() > plan.end()) {
       throw new IllegalStateException(
-          "the pass ends at offset %d, inside a batch".formatted(plan.end()));
+          "the pass ends at offset %s, inside a batch".formatted(plan.end()));
     }
     long first = number;
     Predicate<RecordReader> survives = plan.isHidden(batch) ? record -> false : this::survives;

@@ -44,7 +44,7 @@ final class ClassicAdmission {
     if (all.size() + others.size() > settings.maxMembers()) {
       return new Failed(
           ErrorCode.GROUP_MAX_SIZE_REACHED,
-          "group '%s' already has %d members".formatted(group.id, settings.maxMembers()));
+          "group '%s' already has %s members".formatted(group.id, settings.maxMembers()));
     }
     return settings.refuseSize(
         "subscription",
@@ -58,7 +58,7 @@ final class ClassicAdmission {
     if (request.protocolType().length() > MAX_NAME_LENGTH
         || protocols.size() > MAX_PROTOCOLS
         || protocols.stream().anyMatch(it -> it.name().length() > MAX_NAME_LENGTH)) {
-      return "a member can have %d protocols, with names of %d characters"
+      return "a member can have %s protocols, with names of %s characters"
           .formatted(MAX_PROTOCOLS, MAX_NAME_LENGTH);
     }
     return null;

@@ -144,7 +144,7 @@ final class ClassicGroup {
     if (claimed != generation) {
       return new Failed(
           ErrorCode.ILLEGAL_GENERATION,
-          "group '%s' has generation %d, not %d; join again"
+          "group '%s' has generation %s, not %s; join again"
               .formatted(groupId, generation, claimed));
     }
     return null;

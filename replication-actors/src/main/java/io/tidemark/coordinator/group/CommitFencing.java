@@ -82,7 +82,7 @@ final class CommitFencing {
         ? null
         : new Failed(
             commit.legacy() ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.STALE_MEMBER_EPOCH,
-            "member '%s' has not had these partitions ever since epoch %d; nothing was committed"
+            "member '%s' has not had these partitions ever since epoch %s; nothing was committed"
                 .formatted(member.id, commit.generation()));
   }
 
@@ -91,7 +91,7 @@ final class CommitFencing {
     if (commit.generation() != group.generation) {
       return new Failed(
           ErrorCode.ILLEGAL_GENERATION,
-          "group '%s' has generation %d, but the commit of member '%s' has %d; nothing was committed"
+          "group '%s' has generation %s, but the commit of member '%s' has %s; nothing was committed"
               .formatted(group.id, group.generation, member.id, commit.generation()));
     }
     if (commit.version() <= versionsFrom) {

@@ -54,7 +54,7 @@ final class ConsumerGroups {
     if (!consumer.hasEpoch(request.epoch())) {
       return new Failed(
           ErrorCode.FENCED_MEMBER_EPOCH,
-          "member '%s' has epoch %d, not %d; drop all partitions and join again"
+          "member '%s' has epoch %s, not %s; drop all partitions and join again"
               .formatted(member.id, consumer.epoch(), request.epoch()));
     }
     member.recordHeartbeat(now);

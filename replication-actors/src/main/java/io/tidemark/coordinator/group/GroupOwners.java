@@ -47,7 +47,7 @@ final class GroupOwners {
       answer.accept(
           signed.refused(
               ErrorCode.GROUP_MAX_SIZE_REACHED,
-              "the coordinator has %d of at most %d groups, and %d of them are this principal's; a principal gets half of the room that others leave, so delete unused groups"
+              "the coordinator has %s of at most %s groups, and %s of them are this principal's; a principal gets half of the room that others leave, so delete unused groups"
                   .formatted(groups.ids().size(), maxGroups, shares.countOf(principal))));
       return;
     }

@@ -45,7 +45,7 @@ public record GroupSettings(
         ? null
         : new GroupResponse.Failed(
             ErrorCode.GROUP_MAX_SIZE_REACHED,
-            "a member's %s would need %d bytes of %d, and those of its group %d of %d; divide the topics among several groups"
+            "a member's %s would need %s bytes of %s, and those of its group %s of %s; divide the topics among several groups"
                 .formatted(what, ofMember, maxMemberBytes, ofGroup, MAX_GROUP_BYTES));
   }
 

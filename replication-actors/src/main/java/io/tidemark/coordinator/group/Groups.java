@@ -269,7 +269,7 @@ final class Groups {
       return ClassicAdmission.inconsistent(group);
     }
     if (group.size() >= settings.maxMembers()) {
-      return full("group '%s' already has %d members".formatted(group.id, group.size()));
+      return full("group '%s' already has %s members".formatted(group.id, group.size()));
     }
     Failed refusal = refuseSize(group, 0, bytes, wanted);
     return refusal != null ? refusal : keep(group);
@@ -289,7 +289,7 @@ final class Groups {
     return partitions <= settings.maxPartitions()
         ? null
         : full(
-            "group '%s' would read %d partitions, and its record holds %d with this frame size"
+            "group '%s' would read %s partitions, and its record holds %s with this frame size"
                 .formatted(group.id, partitions, settings.maxPartitions()));
   }
 
@@ -308,7 +308,7 @@ final class Groups {
     return groups.size() < settings.maxGroups()
         ? reserve(emptyBytes(group))
         : full(
-            "the coordinator of group '%s' already has %d groups"
+            "the coordinator of group '%s' already has %s groups"
                 .formatted(group.id, groups.size()));
   }
 
@@ -378,7 +378,7 @@ final class Groups {
     if (refusal == null && !makeRoom(group, commit.offsets())) {
       return new Failed(
           ErrorCode.INVALID_COMMIT_OFFSET_SIZE,
-          "the offsets of group '%s' would take more than %d bytes; use less metadata, or delete old offsets"
+          "the offsets of group '%s' would take more than %s bytes; use less metadata, or delete old offsets"
               .formatted(group.id, settings.maxOffsetBytes()));
     }
     if (refusal == null) {

@@ -109,7 +109,7 @@ final class TransactionalOffsets {
     if (group.pending.bytesWith(more) > settings.maxOffsetBytes()) {
       return request.refused(
           ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
-          "the offsets of open transactions would take more than %d bytes in group '%s'; try again"
+          "the offsets of open transactions would take more than %s bytes in group '%s'; try again"
               .formatted(settings.maxOffsetBytes(), group.id));
     }
     group.pending.add(more);
@@ -177,7 +177,7 @@ final class TransactionalOffsets {
         reportAt.put(held, now < due ? due : now + HANGING_NANOS);
         if (now >= due) {
           log.warn(
-              "Offsets of producer %d have waited for their transaction for over 20 minutes, and block group '%.300s'; end it with: kafka-transactions abort --topic %s --partition %d --start-offset %1$d"
+              "Offsets of producer %s have waited for their transaction for over 20 minutes, and block group '%.300s'; end it with: kafka-transactions abort --topic %s --partition %s --start-offset %1$s"
                   .formatted(it.producerId(), group.id, TopicName.GROUPS, partition.partition()));
         }
       }

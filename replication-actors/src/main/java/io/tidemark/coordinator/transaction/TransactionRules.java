@@ -75,7 +75,7 @@ final class TransactionRules {
     if (init.timeoutMs() <= 0 || init.timeoutMs() > InitProducer.MAX_TIMEOUT_MS) {
       return failed(
           ErrorCode.INVALID_TRANSACTION_TIMEOUT,
-          "invalid transaction timeout of %d ms; allowed: 1 to %d",
+          "invalid transaction timeout of %s ms; allowed: 1 to %s",
           init.timeoutMs(),
           InitProducer.MAX_TIMEOUT_MS);
     }
@@ -86,7 +86,7 @@ final class TransactionRules {
     return isNew && !store.shares().hasRoom(init.principal(), MAX_IDS - store.all().size())
         ? failed(
             ErrorCode.INVALID_REQUEST,
-            "the coordinator already has %d transactional ids of at most %d, and a principal gets half of the room that others leave; use the same ids after a restart",
+            "the coordinator already has %s transactional ids of at most %s, and a principal gets half of the room that others leave; use the same ids after a restart",
             store.all().size(),
             MAX_IDS)
         : null;
@@ -152,7 +152,7 @@ final class TransactionRules {
     if (transaction.partitions.size() + add.partitions().size() > maxPartitions) {
       return failed(
           ErrorCode.INVALID_REQUEST,
-          "a transaction can write to %d partitions; use smaller transactions, or raise Akka's frame size to 2 MiB",
+          "a transaction can write to %s partitions; use smaller transactions, or raise Akka's frame size to 2 MiB",
           maxPartitions);
     }
     if (!ongoing) {
@@ -205,7 +205,7 @@ final class TransactionRules {
     return state.isDecided(false)
         ? failed(
             ErrorCode.TRANSACTION_ABORTABLE,
-            "the transaction of '%s' was open for longer than its time-out of %d ms, or its node was fenced",
+            "the transaction of '%s' was open for longer than its time-out of %s ms, or its node was fenced",
             transaction.id,
             transaction.owner.timeoutMs())
         : transaction.fenced(end.producer());

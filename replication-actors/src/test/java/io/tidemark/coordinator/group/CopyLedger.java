@@ -37,10 +37,10 @@ final class CopyLedger {
   /** The records from one offset up to another have had their effect. */
   void copied(String member, PartitionId partition, long from, long to) {
     long expected = next(partition);
-    check(from <= expected, "%s skips %d to %d of %s", member, expected, from, partition);
+    check(from <= expected, "%s skips %s to %s of %s", member, expected, from, partition);
     check(
         from == expected || !isExactlyOnce,
-        "%s copies %d of %s a second time",
+        "%s copies %s of %s a second time",
         member,
         from,
         partition);

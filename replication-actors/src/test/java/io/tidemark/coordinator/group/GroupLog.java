@@ -113,7 +113,7 @@ final class GroupLog {
   }
 
   void deleteBefore(long offset) {
-    check(offset <= committed, "the log is to start at %d, above %d", offset, committed);
+    check(offset <= committed, "the log is to start at %s, above %s", offset, committed);
     if (offset > start) {
       records.subList(0, (int) (offset - start)).clear();
       start = offset;

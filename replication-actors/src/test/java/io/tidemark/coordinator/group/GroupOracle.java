@@ -137,7 +137,7 @@ final class GroupOracle {
     boolean began = members.isEmpty() && offsets.isEmpty();
     check(
         began || changed.generation() >= generation,
-        "generation %d after %d",
+        "generation %s after %s",
         changed.generation(),
         generation);
     if (changed.generation() > generation) {
@@ -161,7 +161,7 @@ final class GroupOracle {
       int epoch = sim.topic.epochOf(partition, i, offset.leaderEpoch());
       check(
           consumedIn(partition, epoch).get(i),
-          "%s, and %d of %d was not consumed",
+          "%s, and %s of %s was not consumed",
           offset,
           i,
           epoch);
@@ -182,7 +182,7 @@ final class GroupOracle {
     if (request instanceof CommitOffsets commit && response.error() == ErrorCode.NONE) {
       check(
           commit.generation() >= delivery.generation(),
-          "member %s has committed in generation %d, and %d was there before",
+          "member %s has committed in generation %s, and %s was there before",
           commit.memberId(),
           commit.generation(),
           delivery.generation());
@@ -193,7 +193,7 @@ final class GroupOracle {
         check(
             assigned.error() == ErrorCode.ILLEGAL_GENERATION
                 || assigned.generation() < delivery.generation(),
-            "a heartbeat of generation %d was taken, and %d was there before",
+            "a heartbeat of generation %s was taken, and %s was there before",
             heartbeat.generation(),
             delivery.generation());
       }
@@ -229,7 +229,7 @@ final class GroupOracle {
         !known.isBeyond(
             new CommittedOffset(
                 partition.partition(), Math.max(0, partition.offset()), partition.leaderEpoch())),
-        "%s starts %s at %d, and %s was committed",
+        "%s starts %s at %s, and %s was committed",
         member.id,
         partition.partition(),
         partition.offset(),

@@ -38,7 +38,7 @@ public final class GroupStory implements Story {
       String partitions =
           assigned.partitions() == null ? "as before" : CoordinatorFixture.numbers(assigned) + "";
       trace.accept(
-          "%s, generation %d, partitions %s"
+          "%s, generation %s, partitions %s"
               .formatted(assigned.error(), assigned.generation(), partitions));
     } else {
       trace.accept(response.error().toString());

@@ -150,7 +150,7 @@ final class KafkaGroupSimulation {
       long readers = members.stream().filter(it -> it.reads(partition)).count();
       if (readers != 1 || ledger.next(partition) != end()) {
         missing.append(
-            "%d has %d readers, and is at %d of %d; "
+            "%s has %s readers, and is at %s of %s; "
                 .formatted(partition.partition(), readers, ledger.next(partition), end()));
       }
     }

@@ -64,7 +64,7 @@ final class HandlerChecks<S> {
     Decision<S> decision = guarded(handler, () -> logic.decide(state, command, context));
     time.step(
         () ->
-            "%s '%s' on node %d runs %s, with the events %s%s"
+            "%s '%s' on node %s runs %s, with the events %s%s"
                 .formatted(
                     logic.name(),
                     context.machineId(),

@@ -106,7 +106,7 @@ final class MachineRun<S> {
       hasRolledBack |= code.equals(older);
       time.step(
           () ->
-              "node %d gets the %s release"
+              "node %s gets the %s release"
                   .formatted(node, code.equals(older) ? "older" : "newer"));
       cluster.restart(node);
     }

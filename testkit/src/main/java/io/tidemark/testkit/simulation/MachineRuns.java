@@ -65,7 +65,7 @@ public final class MachineRuns<S> {
         run.accept(time, seed);
       } catch (AssertionError | RuntimeException e) {
         throw new AssertionError(
-            "%s%n%n%s, seed %d. Repeat it with -D%s=%d. Its steps:%n%s"
+            "%s%n%n%s, seed %s. Repeat it with -D%s=%s. Its steps:%n%s"
                 .formatted(e.getMessage(), what, seed, SEED, seed, time.story()),
             e.getCause() == null ? e : e.getCause());
       }

@@ -99,7 +99,7 @@ public final class VirtualTime {
       if (spent > 60_000 * MS) {
         fail("Not within a minute: " + what, null);
       } else if (count > MAX_EVENTS) {
-        fail("Not within %d steps: %s".formatted(MAX_EVENTS, what), null);
+        fail("Not within %s steps: %s".formatted(MAX_EVENTS, what), null);
       }
     }
     requireNoFailure();
@@ -140,7 +140,7 @@ public final class VirtualTime {
   /** The last steps, one in each line. */
   public String story() {
     StringBuilder story = new StringBuilder();
-    steps.forEach(it -> story.append("%8d ms  %s%n".formatted(it.at() / MS, it.text().get())));
+    steps.forEach(it -> story.append("%8s ms  %s%n".formatted(it.at() / MS, it.text().get())));
     return story.toString();
   }
 }

@@ -71,7 +71,7 @@ final class BacklogRun {
     }
     if (!unanswered.await(WRITE_SECONDS, TimeUnit.SECONDS)) {
       throw new IllegalStateException(
-          "%d requests were not answered within %d s"
+          "%s requests were not answered within %s s"
               .formatted(unanswered.getCount(), WRITE_SECONDS));
     }
     check();

@@ -122,7 +122,7 @@ public final class Charts {
       svg.text(MARGIN, y, "heading", comparison.title());
       String better = comparison.lowerIsBetter() ? "less" : "more";
       int runs = comparison.values().values().stream().mapToInt(List::size).min().orElseThrow();
-      String note = "%s, %s is better; median and range of %d runs";
+      String note = "%s, %s is better; median and range of %s runs";
       svg.text(Svg.WIDTH - MARGIN, y, "note end", note.formatted(comparison.unit(), better, runs));
       double most =
           comparison.values().values().stream().flatMap(List::stream).reduce(0.0, Math::max);

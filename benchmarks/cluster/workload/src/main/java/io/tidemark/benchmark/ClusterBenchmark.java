@@ -11,6 +11,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -120,7 +121,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
           memory.fill();
         }
         System.out.printf(
-            "run %d of %d, %s; load average %.1f%n",
+            Locale.ROOT, "run %d of %d, %s; load average %.1f%n",
             run,
             runs,
             contestant,

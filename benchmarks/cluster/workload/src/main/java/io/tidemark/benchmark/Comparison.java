@@ -71,7 +71,7 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
       return new Comparison("latency", title, LATENCY_UNIT, values(runs, "contestant", "p99Ms"));
     }
     if (workload.callsMachine() && setup.roundTripMs() > 0) {
-      String delayed = "p50 of %s, round trip of %d ms".formatted(workload, setup.roundTripMs());
+      String delayed = "p50 of %s, round trip of %s ms".formatted(workload, setup.roundTripMs());
       return new Comparison("machines", delayed, LATENCY_UNIT, values(runs, "contestant", "p50Ms"));
     }
     String counted =

@@ -42,7 +42,7 @@ final class ContestantProcess {
     int code = process.waitFor();
     Runtime.getRuntime().removeShutdownHook(ending);
     if (code != 0) {
-      throw new IllegalStateException("%s ended with %d: %s".formatted(command, code, rest));
+      throw new IllegalStateException("%s ended with %s: %s".formatted(command, code, rest));
     }
   }
 

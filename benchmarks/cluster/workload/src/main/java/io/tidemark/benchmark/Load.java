@@ -54,7 +54,7 @@ final class Load {
     long records = load.measured.sum() * peer.recordsInRequest();
     if (records == 0) {
       throw new IllegalStateException(
-          "nothing was acknowledged within the %d s measured".formatted(plan.seconds));
+          "nothing was acknowledged within the %s s measured".formatted(plan.seconds));
     }
     long written = plan.workload.queriesMachine() ? 0 : load.acknowledged.sum();
     long lost = written * peer.recordsInRequest() - (peer.stored() - storedBefore);
@@ -132,7 +132,7 @@ final class Load {
     while (failure.get() == null && (sender.isAlive() || acknowledged.sum() < sent.sum())) {
       if (System.nanoTime() - deadline > 0) {
         throw new IllegalStateException(
-            "%d requests were not answered within %d s"
+            "%s requests were not answered within %s s"
                 .formatted(sent.sum() - acknowledged.sum(), ANSWER_TIME.toSeconds()));
       }
       Thread.sleep(10);

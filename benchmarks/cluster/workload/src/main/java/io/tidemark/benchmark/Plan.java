@@ -2,6 +2,7 @@ package io.tidemark.benchmark;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -49,7 +50,7 @@ public final class Plan {
 
     @Override
     public String toString() {
-      return name().toLowerCase();
+      return name().toLowerCase(Locale.ROOT);
     }
   }
 
@@ -188,7 +189,7 @@ public final class Plan {
   private static void requireWithin(String option, int value, int least, int most) {
     if (value < least || value > most) {
       throw new IllegalArgumentException(
-          "%s must be from %d to %d, and is %d".formatted(option, least, most, value));
+          "%s must be from %s to %s, and is %s".formatted(option, least, most, value));
     }
   }
 

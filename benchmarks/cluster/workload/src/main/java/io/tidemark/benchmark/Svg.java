@@ -37,7 +37,7 @@ final class Svg {
 
   String document(int height) {
     return """
-        <svg xmlns='http://www.w3.org/2000/svg' width='%1$d' height='%2$d' viewBox='0 0 %1$d %2$d'>
+        <svg xmlns='http://www.w3.org/2000/svg' width='%1$s' height='%2$s' viewBox='0 0 %1$s %2$s'>
         <style>
         text { font: 13px Helvetica, Arial, sans-serif; fill: #1f2328 }
         .title { font-size: 16px; font-weight: bold }
@@ -46,7 +46,7 @@ final class Svg {
         .end { text-anchor: end }
         .middle { text-anchor: middle }
         </style>
-        <rect width='%1$d' height='%2$d' rx='6' fill='white'/>
+        <rect width='%1$s' height='%2$s' rx='6' fill='white'/>
         %3$s</svg>
         """
         .formatted(WIDTH, height, shapes);

@@ -89,8 +89,7 @@ public final class Table {
       Map<String, List<Measurement>> contestants) {
     List<Measurement> tidemark = contestants.get(TIDEMARK);
     if (Plan.Workload.valueOf(setup.workload().toUpperCase(Locale.ROOT)).callsMachine()) {
-      return "| %,d | %d | %s | %s | %d | %s | %s | %s | %s | %s |%n"
-          .formatted(
+      return String.format(Locale.ROOT, "| %,d | %d | %s | %s | %d | %s | %s | %s | %s | %s |%n", 
               setup.rate(),
               setup.partitions(),
               setup.flush(),
@@ -103,12 +102,10 @@ public final class Table {
               ratio(tidemark, runs, "recordsPerSecond"));
     }
     String start =
-        "| %,d B | %d | %s | %s | %d"
-            .formatted(setup.size(), setup.partitions(), setup.flush(), name, runs.size());
+        String.format(Locale.ROOT, "| %,d B | %d | %s | %s | %d", setup.size(), setup.partitions(), setup.flush(), name, runs.size());
     if (setup.workload().equals("latency")) {
       return start
-          + " | %,d | %s | %s | %s | %s | %s | %s |%n"
-              .formatted(
+          + String.format(Locale.ROOT, " | %,d | %s | %s | %s | %s | %s | %s |%n", 
                   setup.rate(),
                   cell(runs, "recordsPerSecond"),
                   cell(runs, "p50Ms"),

@@ -76,7 +76,7 @@ final class Client {
       } catch (IOException e) {
         failure = e.toString();
       }
-      Life.log("  reading the %s of customer %d failed: %s".formatted(request, customer, failure));
+      Life.log("  reading the %s of customer %s failed: %s".formatted(request, customer, failure));
       patience.waitFor("an answer");
     }
   }

@@ -157,6 +157,6 @@ final class Ledger {
 
   @Override
   public synchronized String toString() {
-    return "%d writes, %d acknowledged, %d refused".formatted(begun, acknowledged.size(), refused);
+    return "%s writes, %s acknowledged, %s refused".formatted(begun, acknowledged.size(), refused);
   }
 }

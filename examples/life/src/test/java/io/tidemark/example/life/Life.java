@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.LocalTime;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
@@ -178,7 +179,7 @@ final class Life implements AutoCloseable {
   }
 
   static void log(String text) {
-    System.out.printf("%tT %s%n", LocalTime.now(), text);
+    System.out.printf(Locale.ROOT, "%tT %s%n", LocalTime.now(), text);
   }
 
   @Override

@@ -14,7 +14,7 @@ final class Patience {
   void waitFor(String what) throws InterruptedException {
     assertTrue(
         System.nanoTime() - start < LIMIT.toNanos(),
-        "Waited %d s for %s".formatted(LIMIT.toSeconds(), what));
+        "Waited %s s for %s".formatted(LIMIT.toSeconds(), what));
     Thread.sleep(700);
   }
 }

@@ -119,11 +119,11 @@ public final class ProjectionExample {
   private void show() throws SQLException, InterruptedException {
     Map<String, Balance> balances = awaitExpectedBalances();
     Map<String, Integer> nodes = ReadModel.nodes(database);
-    System.out.printf("each of %d transfers is counted once:%n", transfers(balances));
+    System.out.printf("each of %s transfers is counted once:%n", transfers(balances));
     balances.forEach(
         (account, it) ->
             System.out.printf(
-                "  %s: %d cents by %d transfers, the last on node %d%n",
+                "  %s: %s cents by %s transfers, the last on node %s%n",
                 account, it.cents(), it.transfers(), nodes.get(account)));
   }
 

@@ -27,8 +27,8 @@ public final class CartExample {
 
   public static void main(String[] args) throws Exception {
     Outcome outcome = run();
-    System.out.printf("%d of %d carts have kept their items%n", outcome.wholeCarts(), CARTS);
-    System.out.printf("%d are still open, and the others became orders:%n", outcome.openCarts());
+    System.out.printf("%s of %s carts have kept their items%n", outcome.wholeCarts(), CARTS);
+    System.out.printf("%s are still open, and the others became orders:%n", outcome.openCarts());
     outcome.orders().forEach(it -> System.out.println("  " + it));
   }
 

@@ -58,7 +58,7 @@ class RestoredShopTest {
       assertEquals(CARTS / 2, CartExample.openCarts(nodes));
       assertEquals(
           IntStream.range(0, CARTS / 2)
-              .mapToObj("Cart|cart-%d {tea=2}"::formatted)
+              .mapToObj("Cart|cart-%s {tea=2}"::formatted)
               .sorted()
               .toList(),
           CartExample.orders(nodes).stream().sorted().toList());

@@ -56,7 +56,7 @@ final class KafkaBacklogReader {
       Thread.interrupted();
     }
     if (commits) {
-      System.err.printf("Kafka's consumer: %d commits succeeded, %d failed%n", committed, failed);
+      System.err.printf("Kafka's consumer: %s commits succeeded, %s failed%n", committed, failed);
     }
     if (commits && committed <= failed) {
       throw new IllegalStateException("too few of Kafka's commits succeeded; the run is invalid");

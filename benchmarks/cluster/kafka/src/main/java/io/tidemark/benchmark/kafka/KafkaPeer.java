@@ -92,8 +92,8 @@ final class KafkaPeer implements Peer {
         directory.resolve("server.properties"),
         """
         process.roles=broker,controller
-        node.id=%d
-        listeners=PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d
+        node.id=%s
+        listeners=PLAINTEXT://127.0.0.1:%s,CONTROLLER://127.0.0.1:%s
         controller.listener.names=CONTROLLER
         controller.quorum.voters=%s
         log.dirs=%s

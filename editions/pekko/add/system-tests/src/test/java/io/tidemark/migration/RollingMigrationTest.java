@@ -64,7 +64,7 @@ class RollingMigrationTest {
       assertEquals(new AccountLoad.Audit(0, 0), accounts.stop(), "deposits lost or doubled");
       assertEquals(0, accounts.concurrentAnswers(), "answers of replaced entities");
       System.out.printf(
-          "%d records in each partition, %d deposits%n", numbers.progress(), accounts.deposits());
+          "%s records in each partition, %s deposits%n", numbers.progress(), accounts.deposits());
     } finally {
       nodes.discard();
       if (cluster != null) {

@@ -1,0 +1,124 @@
+package io.tidemark;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Checks that no source file formats a number, or changes the case of a text, in the JVM's default
+ * locale.
+ *
+ * <p>In an Arabic locale, {@code %d} writes Arabic-Indic digits, which breaks file names, SQL and
+ * settings. In a Turkish locale, the lower case of {@code I} is not {@code i}. Write {@code %s} for
+ * a plain number, and pass {@code Locale.ROOT} for everything else.
+ */
+class DefaultLocaleTest {
+  /** These files format all their texts with one method, which passes {@code Locale.ROOT}. */
+  private static final Set<String> FORMATTED_ELSEWHERE =
+      Set.of("Svg.java", "Chart.java", "NodeDiagnosis.java", "GroupKillTest.java");
+
+  /** These files contain percent signs that are data, and not a format. */
+  private static final Set<String> NOT_FORMATS =
+      Set.of("PersistenceIdsTest.java", "RandomFields.java", "DefaultLocaleTest.java");
+
+  private static final Pattern TOKEN =
+      Pattern.compile(
+          "(?s)/\\*.*?\\*/|//[^\\n]*|'\\\\?.'"
+              + "|(?<literal>\"\"\".*?\"\"\"|\"(?:\\\\.|[^\"\\\\])*+\")"
+              + "|(?<locale>\\bLocale\\.ROOT\\b)"
+              + "|(?<changeOfCase>to(?:Lower|Upper)Case\\(\\)|::to(?:Lower|Upper)Case)"
+              + "|(?<end>;)");
+  private static final Pattern NUMBER_FORMAT = Pattern.compile("%(\\d+\\$|<)?[-+,(.\\d]*[df]");
+
+  @Test
+  void no_source_file_depends_on_the_default_locale() throws IOException {
+    List<String> found = new ArrayList<>();
+    List<Path> files = javaFiles();
+    for (Path file : files) {
+      String name = file.getFileName().toString();
+      if (!FORMATTED_ELSEWHERE.contains(name) && !NOT_FORMATS.contains(name)) {
+        usesOfDefaultLocale(Files.readString(file)).forEach(use -> found.add(file + ": " + use));
+      }
+    }
+
+    assertFalse(files.isEmpty(), "no source file was found");
+    assertEquals(List.of(), found, "write %s for a plain number, or pass Locale.ROOT");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "String.format(\"%019d.seg\", offset);",
+        "String.format(Locale.ROOT, \"%d\", port); \"port = %d\".formatted(port);",
+        "out.printf(\"%.1f s\", seconds);",
+        "name().toLowerCase(Locale.ROOT) + name().toUpperCase();"
+      })
+  void a_use_of_the_default_locale_is_found(String code) {
+    assertEquals(1, usesOfDefaultLocale(code).size());
+  }
+
+  @Test
+  void a_format_with_a_locale_and_a_comment_are_accepted() {
+    String code = "/* %d */ String.format(Locale.ROOT, \"%,d; %.1f\", count, seconds);";
+
+    assertTrue(usesOfDefaultLocale(code).isEmpty());
+  }
+
+  /** A number format counts unless {@code Locale.ROOT} comes before it in the same statement. */
+  private static List<String> usesOfDefaultLocale(String code) {
+    List<String> uses = new ArrayList<>();
+    boolean statementHasLocale = false;
+    Matcher token = TOKEN.matcher(code);
+    while (token.find()) {
+      if (token.group("end") != null) {
+        statementHasLocale = false;
+      } else if (token.group("locale") != null) {
+        statementHasLocale = true;
+      } else if (token.group("changeOfCase") != null
+          || (token.group("literal") != null
+              && !statementHasLocale
+              && NUMBER_FORMAT.matcher(token.group()).find())) {
+        uses.add(token.group());
+      }
+    }
+    return uses;
+  }
+
+  private static List<Path> javaFiles() throws IOException {
+    List<Path> files = new ArrayList<>();
+    Files.walkFileTree(
+        Path.of(".."),
+        new SimpleFileVisitor<>() {
+          @Override
+          public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
+            return directory.endsWith("target") || directory.endsWith(".git")
+                ? FileVisitResult.SKIP_SUBTREE
+                : FileVisitResult.CONTINUE;
+          }
+
+          @Override
+          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+            if (file.toString().endsWith(".java")) {
+              files.add(file);
+            }
+            return FileVisitResult.CONTINUE;
+          }
+        });
+    return files;
+  }
+}
