@@ -1,84 +1,105 @@
 package io.tidemark.journal;
 
 import static java.util.Objects.requireNonNull;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.journal.files.TinyDisk;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * A persistent actor whose disk is full: a small file system of its own where one may be mounted,
- * otherwise a next segment that cannot be made.
- */
+/** A persistent actor stops when its journal cannot write, and recovers when it can again. */
 class FullDiskTest {
   @TempDir Path parent;
+  private ActorTestKit kit;
 
-  @Test
-  void the_actor_stops_on_a_full_disk_and_continues_when_space_is_free() throws Exception {
-    try (TinyDisk disk = new TinyDisk(parent, 1)) {
-      fillAndResume(disk);
+  @AfterEach
+  void stopActorSystem() {
+    if (kit != null) {
+      kit.shutdownTestKit();
     }
   }
 
-  private static void fillAndResume(TinyDisk disk) throws IOException {
-    Path folder = disk.root().resolve("data/journal/a");
-    ActorTestKit kit =
+  @Test
+  @Tag("long")
+  void the_actor_stops_on_a_full_disk_and_continues_when_space_is_free() throws IOException {
+    try (TinyDisk disk = new TinyDisk(parent, 1)) {
+      ActorRef<Counter.Command> counter = startWithOneEvent(disk.root());
+      disk.fill();
+      long acknowledged = addUntilStopped(counter);
+
+      // The node looks at its disk only a few times a second, and rejects writes until then.
+      Storage storage = Storage.get(kit.system());
+      await().until(() -> storage.diskFull() != null);
+      disk.empty();
+      await().until(() -> storage.diskFull() == null);
+
+      assertContinuesAfter(acknowledged);
+      stopActorSystem();
+    }
+  }
+
+  @Test
+  void the_actor_stops_when_no_segment_can_be_created_and_continues_afterwards() {
+    ActorRef<Counter.Command> counter = startWithOneEvent(parent);
+    File folder = parent.resolve("data/journal/a").toFile();
+    long acknowledged;
+    try {
+      assumeTrue(
+          folder.setWritable(false) && !Files.isWritable(folder.toPath()),
+          "This test needs a read-only folder, but root can write to every folder. CI runs it as an"
+              + " ordinary user.");
+      acknowledged = addUntilStopped(counter);
+    } finally {
+      folder.setWritable(true);
+    }
+
+    assertContinuesAfter(acknowledged);
+  }
+
+  private ActorRef<Counter.Command> startWithOneEvent(Path disk) {
+    kit =
         ActorTestKit.create(
             ConfigFactory.parseString("tidemark.storage.segment.initial-size = 8 KiB")
-                .withFallback(TestConfig.withJournal("each-commit", disk.root().resolve("data"))));
-    try {
-      TestProbe<Long> probe = kit.createTestProbe();
-      ActorRef<Counter.Command> counter = counter(kit);
-      counter.tell(new Counter.Add("first", probe.ref()));
-      assertEquals(1, probe.receiveMessage());
-      if (disk.isMounted()) {
-        disk.fill();
-      } else {
-        // No next segment can be made.
-        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("r-x------"));
-      }
+                .withFallback(TestConfig.withJournal("each-commit", disk.resolve("data"))));
+    TestProbe<Long> probe = kit.createTestProbe();
+    ActorRef<Counter.Command> counter = counter(kit);
+    counter.tell(new Counter.Add("first", probe.ref()));
+    assertEquals(1, probe.receiveMessage());
+    return counter;
+  }
 
-      long acknowledged = 1;
-      while (tryAdd(kit, counter)) {
-        acknowledged++;
-        assertTrue(acknowledged < 1_000, "the disk is never full");
-      }
-      kit.createTestProbe().expectTerminated(counter, Duration.ofSeconds(10));
-
-      if (disk.isMounted()) {
-        // The node looks at its disk only a few times a second, and rejects writes until then.
-        Storage storage = Storage.get(kit.system());
-        probe.awaitAssert(() -> requireNonNull(storage.diskFull()));
-        disk.empty();
-        probe.awaitAssert(
-            () -> {
-              assertNull(storage.diskFull());
-              return null;
-            });
-      } else {
-        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
-      }
-      ActorRef<Counter.Command> again = counter(kit);
-      TestProbe<Long> after = kit.createTestProbe();
-      again.tell(new Counter.Add("x".repeat(6_000), after.ref()));
-      long found = after.receiveMessage();
-      // The write that failed may have been whole.
-      assertTrue(found == acknowledged + 1 || found == acknowledged + 2, found + " events");
-    } finally {
-      kit.shutdownTestKit();
+  /** Returns the number of acknowledged events, including the first one. */
+  private long addUntilStopped(ActorRef<Counter.Command> counter) {
+    long acknowledged = 1;
+    while (tryAdd(kit, counter)) {
+      acknowledged++;
+      assertTrue(acknowledged < 1_000, "the disk is never full");
     }
+    return acknowledged;
+  }
+
+  private void assertContinuesAfter(long acknowledged) {
+    TestProbe<Long> probe = kit.createTestProbe();
+    counter(kit).tell(new Counter.Add("x".repeat(6_000), probe.ref()));
+    long found = probe.receiveMessage();
+    // The write that failed may have been complete on the disk.
+    assertTrue(found == acknowledged + 1 || found == acknowledged + 2, found + " events");
   }
 
   private static ActorRef<Counter.Command> counter(ActorTestKit kit) {

@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -66,7 +67,9 @@ class FullDiskLogTest {
 
   @AfterEach
   void stop() {
-    kit.shutdownTestKit();
+    if (kit != null) {
+      kit.shutdownTestKit();
+    }
   }
 
   private void persist(LogEvent event) {
@@ -122,10 +125,10 @@ class FullDiskLogTest {
   }
 
   @Test
+  @Tag("long")
   void a_completely_full_disk_is_freed_by_deleting_records_and_the_log_continues()
       throws Exception {
     try (TinyDisk disk = new TinyDisk(parent, 64)) {
-      assumeTrue(disk.isMounted(), "no file system can be mounted here");
       Path reserve = disk.root().resolve("data/reserve");
       start(disk.root().resolve("data"));
       append(64);

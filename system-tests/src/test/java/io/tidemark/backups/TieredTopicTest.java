@@ -8,6 +8,7 @@ import io.tidemark.client.PartitionReader;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
+import io.tidemark.jvm.Mounts;
 import io.tidemark.processes.Brokers;
 import io.tidemark.processes.ForkedCluster;
 import io.tidemark.processes.Polling;
@@ -80,7 +81,7 @@ class TieredTopicTest {
         cluster.checkNodes();
       } finally {
         for (Path disk : mounted) {
-          run("umount", "-l", disk.toString());
+          Mounts.unmount(disk);
         }
       }
     }
@@ -89,16 +90,13 @@ class TieredTopicTest {
   private void mountDisks(ForkedCluster cluster) throws Exception {
     for (int id : Brokers.IDS) {
       Path disk = Files.createDirectories(cluster.nodes().dataOf(id));
-      if (run("mount", "-t", "tmpfs", "-o", "size=" + DISK, "tidemark-test", disk.toString())) {
+      if (Mounts.mount(disk, DISK)) {
         mounted.add(disk);
       }
     }
     System.out.printf("%s disks of %s MiB are mounted%n", mounted.size(), DISK >> 20);
   }
 
-  private static boolean run(String... command) throws IOException, InterruptedException {
-    return new ProcessBuilder(command).start().waitFor() == 0;
-  }
 
   private ByteBuffer value(int partition, long offset) {
     int at = (int) ((offset * PARTITIONS + partition) * 61 % (random.length - RECORD));

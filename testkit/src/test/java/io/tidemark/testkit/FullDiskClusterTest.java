@@ -16,6 +16,7 @@ import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.internal.Node;
 import io.tidemark.cluster.internal.NodeObserver;
 import io.tidemark.journal.Storage;
+import io.tidemark.jvm.Mounts;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.serialization.Serializer;
 import java.io.IOException;
@@ -49,14 +50,9 @@ class FullDiskClusterTest {
   private LocalCluster cluster;
   private Producer<ByteBuffer, ByteBuffer> producer;
 
-  private static boolean run(String... command) throws IOException, InterruptedException {
-    return new ProcessBuilder(command).inheritIO().start().waitFor() == 0;
-  }
-
   @BeforeEach
   void startCluster() throws Exception {
-    String[] mount = {"mount", "-t", "tmpfs", "-o", "size=160m", "tidemark-test", disk.toString()};
-    assumeTrue(run(mount), "no file system can be mounted here");
+    assumeTrue(Mounts.mount(disk, 160 << 20), Mounts.WHY_SKIPPED);
     cluster =
         new LocalCluster(
             disk,
@@ -76,7 +72,7 @@ class FullDiskClusterTest {
   void stopCluster() throws Exception {
     if (cluster != null) {
       cluster.close();
-      run("umount", "-l", disk.toString());
+      Mounts.unmount(disk);
     }
   }
 
@@ -100,10 +96,10 @@ class FullDiskClusterTest {
   }
 
   /** In one step: a growing file could also take the reserves that the nodes release meanwhile. */
-  private boolean shrinkToUsed() throws IOException, InterruptedException {
+  private boolean shrinkToUsed() throws IOException {
     FileStore store = Files.getFileStore(disk);
     long used = store.getTotalSpace() - store.getUnallocatedSpace();
-    return run("mount", "-o", "remount,size=" + used, disk.toString());
+    return Mounts.resize(disk, used);
   }
 
   private void awaitRefusals() {

@@ -1,7 +1,9 @@
 package io.tidemark.journal.files;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tidemark.jvm.Mounts;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -10,32 +12,20 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.TimeUnit;
 
-/** A small file system of its own, where one may be mounted, to be filled to its last byte. */
+/**
+ * A small file system that a test can fill to its last byte. Creating one skips the test where no
+ * file system can be mounted. Tag such tests "long", because CI runs those with the privileges.
+ */
 public final class TinyDisk implements AutoCloseable {
   private final Path root;
-  private final boolean mounted;
 
-  public TinyDisk(Path parent, int mebibytes) throws IOException, InterruptedException {
+  public TinyDisk(Path parent, int mebibytes) throws IOException {
     root = Files.createDirectory(parent.resolve("disk"));
-    String size = "size=" + mebibytes + "m";
-    mounted = run("mount", "-t", "tmpfs", "-o", size, "tidemark-test", root.toString());
-  }
-
-  private static boolean run(String... command) throws IOException, InterruptedException {
-    Process process =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-            .start();
-    return process.waitFor(30, TimeUnit.SECONDS) && process.exitValue() == 0;
+    assumeTrue(Mounts.mount(root, (long) mebibytes << 20), Mounts.WHY_SKIPPED);
   }
 
   public Path root() {
     return root;
-  }
-
-  public boolean isMounted() {
-    return mounted;
   }
 
   private Path ballast() {
@@ -65,13 +55,7 @@ public final class TinyDisk implements AutoCloseable {
   }
 
   @Override
-  public void close() throws IOException {
-    try {
-      if (mounted) {
-        run("umount", "-l", root.toString());
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+  public void close() {
+    Mounts.unmount(root);
   }
 }
