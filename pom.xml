@@ -84,13 +84,14 @@
     <kafka.version>3.9.2</kafka.version>
     <!-- What the module kafka-protocol speaks with; its classes are moved, so that any other version may stand beside it. -->
     <kafka.protocol.version>4.4.0</kafka.protocol.version>
-    <scalatest.version>3.2.16</scalatest.version>
-    <junit.version>5.10.2</junit.version>
-    <jqwik.version>1.8.5</jqwik.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <commons-io.version>2.20.0</commons-io.version>
-    <archunit.version>1.3.0</archunit.version>
-    <surefire.version>3.2.5</surefire.version>
+    <scalatest.version>3.2.20</scalatest.version>
+    <!-- jqwik and scalatest-junit-runner are built for JUnit 5, and the test kit must work with it. -->
+    <junit.version>5.14.5</junit.version>
+    <jqwik.version>1.9.3</jqwik.version>
+    <awaitility.version>4.4.0</awaitility.version>
+    <commons-io.version>2.22.0</commons-io.version>
+    <archunit.version>1.5.0</archunit.version>
+    <surefire.version>3.6.1</surefire.version>
   </properties>
 
   <dependencyManagement>
@@ -629,7 +630,7 @@
           <plugin>
             <groupId>org.jacoco</groupId>
             <artifactId>jacoco-maven-plugin</artifactId>
-            <version>0.8.13</version>
+            <version>0.8.16</version>
             <configuration>
               <includes>
                 <include>io/tidemark/**</include>

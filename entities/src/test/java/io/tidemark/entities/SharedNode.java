@@ -81,7 +81,7 @@ final class SharedNode implements BeforeAllCallback {
         .getOrComputeIfAbsent(SharedNode.class, key -> start());
   }
 
-  private static ExtensionContext.Store.CloseableResource start() {
+  private static AutoCloseable start() {
     kit = TidemarkTestKit.singleNode().withSettings(SETTINGS).start();
     system = kit.node(1);
     return kit::close;
