@@ -40,7 +40,8 @@ import org.junit.jupiter.api.io.TempDir;
 class EntityFailoverTest {
   @Test
   void entities_of_a_dead_or_isolated_node_move_to_exactly_one_other_node() {
-    try (TidemarkTestKit kit = TidemarkTestKit.threeNodes().withSettings(SETTINGS).start()) {
+    try (TidemarkTestKit kit =
+        TidemarkTestKit.threeNodes().withNetworkFaults().withSettings(SETTINGS).start()) {
       IntStream.rangeClosed(1, 3).forEach(id -> host(kit.node(id)));
       awaitRegions(kit.node(1));
       Set<Long> hosts = new HashSet<>();

@@ -47,7 +47,8 @@ class SickNodeTest {
   private final Workers workers = new Workers();
 
   private static TidemarkTestKit threeNodes(String settings) {
-    TidemarkTestKit kit = TidemarkTestKit.threeNodes().withSettings(SETTINGS + settings).start();
+    TidemarkTestKit kit =
+        TidemarkTestKit.threeNodes().withNetworkFaults().withSettings(SETTINGS + settings).start();
     nodesOf(kit).forEach(Counters::awaitUp);
     return kit;
   }

@@ -58,6 +58,7 @@ class ManagementTest {
   @RegisterExtension
   private static final TidemarkTestKit TIDEMARK =
       TidemarkTestKit.threeNodes()
+          .withNetworkFaults()
           .withSettings(
               "akka.management.http { hostname = \"127.0.0.1\", port = %s }".formatted(HTTP));
 

@@ -194,6 +194,11 @@ public final class DataChannels implements Extension, MessageSender {
     }
   }
 
+  /** Whether a data connection to the node is open now, whichever side has opened it. */
+  public boolean isConnectedTo(Address node) {
+    return open.containsKey(node);
+  }
+
   private Address nodeAt(String address) {
     Address known = nodes.get(address);
     return known != null

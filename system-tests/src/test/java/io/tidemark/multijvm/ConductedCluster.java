@@ -54,8 +54,8 @@ final class ConductedCluster implements AutoCloseable {
     private final RoleName client = role("client");
     private final List<RoleName> nodes = IDS.stream().map(id -> role("node-" + id)).toList();
 
-    Roles(List<String> brokers, Map<String, ?> settings) {
-      testTransport(true);
+    Roles(List<String> brokers, Map<String, ?> settings, boolean networkFaults) {
+      testTransport(networkFaults);
       commonConfig(
           ConfigFactory.parseMap(
                   Map.of(
@@ -87,12 +87,25 @@ final class ConductedCluster implements AutoCloseable {
   private final List<Process> startedAgain = new ArrayList<>();
 
   /**
-   * Returns when all nodes are up.
+   * Returns when all nodes are up. They use data connections, as in production, so the conductor
+   * refuses to cut their links.
    *
    * @param settings of every node, before those of the command line
    */
   ConductedCluster(Map<String, ?> settings) throws IOException {
-    roles = new Roles(brokers, settings);
+    this(settings, false);
+  }
+
+  /**
+   * Starts a cluster whose links can be cut. That needs Artery's test mode, which disables the data
+   * connections, so use it only for tests of network partitions.
+   */
+  static ConductedCluster withNetworkFaults(Map<String, ?> settings) throws IOException {
+    return new ConductedCluster(settings, true);
+  }
+
+  private ConductedCluster(Map<String, ?> settings, boolean networkFaults) throws IOException {
+    roles = new Roles(brokers, settings, networkFaults);
     jvm = new Jvm(roles);
     jvm.multiNodeSpecBeforeAll();
     system = Adapter.toTyped(jvm.system());

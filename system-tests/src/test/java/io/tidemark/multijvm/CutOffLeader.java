@@ -45,7 +45,7 @@ class CutOffLeader {
 
   @BeforeAll
   void start() throws Exception {
-    cluster = new ConductedCluster(CUTS);
+    cluster = ConductedCluster.withNetworkFaults(CUTS);
   }
 
   /** Neither the Akka cluster nor the balance of leaderships interferes with what is tested. */

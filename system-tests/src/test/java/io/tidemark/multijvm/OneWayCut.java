@@ -30,7 +30,7 @@ class OneWayCut {
 
   @BeforeAll
   void start() throws Exception {
-    cluster = new ConductedCluster(CutOffLeader.CUTS);
+    cluster = ConductedCluster.withNetworkFaults(CutOffLeader.CUTS);
   }
 
   @AfterAll

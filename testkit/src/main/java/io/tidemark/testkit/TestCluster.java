@@ -126,10 +126,21 @@ public abstract class TestCluster
   /** Waits until the node serves requests, and the application on it has started. */
   public abstract void awaitReady(int id);
 
-  /** Cuts the network between two nodes, until {@link #heal}. */
+  /**
+   * Cuts the network between two nodes, until {@link #heal}. {@link TidemarkProcesses} always
+   * supports this, whereas a {@link TidemarkTestKit} has to be prepared for it.
+   *
+   * @throws IllegalStateException if this is a {@link TidemarkTestKit} that was created without
+   *     {@link TidemarkTestKit#withNetworkFaults}
+   */
   public abstract void cut(int one, int other);
 
-  /** Cuts a node off from all the others, until {@link #heal}. */
+  /**
+   * Cuts a node off from all the others, until {@link #heal}.
+   *
+   * @throws IllegalStateException if this is a {@link TidemarkTestKit} that was created without
+   *     {@link TidemarkTestKit#withNetworkFaults}
+   */
   public abstract void isolate(int id);
 
   /** Ends all cuts. */

@@ -48,6 +48,7 @@ final class TestNodes {
 
   private final Path dir;
   private final NodeSettings settings;
+  private final boolean networkFaults;
   private final BiConsumer<Integer, ActorSystem<Void>> application;
   private final List<Integer> ports;
   private final List<Integer> clientPorts;
@@ -63,14 +64,18 @@ final class TestNodes {
 
   /**
    * @param settings override the test kit's own
+   * @param networkFaults whether to enable Artery's test mode, without which {@link #cut} has no
+   *     effect
    */
   TestNodes(
       Path dir,
       int nodes,
       NodeSettings settings,
+      boolean networkFaults,
       BiConsumer<Integer, ActorSystem<Void>> application) {
     this.dir = dir;
     this.settings = settings;
+    this.networkFaults = networkFaults;
     this.application = application;
     List<Integer> free = FreePorts.find(2 * nodes + 1);
     this.ports = free.subList(0, nodes + 1);
@@ -121,9 +126,9 @@ final class TestNodes {
 
   Config config(int id) {
     Config own = ConfigFactory.parseMap(Map.of("akka.remote.artery.canonical.port", ports.get(id)));
-    Config cuttable = ConfigFactory.parseMap(Map.of(Cuts.TEST_MODE, true));
+    Config testMode = ConfigFactory.parseMap(Map.of(Cuts.TEST_MODE, networkFaults));
     if (id == CLIENT) {
-      return own.withFallback(cuttable).withFallback(clientConfig(settings.common()));
+      return own.withFallback(testMode).withFallback(clientConfig(settings.common()));
     }
     Config node =
         ConfigFactory.parseMap(
@@ -139,7 +144,7 @@ final class TestNodes {
     return own.withFallback(portsOf(id))
         .withFallback(settings.of(id))
         .withFallback(node)
-        .withFallback(cuttable)
+        .withFallback(testMode)
         .withFallback(ConfigFactory.parseResources(LIGHT))
         .withFallback(ConfigFactory.parseResources("tidemark-testkit.conf"))
         .withFallback(ConfigFactory.parseResources("tidemark-quick-stop.conf"))
@@ -178,7 +183,9 @@ final class TestNodes {
   }
 
   private ActorSystem<Void> create(int id) {
-    ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), NAME, config(id).resolve());
+    Config config = config(id).resolve();
+    checkTestMode(id, config);
+    ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), NAME, config);
     try {
       for (Cut cut : cuts) {
         if (cut.one() == id || cut.other() == id) {
@@ -195,6 +202,28 @@ final class TestNodes {
     }
     system.getWhenTerminated().whenComplete((done, failure) -> ended(id, system));
     return system;
+  }
+
+  /**
+   * Rejects settings that override the test mode. Otherwise a node could ignore network faults, or
+   * run without data connections, and the test would pass without checking what it is meant to.
+   */
+  private void checkTestMode(int id, Config config) {
+    boolean testMode = config.getBoolean(Cuts.TEST_MODE);
+    if (networkFaults && !testMode) {
+      throw new IllegalArgumentException(
+          ("Cannot start node %d, because withSettings sets %s = off, but withNetworkFaults() needs"
+                  + " that mode to drop messages. Remove the setting, or remove"
+                  + " withNetworkFaults() if the test does not call cut or isolate.")
+              .formatted(id, Cuts.TEST_MODE));
+    }
+    if (!networkFaults && testMode) {
+      throw new IllegalArgumentException(
+          ("Cannot start node %d, because withSettings sets %s = on, which disables the data"
+                  + " connections that nodes use in production. Remove the setting. If the test"
+                  + " needs Artery's test mode, call withNetworkFaults() on the test kit instead.")
+              .formatted(id, Cuts.TEST_MODE));
+    }
   }
 
   private CompletableFuture<Void> startApplication(int id, ActorSystem<Void> system) {

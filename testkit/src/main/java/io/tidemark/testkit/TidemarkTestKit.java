@@ -15,9 +15,14 @@ import org.jspecify.annotations.Nullable;
  * Tidemark in the JVM of a test, on a temporary directory. The nodes do not read {@code
  * application.conf}. A node that ends by itself, because the split-brain resolver found it cut off,
  * starts again.
+ *
+ * <p>By default, the nodes exchange records over Tidemark's data connections, as they do in
+ * production. A test that calls {@link #cut} or {@link #isolate} must create the test kit with
+ * {@link #withNetworkFaults}, which uses a different transport.
  */
 public final class TidemarkTestKit extends TestCluster {
   private final NodeSettings settings;
+  private final boolean networkFaults;
   private final BiConsumer<Integer, ActorSystem<Void>> application;
 
   private @Nullable TestDirectory directory;
@@ -25,20 +30,27 @@ public final class TidemarkTestKit extends TestCluster {
   private @Nullable TidemarkClient client;
 
   private TidemarkTestKit(
-      int size, NodeSettings settings, BiConsumer<Integer, ActorSystem<Void>> application) {
+      int size,
+      NodeSettings settings,
+      boolean networkFaults,
+      BiConsumer<Integer, ActorSystem<Void>> application) {
     super(size);
     this.settings = settings;
+    this.networkFaults = networkFaults;
     this.application = application;
   }
 
   /** A log of one node. */
   public static TidemarkTestKit singleNode() {
-    return new TidemarkTestKit(1, NodeSettings.NONE, (id, system) -> {});
+    return new TidemarkTestKit(1, NodeSettings.NONE, false, (id, system) -> {});
   }
 
-  /** Three nodes, any of which can be killed, or cut off from others. */
+  /**
+   * Three nodes, any of which can be killed, stopped and restarted. To test network partitions as
+   * well, add {@link #withNetworkFaults}.
+   */
   public static TidemarkTestKit threeNodes() {
-    return new TidemarkTestKit(3, NodeSettings.NONE, (id, system) -> {});
+    return new TidemarkTestKit(3, NodeSettings.NONE, false, (id, system) -> {});
   }
 
   /**
@@ -48,12 +60,30 @@ public final class TidemarkTestKit extends TestCluster {
    * @throws com.typesafe.config.ConfigException when they are not in that form
    */
   public TidemarkTestKit withSettings(String settings) {
-    return new TidemarkTestKit(size, this.settings.plus(settings), application);
+    return new TidemarkTestKit(size, this.settings.plus(settings), networkFaults, application);
   }
 
   /** With settings for each node, by its ID. They override the settings for all nodes. */
   public TidemarkTestKit withSettings(IntFunction<String> ofNode) {
-    return new TidemarkTestKit(size, settings.plus(ofNode), application);
+    return new TidemarkTestKit(size, settings.plus(ofNode), networkFaults, application);
+  }
+
+  /**
+   * Returns a test kit that supports {@link #cut} and {@link #isolate}.
+   *
+   * <p>To drop messages, the test kit enables Artery's test mode, and that mode disables Tidemark's
+   * data connections. All records then travel through Artery, which is slower and which production
+   * nodes use only as a fallback, and nothing listens on {@code tidemark.ports.data}. This applies
+   * for as long as the test kit runs, not just during a network partition, so use this method only
+   * for tests that need one. {@link TidemarkProcesses} can partition the network without giving up
+   * the data connections.
+   *
+   * <p>Do not set the test mode with {@link #withSettings(String)}. If {@code
+   * akka.remote.artery.advanced.test-mode} is enabled there without this method, or disabled
+   * despite it, {@link #start} throws an {@link IllegalArgumentException}.
+   */
+  public TidemarkTestKit withNetworkFaults() {
+    return new TidemarkTestKit(size, settings, true, application);
   }
 
   /**
@@ -63,7 +93,7 @@ public final class TidemarkTestKit extends TestCluster {
    * functions run in the order in which they were added.
    */
   public TidemarkTestKit onStart(BiConsumer<Integer, ActorSystem<Void>> start) {
-    return new TidemarkTestKit(size, settings, application.andThen(start));
+    return new TidemarkTestKit(size, settings, networkFaults, application.andThen(start));
   }
 
   @Override
@@ -72,7 +102,7 @@ public final class TidemarkTestKit extends TestCluster {
       throw new IllegalStateException("the test kit runs already; close it before the next start");
     }
     directory = new TestDirectory();
-    nodes = new TestNodes(directory.path(), size, settings, application);
+    nodes = new TestNodes(directory.path(), size, settings, networkFaults, application);
     try {
       nodes.startAll();
       await(
@@ -171,24 +201,51 @@ public final class TidemarkTestKit extends TestCluster {
     nodes().checkApplications();
   }
 
-  /** Drops what two nodes send to each other, until {@link #heal}. */
+  /**
+   * Drops what two nodes send to each other, until {@link #heal}.
+   *
+   * @throws IllegalStateException if the test kit was created without {@link #withNetworkFaults}
+   */
   @Override
   public void cut(int one, int other) {
     checkPair(one, other);
-    nodes().cut(one, other);
+    nodesForNetworkFault("cut the link between nodes " + one + " and " + other).cut(one, other);
   }
 
-  /** Cuts a node off from all the others, and from {@link #client}. */
+  /**
+   * Cuts a node off from all the others, and from {@link #client}.
+   *
+   * @throws IllegalStateException if the test kit was created without {@link #withNetworkFaults}
+   */
   @Override
   public void isolate(int id) {
     checked(id);
+    TestNodes running = nodesForNetworkFault("isolate node " + id);
     for (int other = TestNodes.CLIENT; other <= size; other++) {
       if (other != id) {
-        nodes().cut(id, other);
+        running.cut(id, other);
       }
     }
   }
 
+  /** Outside its test mode, Artery accepts the command to drop messages but still delivers them. */
+  private TestNodes nodesForNetworkFault(String action) {
+    TestNodes running = nodes();
+    if (!networkFaults) {
+      throw new IllegalStateException(
+          ("Cannot %s, because this test kit was created without network faults. Its nodes use the"
+                  + " same connections as in production, on which it cannot drop messages. Add"
+                  + " withNetworkFaults() where you create the test kit, for example"
+                  + " TidemarkTestKit.%s().withNetworkFaults().")
+              .formatted(action, size == 1 ? "singleNode" : "threeNodes"));
+    }
+    return running;
+  }
+
+  /**
+   * Restores all links that {@link #cut} and {@link #isolate} have broken. If there are none, it
+   * does nothing, so cleanup code may call it even without {@link #withNetworkFaults}.
+   */
   @Override
   public void heal() {
     nodes().heal();

@@ -42,6 +42,7 @@ class RecipesFailoverTest {
   @RegisterExtension
   private final TidemarkTestKit nodes =
       TidemarkTestKit.threeNodes()
+          .withNetworkFaults()
           .withSettings(
               """
               akka.cluster.singleton { use-lease = "tidemark.lease", lease-retry-interval = 200 ms }

@@ -30,7 +30,8 @@ class DocExamplesTest {
     "how-to/producing.md, ProducingExamplesTest, 8",
     "how-to/transactions.md, TransactionsExamplesTest, 2",
     "how-to/state-machines.md, ../recipes/StateMachinesExamplesTest ChangeExamplesTest, 10",
-    "how-to/testing.md, TestingExampleTest ApplicationInOneJvmTest ApplicationProcessesTest, 3"
+    "how-to/testing.md, TestingExampleTest ApplicationInOneJvmTest ApplicationProcessesTest"
+        + " ThreeNodesTest, 3"
   })
   void every_example_of_a_page_is_in_a_test(String page, String test, int least)
       throws IOException {

@@ -61,7 +61,7 @@ public final class LocalCluster implements AutoCloseable {
     IntFunction<Config> ofNode = id -> ConfigFactory.parseMap(settings).withFallback(configOf(id));
     this.nodes =
         new TestNodes(
-            dir, MAX_NODES, new NodeSettings(ConfigFactory.empty(), ofNode), (id, it) -> {});
+            dir, MAX_NODES, new NodeSettings(ConfigFactory.empty(), ofNode), false, (id, it) -> {});
     this.clientSystem =
         ActorSystem.create(
             Behaviors.empty(), "tidemark", TestNodes.clientConfig(ConfigFactory.empty()));
@@ -69,9 +69,9 @@ public final class LocalCluster implements AutoCloseable {
     started.forEach(this::start);
   }
 
-  /** Unlike the kit's nodes, these have data connections, and flush and vote as in production. */
+  /** Unlike the kit's nodes, these flush and vote as in production. */
   private Config configOf(int id) {
-    Map<String, Object> own = new HashMap<>(Map.of(Cuts.TEST_MODE, false));
+    Map<String, Object> own = new HashMap<>();
     for (String path :
         List.of("tidemark.replication.flush", "tidemark.controller.election-timeout")) {
       own.put(path, ConfigFactory.defaultReference().getValue(path));

@@ -89,17 +89,18 @@ class SingleNodeTest {
 
   @Test
   void an_isolated_node_is_not_reached_until_it_is_healed() {
-    TIDEMARK.createTopic("isolated", 1);
-    try (Numbers numbers = new Numbers(TIDEMARK, "isolated")) {
-      TIDEMARK.isolate(1);
+    try (TidemarkTestKit kit = TidemarkTestKit.singleNode().withNetworkFaults().start();
+        Numbers numbers = new Numbers(kit, "isolated")) {
+      kit.createTopic("isolated", 1);
+      kit.isolate(1);
       CompletableFuture<Void> waiting = numbers.write(10);
-      CompletionStage<?> pendingDescription = TIDEMARK.client().describeTopic("isolated");
+      CompletionStage<?> pendingDescription = kit.client().describeTopic("isolated");
       assertThrows(
           TimeoutException.class,
           () -> pendingDescription.toCompletableFuture().get(1, TimeUnit.SECONDS));
       assertFalse(waiting.isDone());
 
-      TIDEMARK.heal();
+      kit.heal();
 
       TestNodes.await(pendingDescription);
       TestNodes.await(waiting);
@@ -109,7 +110,7 @@ class SingleNodeTest {
 
   @Test
   void a_client_first_used_during_a_network_partition_is_isolated_too() {
-    try (TidemarkTestKit kit = TidemarkTestKit.singleNode().start()) {
+    try (TidemarkTestKit kit = TidemarkTestKit.singleNode().withNetworkFaults().start()) {
       kit.isolate(1);
       CompletionStage<?> pendingDescription = kit.client().describeCluster();
       assertThrows(

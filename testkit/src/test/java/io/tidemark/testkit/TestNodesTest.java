@@ -1,6 +1,8 @@
 package io.tidemark.testkit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -15,6 +17,7 @@ class TestNodesTest {
             Path.of("unused"),
             3,
             NodeSettings.NONE.plus("tidemark.kafka.port = 9092"),
+            false,
             (id, system) -> {});
 
     assertEquals(
@@ -28,12 +31,36 @@ class TestNodesTest {
         NodeSettings.NONE
             .plus(id -> id == 2 ? "shop.name = second, tidemark.ports.client = 7000" : "")
             .plus("shop.name = any, tidemark.ports.client = 8001");
-    TestNodes nodes = new TestNodes(Path.of("unused"), 3, settings, (id, system) -> {});
+    TestNodes nodes = new TestNodes(Path.of("unused"), 3, settings, false, (id, system) -> {});
 
     assertEquals(
         List.of("any", "second", "any"),
         Stream.of(1, 2, 3).map(id -> nodes.config(id).getString("shop.name")).toList());
     assertEquals(
         List.of("127.0.0.1:8001", "127.0.0.1:7000", "127.0.0.1:8003"), nodes.clientAddresses());
+  }
+
+  @Test
+  void settings_cannot_enable_the_test_mode_without_network_faults() {
+    assertStartIsRefused(
+        TidemarkTestKit.singleNode().withSettings(Cuts.TEST_MODE + " = on"),
+        "call withNetworkFaults() on the test kit instead");
+  }
+
+  @Test
+  void settings_cannot_disable_the_test_mode_that_network_faults_need() {
+    assertStartIsRefused(
+        TidemarkTestKit.singleNode()
+            .withNetworkFaults()
+            .withSettings(id -> Cuts.TEST_MODE + " = off")
+            .onStart((id, system) -> {}),
+        "withNetworkFaults() needs that mode");
+  }
+
+  private static void assertStartIsRefused(TidemarkTestKit kit, String advice) {
+    try (kit) {
+      String message = assertThrows(IllegalArgumentException.class, kit::start).getMessage();
+      assertTrue(message.contains(Cuts.TEST_MODE) && message.contains(advice), message);
+    }
   }
 }

@@ -1,17 +1,25 @@
 package io.tidemark.testkit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import akka.actor.typed.ActorSystem;
+import io.tidemark.channel.DataChannels;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.RecordMetadata;
 import io.tidemark.serialization.Serializer;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The examples of docs/how-to/testing.md. */
+/** The examples of docs/how-to/testing.md, and what it says about the default transport. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class TestingExampleTest {
 
   // docs: single
@@ -33,5 +41,41 @@ class TestingExampleTest {
 
     assertEquals(0, written.offset());
   }
+
   // docs: end
+
+  /** Runs first, because the example leaves a node dead. */
+  @Test
+  @Order(1)
+  void by_default_the_followers_and_the_client_have_data_connections_to_the_leader() {
+    TIDEMARK.createTopic("replicated", 1);
+    try (Numbers numbers = new Numbers(TIDEMARK, "replicated")) {
+      TestNodes.await(numbers.write(1));
+    }
+    int leader = TIDEMARK.leader("replicated", 0);
+
+    awaitDataConnection(TIDEMARK.system(), leader);
+    TIDEMARK.ids().stream()
+        .filter(id -> id != leader)
+        .forEach(follower -> awaitDataConnection(TIDEMARK.node(follower), leader));
+  }
+
+  private static void awaitDataConnection(ActorSystem<?> from, int node) {
+    Waiting.until(
+        "a data connection from " + from.address() + " to node " + node,
+        () -> DataChannels.get(from).isConnectedTo(TIDEMARK.node(node).address()),
+        connected -> connected);
+  }
+
+  @Test
+  void by_default_cut_and_isolate_are_refused_and_heal_is_harmless() {
+    String cut = assertThrows(IllegalStateException.class, () -> TIDEMARK.cut(1, 2)).getMessage();
+    String isolate =
+        assertThrows(IllegalStateException.class, () -> TIDEMARK.isolate(3)).getMessage();
+
+    assertTrue(cut.startsWith("Cannot cut the link between nodes 1 and 2"), cut);
+    assertTrue(isolate.startsWith("Cannot isolate node 3"), isolate);
+    assertTrue(cut.contains("threeNodes().withNetworkFaults()"), cut);
+    TIDEMARK.heal();
+  }
 }

@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 class ThreeNodesTest {
-  @RegisterExtension private static final TidemarkTestKit TIDEMARK = TidemarkTestKit.threeNodes();
+  @RegisterExtension
+  private static final TidemarkTestKit TIDEMARK = TidemarkTestKit.threeNodes().withNetworkFaults();
 
   @Test
   void the_leader_is_killed_while_records_are_written() {
