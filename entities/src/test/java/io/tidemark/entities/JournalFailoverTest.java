@@ -25,6 +25,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The journal on three nodes. Its users run on node 1, while the other two are killed in turns. */
@@ -92,21 +93,23 @@ class JournalFailoverTest {
         .orElseThrow();
   }
 
-  @Test
-  void all_suites_pass_on_a_node_without_replicas_while_leaders_are_killed(
+  @TestFactory
+  List<DynamicTest> all_suites_pass_on_a_node_without_replicas_while_leaders_are_killed(
       @TempDir Path directory) {
+    List<DynamicTest> outcomes = new ArrayList<>();
     try (ClassicNode fourth = ClassicNode.start(node, directory, false)) {
       duringKills(
           KILLS,
           () -> {
-            Tck.assertJournalPasses(fourth.system());
-            Tck.assertSnapshotStorePasses(fourth.system());
-            Tck.assertPerformancePasses(fourth.system());
+            outcomes.addAll(TckNode.run(JournalTckTest.class, fourth.system()));
+            outcomes.addAll(TckNode.run(SnapshotStoreTckTest.class, fourth.system()));
+            outcomes.addAll(TckNode.run(PerformanceTck.class, fourth.system()));
             assertAll(
                 DurableStateTck.tests(Adapter.toTyped(fourth.system()))
                     .map(DynamicTest::getExecutable));
           });
     }
+    return outcomes;
   }
 
   @Test

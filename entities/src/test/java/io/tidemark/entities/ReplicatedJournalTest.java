@@ -29,8 +29,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,21 +40,11 @@ import org.junit.jupiter.api.io.TempDir;
 class ReplicatedJournalTest {
   private final ReplicatedJournal journal = ReplicatedJournal.get(system);
 
-  @Test
-  void akkas_journal_suite_passes() {
-    Tck.assertJournalPasses(system.classicSystem());
-  }
-
-  @Test
-  void akkas_snapshot_store_suite_passes() {
-    Tck.assertSnapshotStorePasses(system.classicSystem());
-  }
-
-  @Test
+  @TestFactory
   @Tag("long")
-  void akkas_performance_suite_passes(@TempDir Path directory) {
+  List<DynamicTest> akkas_performance_suite_passes(@TempDir Path directory) {
     try (ClassicNode node = ClassicNode.start(system, directory, true)) {
-      Tck.assertPerformancePasses(node.system());
+      return TckNode.run(PerformanceTck.class, node.system());
     }
   }
 

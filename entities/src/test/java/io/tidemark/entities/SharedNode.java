@@ -75,16 +75,20 @@ final class SharedNode implements BeforeAllCallback {
 
   @Override
   public void beforeAll(ExtensionContext context) {
-    context
-        .getRoot()
-        .getStore(ExtensionContext.Namespace.GLOBAL)
-        .getOrComputeIfAbsent(SharedNode.class, key -> start());
+    startOnce();
   }
 
-  private static AutoCloseable start() {
-    kit = TidemarkTestKit.singleNode().withSettings(SETTINGS).start();
-    system = kit.node(1);
-    return kit::close;
+  /**
+   * Starts the node unless it is running already. It runs until the JVM exits, because the tests of
+   * two engines, Jupiter and ScalaTest, use it one after the other.
+   */
+  static synchronized ActorSystem<Void> startOnce() {
+    if (system == null) {
+      kit = TidemarkTestKit.singleNode().withSettings(SETTINGS).start();
+      system = kit.node(1);
+      Runtime.getRuntime().addShutdownHook(new Thread(kit::close));
+    }
+    return system;
   }
 
   static <T> T result(CompletionStage<T> stage) {
