@@ -60,6 +60,12 @@
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
     </dependency>
+    <!-- Issues the certificates of local clusters with TLS. -->
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
+      <version>1.87</version>
+    </dependency>
     <!-- OpenSearch's linearizability checker, and only the three jars that it needs. -->
     <dependency>
       <groupId>org.opensearch.test</groupId>

@@ -5,7 +5,7 @@ import static io.tidemark.cli.local.BlockingCalls.await;
 import io.tidemark.bench.attack.Attacker;
 import io.tidemark.bench.attack.LeakCounter;
 import io.tidemark.bench.attack.TargetCluster;
-import io.tidemark.cli.local.ClusterSecurity;
+import io.tidemark.bench.security.ClusterSecurity;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;

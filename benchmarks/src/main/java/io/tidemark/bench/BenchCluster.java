@@ -4,7 +4,7 @@ import static io.tidemark.cli.local.BlockingCalls.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.bench.NodeCounters.Counts;
-import io.tidemark.cli.local.ClusterSecurity;
+import io.tidemark.bench.security.ClusterSecurity;
 import io.tidemark.cli.local.Directories;
 import io.tidemark.cli.local.ProcessCluster;
 import io.tidemark.cli.local.Progress;

@@ -10,7 +10,7 @@ import io.tidemark.bench.chaos.Resources;
 import io.tidemark.bench.chaos.RollingUpgrade;
 import io.tidemark.bench.chaos.RunLog;
 import io.tidemark.bench.chaos.Timeline;
-import io.tidemark.cli.local.ClusterSecurity;
+import io.tidemark.bench.security.ClusterSecurity;
 import io.tidemark.testkit.processes.NodeProcesses;
 import java.io.IOException;
 import java.nio.file.Files;

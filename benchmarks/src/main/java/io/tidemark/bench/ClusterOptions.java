@@ -1,6 +1,6 @@
 package io.tidemark.bench;
 
-import io.tidemark.cli.local.ClusterSecurity;
+import io.tidemark.bench.security.ClusterSecurity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

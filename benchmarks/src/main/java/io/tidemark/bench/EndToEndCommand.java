@@ -4,7 +4,7 @@ import static io.tidemark.cli.local.BlockingCalls.await;
 
 import akka.Done;
 import akka.actor.typed.ActorSystem;
-import io.tidemark.cli.local.ClusterSecurity;
+import io.tidemark.bench.security.ClusterSecurity;
 import io.tidemark.client.PartitionReader;
 import io.tidemark.client.TidemarkClient;
 import java.util.ArrayList;

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.cli.local.CertificateAuthority;
+import io.tidemark.bench.security.CertificateAuthority;
 import io.tidemark.security.ConnectionLimits;
 import io.tidemark.security.SecuritySettings;
 import io.tidemark.wire.KnownCluster;

@@ -8,7 +8,7 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.stream.javadsl.Sink;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.cli.local.ClusterSecurity;
+import io.tidemark.bench.security.ClusterSecurity;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.Producer;

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.bench.security.ClusterSecurity;
 import io.tidemark.channel.Port;
-import io.tidemark.cli.local.ClusterSecurity;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.processes.ForkedCluster;
 import io.tidemark.processes.Polling;

@@ -21,7 +21,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.cli.local.ClusterSecurity;
+import io.tidemark.bench.security.ClusterSecurity;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.Producer;

@@ -2,8 +2,8 @@ package io.tidemark.bench.attack;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidemark.bench.security.ClusterSecurity;
 import io.tidemark.channel.Port;
-import io.tidemark.cli.local.ClusterSecurity;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.PartitionId;
 import java.io.IOException;

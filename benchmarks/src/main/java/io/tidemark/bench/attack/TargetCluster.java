@@ -1,7 +1,7 @@
 package io.tidemark.bench.attack;
 
+import io.tidemark.bench.security.ClusterSecurity;
 import io.tidemark.channel.Port;
-import io.tidemark.cli.local.ClusterSecurity;
 import io.tidemark.cli.local.ProcessCluster;
 import io.tidemark.testkit.processes.NodeProcesses;
 import java.util.ArrayList;

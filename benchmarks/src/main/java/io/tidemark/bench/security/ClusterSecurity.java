@@ -1,4 +1,4 @@
-package io.tidemark.cli.local;
+package io.tidemark.bench.security;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
