@@ -1,128 +1,141 @@
 package io.tidemark.cli;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.processes.Polling;
+import java.io.File;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.logging.Level;
+import org.openqa.selenium.By;
+import org.openqa.selenium.OutputType;
+import org.openqa.selenium.chrome.AddHasCdp;
+import org.openqa.selenium.chrome.ChromeDriverService;
+import org.openqa.selenium.chrome.ChromeOptions;
+import org.openqa.selenium.chromium.ChromiumDriverCommandExecutor;
+import org.openqa.selenium.chromium.HasCdp;
+import org.openqa.selenium.logging.LogEntry;
+import org.openqa.selenium.logging.LogType;
+import org.openqa.selenium.logging.LoggingPreferences;
+import org.openqa.selenium.os.ExecutableFinder;
+import org.openqa.selenium.remote.RemoteExecuteMethod;
+import org.openqa.selenium.remote.RemoteWebDriver;
+import org.openqa.selenium.remote.http.ClientConfig;
 
-/** Headless Chromium, by the WebDriver protocol. Needs {@code chromedriver} on the path. */
+/**
+ * Drives a page in headless Chromium with Selenium, using the {@code chromium} and {@code
+ * chromedriver} on the {@code PATH}.
+ *
+ * <p>Selenium's {@code ChromeDriver} class depends on Selenium Manager, which can download browsers
+ * and sends usage statistics. The POM excludes Selenium Manager, so this class uses the more
+ * general {@link RemoteWebDriver} instead.
+ */
 final class Chromium implements AutoCloseable {
-  static final String ENTER = "\uE007";
+  private final RemoteWebDriver driver;
+  private final HasCdp devTools;
 
-  private final ObjectMapper json = new ObjectMapper();
-  private final HttpClient http =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-  private final Process driver;
-  private String base;
-
-  Chromium() throws IOException {
-    int port = FreePorts.find(1).get(0);
-    base = "http://127.0.0.1:" + port;
+  Chromium() {
+    ChromeDriverService service =
+        new ChromeDriverService.Builder()
+            .usingDriverExecutable(findOnPath("chromedriver"))
+            .usingPort(FreePorts.find(1).get(0))
+            .withLogFile(new File("target", "chromedriver.log"))
+            .build();
+    AddHasCdp cdp = new AddHasCdp();
     driver =
-        new ProcessBuilder("chromedriver", "--port=" + port)
-            .redirectErrorStream(true)
-            .redirectOutput(Path.of("target", "chromedriver.log").toFile())
-            .start();
+        new RemoteWebDriver(
+            new ChromiumDriverCommandExecutor(
+                service, cdp.getAdditionalCommands(), ClientConfig.defaultConfig()),
+            options());
+    devTools = cdp.getImplementation(driver.getCapabilities(), new RemoteExecuteMethod(driver));
   }
 
-  void open(String url) throws Exception {
-    List<String> arguments =
-        new ArrayList<>(
-            List.of(
-                "--headless",
-                "--disable-gpu",
-                "--disable-quic",
-                "--disable-dev-shm-usage",
-                "--disable-background-networking",
-                "--disable-component-update",
-                "--no-proxy-server",
-                "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"));
+  private static ChromeOptions options() {
+    ChromeOptions options = new ChromeOptions();
+    options.setBinary(findOnPath("chromium"));
+    options.addArguments(
+        "--headless",
+        "--disable-gpu",
+        "--disable-quic",
+        "--disable-dev-shm-usage",
+        "--disable-background-networking",
+        "--disable-component-update",
+        "--no-proxy-server",
+        "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1");
     if (System.getProperty("user.name").equals("root")) {
-      arguments.add("--no-sandbox");
+      // Chromium refuses to start as root while its sandbox is enabled.
+      options.addArguments("--no-sandbox");
     }
-    Polling.untilContains(() -> call("/status", null).path("ready").asText(), "true");
-    Map<String, Object> capabilities =
-        Map.of(
-            "goog:chromeOptions",
-            Map.of("args", arguments),
-            "goog:loggingPrefs",
-            Map.of("performance", "ALL", "browser", "SEVERE"));
-    String session =
-        call("/session", Map.of("capabilities", Map.of("alwaysMatch", capabilities)))
-            .get("sessionId")
-            .asText();
-    base += "/session/" + session;
-    call("/url", Map.of("url", url));
+    LoggingPreferences logs = new LoggingPreferences();
+    logs.enable(LogType.BROWSER, Level.SEVERE);
+    logs.enable(LogType.PERFORMANCE, Level.ALL);
+    options.setCapability(ChromeOptions.LOGGING_PREFS, logs);
+    return options;
   }
 
-  void screen(int width, int height, String scheme) throws Exception {
-    devTools(
+  private static File findOnPath(String program) {
+    String path = new ExecutableFinder().find(program);
+    assertNotNull(
+        path,
+        program
+            + " is not on the PATH. On Debian, install the packages chromium and chromium-driver.");
+    return new File(path);
+  }
+
+  void open(String url) {
+    driver.get(url);
+  }
+
+  /** Emulates a screen of this size, with the color scheme "light" or "dark". */
+  void screen(int width, int height, String scheme) {
+    devTools.executeCdpCommand(
         "Emulation.setDeviceMetricsOverride",
         Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", false));
-    devTools(
+    devTools.executeCdpCommand(
         "Emulation.setEmulatedMedia",
         Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
   }
 
-  private void devTools(String command, Map<String, Object> parameters) throws Exception {
-    call("/goog/cdp/execute", Map.of("cmd", command, "params", parameters));
+  String evaluate(String expression) {
+    return String.valueOf(driver.executeScript("return " + expression));
   }
 
-  String evaluate(String expression) throws Exception {
-    return call("/execute/sync", Map.of("script", "return " + expression, "args", List.of()))
-        .asText();
-  }
-
-  void await(String selector, String text) throws Exception {
+  /** Waits until the element contains the text. */
+  void await(String selector, String text) {
     Polling.untilContains(
         () -> evaluate("document.querySelector('" + selector + "').innerText"), text);
   }
 
-  /** Waits until the element is visible. */
-  void type(String selector, String keys) throws Exception {
+  /** Waits until the element is visible, and then sends the keys to it. */
+  void type(String selector, CharSequence... keys) {
     Polling.untilContains(
         () -> evaluate("document.querySelector(\"" + selector + "\")?.checkVisibility()"), "true");
-    String element =
-        call("/element", Map.of("using", "css selector", "value", selector))
-            .elements()
-            .next()
-            .asText();
-    call("/element/" + element + "/value", Map.of("text", keys));
+    driver.findElement(By.cssSelector(selector)).sendKeys(keys);
   }
 
-  void screenshot(String name) throws Exception {
-    Files.write(
-        Path.of("target", name + ".png"),
-        Base64.getDecoder().decode(call("/screenshot", null).asText()));
+  void screenshot(String name) throws IOException {
+    Files.write(Path.of("target", name + ".png"), driver.getScreenshotAs(OutputType.BYTES));
   }
 
-  /** Errors of scripts, and everything that the page's policy has blocked. */
-  List<String> errors() throws Exception {
-    return call("/se/log", Map.of("type", "browser")).findValuesAsText("message");
+  /** Returns script errors, and everything that the content security policy has blocked. */
+  List<String> errors() {
+    return messagesOf(LogType.BROWSER);
   }
 
-  /** The {@code host:port} of each request to the network. */
-  Set<String> servers() throws Exception {
+  /** Returns the {@code host:port} of every server to which the page has sent a request. */
+  Set<String> servers() throws IOException {
+    ObjectMapper json = new ObjectMapper();
     Set<String> servers = new TreeSet<>();
-    for (String entry :
-        call("/se/log", Map.of("type", "performance")).findValuesAsText("message")) {
-      String url = json.readTree(entry).at("/message/params/request/url").asText();
+    for (String message : messagesOf(LogType.PERFORMANCE)) {
+      String url = json.readTree(message).at("/message/params/request/url").asText();
       if (url.startsWith("http")) {
         servers.add(URI.create(url).getHost() + ":" + URI.create(url).getPort());
       }
@@ -130,21 +143,13 @@ final class Chromium implements AutoCloseable {
     return servers;
   }
 
-  private JsonNode call(String path, Object body) throws IOException, InterruptedException {
-    HttpRequest.Builder request =
-        HttpRequest.newBuilder(URI.create(base + path)).timeout(Duration.ofMinutes(2));
-    if (body != null) {
-      request.POST(HttpRequest.BodyPublishers.ofByteArray(json.writeValueAsBytes(body)));
-    }
-    HttpResponse<String> response =
-        http.send(request.build(), HttpResponse.BodyHandlers.ofString());
-    assertEquals(200, response.statusCode(), response::body);
-    return json.readTree(response.body()).get("value");
+  private List<String> messagesOf(String logType) {
+    return driver.manage().logs().get(logType).getAll().stream().map(LogEntry::getMessage).toList();
   }
 
+  /** Stops both the browser and {@code chromedriver}. */
   @Override
   public void close() {
-    driver.descendants().forEach(ProcessHandle::destroyForcibly);
-    driver.destroyForcibly();
+    driver.quit();
   }
 }

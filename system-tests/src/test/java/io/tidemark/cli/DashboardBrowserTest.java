@@ -2,6 +2,7 @@ package io.tidemark.cli;
 
 import static io.tidemark.cli.local.BlockingCalls.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.openqa.selenium.Keys.ENTER;
 
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
@@ -59,8 +60,8 @@ class DashboardBrowserTest {
       assertEquals(List.of(), page.errors());
       assertEquals(Set.of(server), page.servers());
 
-      page.type("[data-change=drain]", Chromium.ENTER);
-      page.type("#yes", Chromium.ENTER);
+      page.type("[data-change=drain]", ENTER);
+      page.type("#yes", ENTER);
       page.await("#outcome", "add a broker first");
 
       nodes.kill(watcher);
@@ -85,33 +86,33 @@ class DashboardBrowserTest {
   }
 
   private static void browseTopics(Chromium page) throws Exception {
-    page.type("nav [href='#topics']", Chromium.ENTER);
+    page.type("nav [href='#topics']", ENTER);
     page.await("#table", "7 days");
     page.await("#table", "9,000");
     assertEquals(
         "false", page.evaluate("document.querySelector('#table').innerText.includes('__')"));
-    page.type("#fold", Chromium.ENTER);
+    page.type("#fold", ENTER);
     page.await("#table", "__machines.show");
     page.screenshot("dashboard-topics");
 
-    page.type("#table a", Chromium.ENTER);
+    page.type("#table a", ENTER);
     page.await("#table", "set for this topic");
     page.screenshot("dashboard-topic");
   }
 
   private static void browseRecordsAndEntities(Chromium page) throws Exception {
-    page.type("nav [href='#records']", Chromium.ENTER);
+    page.type("nav [href='#records']", ENTER);
     page.type("#search [name=topic]", OrdersTopic.NAME);
-    page.type("[name=key]", "customer-4711" + Chromium.ENTER);
+    page.type("[name=key]", "customer-4711", ENTER);
     page.await("#table", "<b>4711</b> cups of tea");
     page.await("#note", "1 found");
 
-    page.type("nav [href='#entity']", Chromium.ENTER);
+    page.type("nav [href='#entity']", ENTER);
     page.type("[name=entity]", "Cart|7");
     // The view does not refresh by itself, and the cart may not be filled yet.
     Polling.untilContains(
         () -> {
-          page.type("#lookup button", Chromium.ENTER);
+          page.type("#lookup button", ENTER);
           Polling.untilContains(
               () -> page.evaluate("Boolean(note.innerText || error.innerText)"), "true");
           return page.evaluate("document.querySelector('#table').innerText");
@@ -119,7 +120,7 @@ class DashboardBrowserTest {
         "checked out");
     page.screenshot("dashboard-entity");
 
-    page.type("nav [href='#logging']", Chromium.ENTER);
+    page.type("nav [href='#logging']", ENTER);
     page.await("#note", "A change lasts");
   }
 
@@ -127,13 +128,13 @@ class DashboardBrowserTest {
     var orders = Machines.connect(nodes.system(), nodes.addresses()).init(ShopOrders.TYPE);
     await(orders.refFor("4711").ask(new ShopOrders.Place("<b>Ada</b>", "hamlet")));
     page.screen(1280, 1200, "light");
-    page.type("nav [href='#machine']", Chromium.ENTER);
-    page.type("#inspect [name=type]", "order" + Chromium.ENTER);
+    page.type("nav [href='#machine']", ENTER);
+    page.type("#inspect [name=type]", "order", ENTER);
     page.await("#problems", "The call 'card' of machine '4711' fails");
     page.await("#table", "the bank is closed");
     page.screenshot("dashboard-parked");
 
-    page.type("#table a", Chromium.ENTER);
+    page.type("#table a", ENTER);
     page.await("#table", "\"buyer\": \"<b>Ada</b>\"");
     page.await("#table", "timer 'deadline'");
     page.await(".work pre", "ShopOrders.charge");
@@ -143,35 +144,35 @@ class DashboardBrowserTest {
     page.screenshot("dashboard-machine-phone");
 
     page.screen(1280, 720, "light");
-    page.type("[data-change=retry]", Chromium.ENTER);
+    page.type("[data-change=retry]", ENTER);
     page.await("#outcome", "The next attempt has started");
-    page.type("[data-change=discard]", Chromium.ENTER);
-    page.type("#yes", Chromium.ENTER);
+    page.type("[data-change=discard]", ENTER);
+    page.type("#yes", ENTER);
     page.await("#outcome", "The work is discarded");
     page.await(".work li", "timer 'deadline'");
   }
 
   private void resetGroup(Chromium page) throws Exception {
-    page.type("nav [href='#groups']", Chromium.ENTER);
+    page.type("nav [href='#groups']", ENTER);
     page.await("#table", "billing");
-    page.type("#table a", Chromium.ENTER);
+    page.type("#table a", ENTER);
     page.await("#table", "orders-0");
 
-    page.type("#reset button", Chromium.ENTER);
+    page.type("#reset button", ENTER);
     page.await("#question", "Reset group billing to the earliest record?");
     page.screenshot("dashboard-reset");
-    page.type("#no", Chromium.ENTER);
+    page.type("#no", ENTER);
     assertEquals(42, committed());
 
-    page.type("#reset button", Chromium.ENTER);
-    page.type("#yes", Chromium.ENTER);
+    page.type("#reset button", ENTER);
+    page.type("#yes", ENTER);
     page.await("#outcome", "Group billing is reset");
     assertEquals(0, committed());
     page.screenshot("dashboard-group");
   }
 
   private static void backUp(Chromium page) throws Exception {
-    page.type("[data-change=backup]", Chromium.ENTER);
+    page.type("[data-change=backup]", ENTER);
     page.await("#outcome", "The backup is complete");
     page.await("#backup", "Last backup");
     page.screenshot("dashboard-backup");
@@ -185,7 +186,7 @@ class DashboardBrowserTest {
   }
 
   private void watchKill(Chromium page, int victim) throws Exception {
-    page.type("nav [href='#partitions']", Chromium.ENTER);
+    page.type("nav [href='#partitions']", ENTER);
     page.await("h1", IN_SYNC);
     page.screen(1280, 860, "light");
     nodes.kill(victim);
@@ -216,15 +217,15 @@ class DashboardBrowserTest {
     }
     await(clicks.close());
 
-    page.type("[data-change=drain][data-node='" + node + "']", Chromium.ENTER);
-    page.type("#yes", Chromium.ENTER);
+    page.type("[data-change=drain][data-node='" + node + "']", ENTER);
+    page.type("#yes", ENTER);
     page.await("#problems", "Node " + node + " is draining");
     page.await("#problems", "The new replicas still lack");
     page.await("#table", "moving here");
     page.screenshot("dashboard-drain");
 
-    page.type("[data-change=activate]", Chromium.ENTER);
-    page.type("#yes", Chromium.ENTER);
+    page.type("[data-change=activate]", ENTER);
+    page.type("#yes", ENTER);
     page.await("#outcome", "is active again");
     await(nodes.client().admin().deleteTopic("clicks"));
   }
