@@ -59,6 +59,7 @@ class ArchitectureTest {
           Map.entry("record.CompressionCodec", "compressors are streams; these end in memory"),
           Map.entry("record.SnappyFormat", "a compressor is a stream; this one ends in memory"),
           Map.entry("record.FileRegion", "the way from a file to a socket"),
+          Map.entry("protocol.CborCodec", "parses bytes in memory; catches Jackson's IOException"),
           Map.entry("log.BatchFinder", "reads for several threads; passes on an IOException"),
           Map.entry("log.BatchReader", "reads for several threads; passes on an IOException"),
           Map.entry("log.EntrySource", "the way to the disk, with its IOException"),
