@@ -19,6 +19,7 @@ import akka.actor.typed.DispatcherSelector;
 import akka.cluster.ddata.typed.javadsl.DistributedData;
 import akka.cluster.typed.Cluster;
 import akka.stream.Materializer;
+import io.tidemark.cluster.Failover;
 import io.tidemark.cluster.internal.Node;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
@@ -155,7 +156,9 @@ class SickNodeTest {
       askAll(peer);
       assertTrue(hasLease(peer) && hasLease(nodes.get(third - 1)));
       // The kit restarts the node behind the same broken link, so it may have ended again.
-      failoversOf(kit.node(third)).forEach(it -> assertEquals(ended, it.brokerId()));
+      assertEquals(
+          List.of(ended),
+          failoversOf(kit.node(third)).stream().map(Failover::brokerId).distinct().toList());
     }
   }
 

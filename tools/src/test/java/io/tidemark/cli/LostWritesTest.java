@@ -2,14 +2,17 @@ package io.tidemark.cli;
 
 import static io.tidemark.testkit.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerException;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.Table;
 import io.tidemark.common.Backup;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.machine.Machines;
 import io.tidemark.management.watch.ClusterWatch;
 import io.tidemark.recipes.FencedLock;
@@ -26,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -123,9 +127,21 @@ class LostWritesTest {
     awaitReaders("kept");
     assertEquals("kept", await(owners.getLocal("house")).orElseThrow().value());
     assertTrue(await(owners.compareAndSet("house", revision, "stale")).isEmpty());
-    // If the log knows the producer, its first record fails, and so reports the gap.
-    await(producer.send(new ProducerRecord<>("prices", "tea", "gap")).exceptionally(gap -> null));
+    sendFirstRecordAfterLoss();
     write("new", 1);
+  }
+
+  /**
+   * If the recovered log still knows the producer, the lost records leave a gap in the producer's
+   * sequence numbers, and its next record fails for that reason. No other failure is acceptable.
+   */
+  private void sendFirstRecordAfterLoss() {
+    try {
+      await(producer.send(new ProducerRecord<>("prices", "tea", "gap")));
+    } catch (CompletionException e) {
+      ProducerException failure = assertInstanceOf(ProducerException.class, e.getCause());
+      assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, failure.error(), failure::toString);
+    }
   }
 
   private void write(String value, int times) {
