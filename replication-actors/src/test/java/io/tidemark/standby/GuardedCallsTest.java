@@ -2,6 +2,7 @@ package io.tidemark.standby;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.clock.AgreedTime;
@@ -27,6 +28,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,7 +39,7 @@ class GuardedCallsTest {
   private static final PartitionId PARTITION = new PartitionId(new UUID(1, 1), 0);
 
   /** Stores each command as a key. Some words have a bug. */
-  private final class Words implements ReplicatedState {
+  private class Words implements ReplicatedState {
     private StateLog log;
 
     @Override
@@ -164,6 +167,29 @@ class GuardedCallsTest {
     assertEquals(List.of("a", "refused", "b"), replies(Kind.COMMANDS, "a", bad, "b"));
     assertEquals(List.of("a", "b"), applied);
     assertEquals(1, faults);
+  }
+
+  @Test
+  void only_the_last_thousand_failed_commands_are_refused_without_running_again() {
+    Words broken =
+        new Words() {
+          @Override
+          public ByteBuffer command(ByteBuffer word) {
+            throw new IllegalStateException("a bug");
+          }
+        };
+    GuardedCalls calls = new GuardedCalls(broken, fault -> {});
+    IntFunction<ByteBuffer> run =
+        sequenceNumber -> calls.command(session, sequenceNumber, Parts.NONE, size -> {});
+    IntStream.rangeClosed(1, 1_000)
+        .forEach(it -> assertThrows(IllegalStateException.class, () -> run.apply(it)));
+    assertEquals("refused", text(run.apply(1)));
+
+    assertThrows(IllegalStateException.class, () -> run.apply(1_001));
+
+    assertEquals("refused", text(run.apply(2)));
+    assertEquals("refused", text(run.apply(1_001)));
+    assertThrows(IllegalStateException.class, () -> run.apply(1));
   }
 
   @Test
