@@ -84,6 +84,8 @@ class LateDeletionTest {
   void a_release_that_has_changed_the_empty_state_erases_the_events_of_an_empty_machine() {
     deploy(counter(7, 0).withMigration(Migration.toVersion(2).changeEmptyState(0L)), 1, -1);
     assertEquals(0, storedEvents());
+    assertEquals(7, partition.host.parts.store.find("m").state());
+    assertEquals(1, partition.host.parts.timers.size(), "a timer will remove the machine's ID");
 
     deploy(counter(0, 0));
     partition.settleAfter(Duration.ofDays(1));
@@ -153,5 +155,29 @@ class LateDeletionTest {
     assertFalse(hasSecret());
     assertEquals(0, texts.host.parts.timers.size());
     assertEquals(LARGE, texts.host.parts.store.find("c").state());
+  }
+
+  /**
+   * The snapshot that erases the events of the first deletion contains the machine's next state. If
+   * it were completed after the second deletion, it would also cancel that deletion's timer.
+   */
+  @Test
+  void a_second_deletion_abandons_the_snapshot_that_was_started_for_the_first() {
+    var type = text("new").withMigration(Migration.toVersion(2).changeEmptyState(""));
+    texts.lead(type);
+    putAll("first", "new", "secret" + LARGE);
+    texts.lead(type);
+    texts.tick();
+    for (int timers = texts.reads.size(); timers > 0; timers--) {
+      texts.reads.remove().run();
+    }
+    texts.commit();
+    assertFalse(texts.reads.isEmpty(), "snapshots are being serialized");
+
+    putAll("new");
+    texts.settleAfter(Duration.ofMinutes(1));
+    texts.settleAfter(Duration.ofMinutes(1));
+
+    assertFalse(hasSecret());
   }
 }
