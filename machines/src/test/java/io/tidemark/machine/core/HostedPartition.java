@@ -33,11 +33,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
@@ -48,6 +50,9 @@ final class HostedPartition<S> {
   MachineHost<S> host;
   int versionOfAll = 1;
   long applied;
+
+  /** Changes each batch that a fetch returns, as a damaged log would. Null leaves the batch out. */
+  UnaryOperator<RecordBatch> damage = UnaryOperator.identity();
 
   private final NavigableMap<Long, Record> log = new TreeMap<>();
   private final Map<Long, Object> attachments = new HashMap<>();
@@ -109,6 +114,8 @@ final class HostedPartition<S> {
                   LongStream.range(it.fetchOffset(), applied)
                       .limit(30)
                       .mapToObj(this::batchAt)
+                      .map(damage)
+                      .filter(Objects::nonNull)
                       .toList()));
     }
     try {

@@ -1,5 +1,6 @@
 package io.tidemark.machine.core;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -7,8 +8,10 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.core.OutboxCall.Action;
+import io.tidemark.memory.MemoryAccount;
 import io.tidemark.memory.MemoryBudget;
 import io.tidemark.memory.MemoryUse;
+import io.tidemark.record.RecordBatch;
 import io.tidemark.stream.FieldReader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -18,6 +21,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -164,6 +168,51 @@ class ListsAndHoldsTest {
 
     assertEquals(ErrorCode.MEMORY_FULL, partition.run("m1", new Put(2)).error());
     assertEquals(ErrorCode.NONE, partition.run("m2", new Put(1)).error());
+  }
+
+  @Test
+  void a_fill_adds_no_entry_while_the_memory_is_full_and_continues_when_there_is_room() {
+    partition.memory = new MemoryBudget(1 << 20);
+    start(PLAIN, 1, 2);
+    partition.lead(PLAIN.withList("l", EVEN));
+    MemoryAccount filler = partition.memory.open(MemoryUse.INDEXES, "test");
+    MemoryEdge.leaveRoomFor(0, filler);
+
+    filler.add(1);
+    partition.settle();
+    assertEquals(ErrorCode.MEMORY_FULL, page().error());
+
+    filler.add(-1);
+    partition.settle();
+    assertListed("m2");
+  }
+
+  @Test
+  void a_fill_waits_at_a_gap_in_the_log_instead_of_omitting_a_machine() {
+    assertFillWaitsUntilRepaired(batch -> null);
+  }
+
+  @Test
+  void a_fill_waits_at_a_batch_with_a_wrong_checksum_instead_of_omitting_a_machine() {
+    assertFillWaitsUntilRepaired(
+        batch -> {
+          String bytes = ISO_8859_1.decode(batch.buffer()).toString();
+          return RecordBatch.at(ISO_8859_1.encode(bytes.replace("m4", "m5")), 0);
+        });
+  }
+
+  /** Damages the batch that holds the only event of the machine "m4". */
+  private void assertFillWaitsUntilRepaired(UnaryOperator<RecordBatch> damage) {
+    start(PLAIN, 2, 4, 6);
+    long offset = partition.host.parts.store.lastOffset("m4");
+    partition.damage = batch -> batch.baseOffset() == offset ? damage.apply(batch) : batch;
+
+    start(PLAIN.withList("l", EVEN));
+    assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, page().error());
+
+    partition.damage = UnaryOperator.identity();
+    partition.settle();
+    assertListed("m2", "m4", "m6");
   }
 
   private long outbox(Action action, long offset, int epoch) {
