@@ -31,6 +31,8 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** A leader's keys, with a log whose reads the test answers. */
 class IdempotencyKeysTest {
@@ -202,6 +204,25 @@ class IdempotencyKeysTest {
         ErrorCode.MACHINE_UNAVAILABLE, assertThrows(CallFailure.class, () -> repeat(1, PAY)).error);
     pass(50);
     assertEquals(name(1), repeat(1, PAY));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"OFFSET_OUT_OF_RANGE", "OFFSET_NOT_AVAILABLE"})
+  void the_search_for_a_key_that_expires_meanwhile_ends_without_a_result(ErrorCode error) {
+    start(KeyIndex.HASH_BITS, 1 << 20);
+    use(1);
+    pass(DAY_MS / 2);
+    use(2);
+    assertTrue(keys.mayBeUsed(name(1)));
+
+    pass(DAY_MS / 2 + 1);
+    reads.remove().answer().accept(ReadStreamResponse.failed(error));
+
+    assertEquals(0, memory.used(MemoryUse.READS), "the failure is not kept");
+    pass(50);
+    assertTrue(reads.isEmpty(), "the read is not repeated");
+    assertFalse(keys.mayBeUsed(name(1)));
+    assertEquals(name(2), repeat(2, PAY), "the very next record has not expired");
   }
 
   @Test

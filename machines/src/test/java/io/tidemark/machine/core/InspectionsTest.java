@@ -8,8 +8,10 @@ import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.core.MachineCall.Operation;
 import io.tidemark.machine.core.MachineView.Work;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -142,5 +144,27 @@ class InspectionsTest {
 
     assertTrue(view("a", -1).problem().contains("cannot serve"));
     assertEquals("{\"n\":1}", view("a", -1).events().get(0).value());
+  }
+
+  @Test
+  void a_third_inspection_is_turned_away_while_two_are_running() {
+    leader.command("a", new Add(1));
+    leaders.pass(200);
+    List<ByteBuffer> firstTwo = new ArrayList<>();
+    List<ByteBuffer> third = new ArrayList<>();
+
+    leader.startRead(MachineView.request("a", -1), firstTwo::add);
+    leader.startRead(MachineView.request("a", -1), firstTwo::add);
+    leader.startRead(MachineView.request("a", -1), third::add);
+
+    assertEquals(List.of(), firstTwo);
+    assertEquals(Collections.singletonList(null), third, "null makes the client ask again");
+    leaders.pass(50);
+    assertEquals(
+        List.of("1", "1"),
+        firstTwo.stream()
+            .map(it -> MachineView.decode(MachineReply.decode(it).value()).state())
+            .toList());
+    assertEquals("1", view("a", -1).state());
   }
 }

@@ -183,9 +183,14 @@ final class Leaders implements CallAttempts.Port {
 
     MachineReply read(MachineCall call) {
       List<ByteBuffer> answers = new ArrayList<>();
-      machines.query(call.encode(), answers::add);
+      startRead(call, answers::add);
       pass(50);
       return MachineReply.decode(answers.get(0));
+    }
+
+    /** If the query has to read the log, it is answered only when the test lets time pass. */
+    void startRead(MachineCall call, Consumer<ByteBuffer> answer) {
+      machines.query(call.encode(), answer);
     }
 
     /** Of a machine in any partition of this type. */

@@ -9,7 +9,9 @@ import io.tidemark.machine.Command;
 import io.tidemark.machine.Effect;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.core.Leaders.Partition;
+import io.tidemark.memory.MemoryAccount;
 import io.tidemark.memory.MemoryBudget;
+import io.tidemark.memory.MemoryUse;
 import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.SessionRequest;
 import java.nio.ByteBuffer;
@@ -458,5 +460,25 @@ class MessagesTest {
     leaders.pass(60_000);
     assertEquals("m", b.state("y"));
     assertSettled();
+  }
+
+  @Test
+  void a_command_is_refused_unless_all_of_its_messages_fit_into_memory() {
+    int bytesPerMessage = 64;
+    leaders.memory = new MemoryBudget(1 << 20);
+    a.restart();
+    leaders.pass(100);
+    MemoryAccount filler = leaders.memory.open(MemoryUse.TIMERS, types.get("a").topic());
+    Send threeMessages = new Send("b", "y", "m", 3);
+
+    MemoryEdge.leaveRoomFor(3 * bytesPerMessage - 1, filler);
+    assertEquals(ErrorCode.MEMORY_FULL, a.command("x", threeMessages).error());
+
+    MemoryEdge.leaveRoomFor(3 * bytesPerMessage, filler);
+    assertEquals(ErrorCode.NONE, a.command("x", threeMessages).error());
+
+    filler.close();
+    leaders.pass(100);
+    assertEquals("mmm", b.state("y"));
   }
 }
