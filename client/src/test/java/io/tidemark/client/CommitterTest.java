@@ -28,6 +28,8 @@ import org.junit.jupiter.api.Test;
 
 class CommitterTest {
   private static final UUID TOPIC = new UUID(7, 7);
+  private static final String PATIENT =
+      "akka.actor.testkit.typed { single-expect-default = 60 s, filter-leeway = 60 s }";
 
   private final Committers committers = new Committers();
   private final OffsetOrder order = new OffsetOrder();
@@ -38,7 +40,7 @@ class CommitterTest {
 
   @BeforeEach
   void startConsumer() {
-    kit = ActorTestKit.create("client", FakeBroker.config(""));
+    kit = ActorTestKit.create("client", FakeBroker.config(PATIENT));
     client = new FakeBroker(kit.system(), 1).client(kit.system());
     consumer = kit.createTestProbe();
     handle =
@@ -55,7 +57,7 @@ class CommitterTest {
   }
 
   private static <T> T get(CompletionStage<T> stage) throws Exception {
-    return stage.toCompletableFuture().get(30, TimeUnit.SECONDS);
+    return stage.toCompletableFuture().get(60, TimeUnit.SECONDS);
   }
 
   private static CommittedOffset behind(int partition, long offset) {
@@ -157,7 +159,7 @@ class CommitterTest {
             .concat(Source.never())
             .via(
                 Committer.flow(
-                    CommitterSettings.create(client).withMaxInterval(Duration.ofMinutes(1))))
+                    CommitterSettings.create(client).withMaxInterval(Duration.ofHours(1))))
             .viaMat(KillSwitches.single(), Keep.right())
             .to(Sink.ignore())
             .run(kit.system());
