@@ -117,6 +117,17 @@ class ReassignmentClusterTest {
   }
 
   @Test
+  void replicas_that_were_chosen_by_hand_are_pinned_until_the_topic_is_unpinned() {
+    createWithTwoReplicas("pinned");
+    await(cluster.client().admin().reassignPartition(topic, 0, List.of(before.get(0), other())));
+    cluster.awaitTopic(topic, it -> only(it).pinned() && only(it).adding().isEmpty());
+
+    await(cluster.client().admin().unpinTopic(topic));
+
+    cluster.awaitTopic(topic, it -> !only(it).pinned());
+  }
+
+  @Test
   void a_replica_reassigned_while_its_node_was_down_is_deleted_when_the_node_returns() {
     createWithTwoReplicas("payments");
     await(records.write(500));
