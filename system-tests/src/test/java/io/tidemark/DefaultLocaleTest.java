@@ -43,7 +43,10 @@ class DefaultLocaleTest {
               + "|(?<locale>\\bLocale\\.ROOT\\b)"
               + "|(?<changeOfCase>to(?:Lower|Upper)Case\\(\\)|::to(?:Lower|Upper)Case)"
               + "|(?<end>;)");
-  private static final Pattern NUMBER_FORMAT = Pattern.compile("%(\\d+\\$|<)?[-+,(.\\d]*[df]");
+
+  /** Also matches a literal that ends with the dot, before a precision that is computed. */
+  private static final Pattern NUMBER_FORMAT =
+      Pattern.compile("%(\\d+\\$|<)?[-+,(.\\d]*[df]|%,?\\.\"");
 
   @Test
   void no_source_file_depends_on_the_default_locale() throws IOException {
@@ -65,6 +68,7 @@ class DefaultLocaleTest {
       strings = {
         "String.format(\"%019d.seg\", offset);",
         "String.format(Locale.ROOT, \"%d\", port); \"port = %d\".formatted(port);",
+        "(\"%,.\" + decimals + \"f\").formatted(value);",
         "out.printf(\"%.1f s\", seconds);",
         "name().toLowerCase(Locale.ROOT) + name().toUpperCase();"
       })

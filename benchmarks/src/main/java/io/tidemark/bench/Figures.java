@@ -5,6 +5,7 @@ import java.math.RoundingMode;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /** The results of one run, in the order of the report. */
@@ -22,7 +23,9 @@ final class Figures {
       if (decimals == FLAG) {
         return String.valueOf(value > 0);
       }
-      return Double.isNaN(value) ? "unknown" : ("%,." + decimals + "f").formatted(value);
+      return Double.isNaN(value)
+          ? "unknown"
+          : String.format(Locale.ROOT, "%,." + decimals + "f", value);
     }
 
     Object json() {

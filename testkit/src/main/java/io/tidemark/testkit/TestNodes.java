@@ -212,14 +212,14 @@ final class TestNodes {
     boolean testMode = config.getBoolean(Cuts.TEST_MODE);
     if (networkFaults && !testMode) {
       throw new IllegalArgumentException(
-          ("Cannot start node %d, because withSettings sets %s = off, but withNetworkFaults() needs"
+          ("Cannot start node %s, because withSettings sets %s = off, but withNetworkFaults() needs"
                   + " that mode to drop messages. Remove the setting, or remove"
                   + " withNetworkFaults() if the test does not call cut or isolate.")
               .formatted(id, Cuts.TEST_MODE));
     }
     if (!networkFaults && testMode) {
       throw new IllegalArgumentException(
-          ("Cannot start node %d, because withSettings sets %s = on, which disables the data"
+          ("Cannot start node %s, because withSettings sets %s = on, which disables the data"
                   + " connections that nodes use in production. Remove the setting. If the test"
                   + " needs Artery's test mode, call withNetworkFaults() on the test kit instead.")
               .formatted(id, Cuts.TEST_MODE));
