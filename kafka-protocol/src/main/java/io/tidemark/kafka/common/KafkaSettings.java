@@ -7,7 +7,9 @@ import io.tidemark.settings.SettingsReader;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.text.DecimalFormatSymbols;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
@@ -86,6 +88,9 @@ public record KafkaSettings(
       }
       passwords.put(parts.group(1), parts.group(2));
     }
+    if (!passwords.isEmpty()) {
+      requireAsciiDigits();
+    }
     return new Security(
         read.text(PATH + "tls.keystore"),
         read.text(PATH + "tls.keystore-password"),
@@ -93,6 +98,20 @@ public record KafkaSettings(
         read.text(PATH + "tls.truststore-password"),
         passwords,
         OAuth.from(read));
+  }
+
+  /**
+   * Kafka's SCRAM code writes its iteration count with the digits of the JVM's locale. With other
+   * digits than 0 to 9, every client would reject the node's message, and no login would succeed.
+   */
+  private static void requireAsciiDigits() {
+    Locale locale = Locale.getDefault(Locale.Category.FORMAT);
+    if (DecimalFormatSymbols.getInstance(locale).getZeroDigit() != '0') {
+      throw new IllegalArgumentException(
+          ("%susers is set, but Kafka's SCRAM login does not work in this JVM's locale (%s), which"
+                  + " has other digits than 0 to 9. Start Java with -Duser.extensions=u-nu-latn.")
+              .formatted(PATH, locale));
+    }
   }
 
   private static boolean isOn(SettingsReader read, String name) {

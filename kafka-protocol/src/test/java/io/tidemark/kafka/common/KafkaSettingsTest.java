@@ -9,6 +9,7 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.coordinator.group.GroupSettings;
 import io.tidemark.kafka.KafkaPortProvider;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -63,6 +64,24 @@ class KafkaSettingsTest {
         assertThrows(IllegalArgumentException.class, () -> KafkaSettings.from(config(all)));
 
     assertTrue(refused.getMessage().startsWith(message), refused.getMessage());
+  }
+
+  @Test
+  void users_are_refused_in_a_locale_whose_digits_break_the_scram_login() {
+    Config withUser = config("tidemark.kafka { port = 9092, users = [\"anna:secret\"] }");
+    Locale before = Locale.getDefault(Locale.Category.FORMAT);
+    try {
+      Locale.setDefault(Locale.Category.FORMAT, Locale.forLanguageTag("ar-EG"));
+      var refused =
+          assertThrows(IllegalArgumentException.class, () -> KafkaSettings.from(withUser));
+      assertTrue(
+          refused.getMessage().contains("-Duser.extensions=u-nu-latn"), refused.getMessage());
+
+      Locale.setDefault(Locale.Category.FORMAT, Locale.forLanguageTag("ar-EG-u-nu-latn"));
+      assertTrue(KafkaSettings.from(withUser).security().hasLogin());
+    } finally {
+      Locale.setDefault(Locale.Category.FORMAT, before);
+    }
   }
 
   private static String quoted(String settings) {
