@@ -25,12 +25,12 @@
     <module>replication-actors</module>
     <module>cluster-config</module>
     <module>machines</module>
+    <module>entities</module>
     <module>kafka-protocol</module>
     <module>s3</module>
     <module>tools</module>
     <module>testkit</module>
     <module>projection</module>
-    <module>entities</module>
     <module>simulator</module>
     <module>scaladsl</module>
     <module>management</module>
@@ -43,17 +43,25 @@
     <api.packages>io.tidemark.common:io.tidemark.storage:io.tidemark.client:io.tidemark.serialization:io.tidemark.cluster:io.tidemark.machine:io.tidemark.testkit:io.tidemark.projection:io.tidemark.entities:io.tidemark.recipes:io.tidemark.management</api.packages>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- For tests, which last seconds: the second compiler would take more time than it saves.
-         The other options speed up each JVM's start; only Linux knows the last one. -->
-    <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</argLine>
+    <!-- The JVMs of the tests live for seconds, so the optimizing compiler would cost more time than it saves.
+         The other options speed up their start; only Linux knows the huge pages. The profile "strict" verifies bytecode. -->
+    <bytecode.verification>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</bytecode.verification>
+    <!-- Tests run in the user's locale. But Akka's classic test kit and Kafka's SCRAM client fail if that locale has
+         other digits than 0 to 9. So the modules that use one of them set locale.options to ${latin.digits}. -->
+    <latin.digits>-Duser.extensions=u-nu-latn</latin.digits>
+    <locale.options/>
+    <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages ${bytecode.verification} ${locale.options}</argLine>
     <!-- The name of a published jar on the module path. Each such module sets its own. -->
     <module.name>io.tidemark.unpublished</module.name>
-    <!-- Test classes that run at a time, each in a JVM of its own. -->
-    <forkCount>3</forkCount>
+    <!-- How many JVMs run a module's tests side by side. Each of them must load and compile Akka again,
+         so a plain build uses few. The long tests wait more than they work, so they gain from more JVMs. -->
+    <forks.plain>1</forks.plain>
+    <forks.long>1</forks.long>
+    <forkCount>${forks.plain}</forkCount>
     <!-- Tests with many processes; see the profiles. -->
     <excludedGroups>long</excludedGroups>
     <skipTests>false</skipTests>
-    <!-- Who only wants to run the product is not held up by its format. -->
+    <!-- Only the profile "strict" checks the format. -->
     <spotless.check.skip>${skipTests}</spotless.check.skip>
     <scala.binary>2.13</scala.binary>
     <!-- docs/adr/0001 says why not later. -->
@@ -444,25 +452,6 @@
     </dependencies>
   </dependencyManagement>
 
-  <dependencies>
-    <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>net.jqwik</groupId>
-      <artifactId>jqwik</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.awaitility</groupId>
-      <artifactId>awaitility</artifactId>
-      <version>${awaitility.version}</version>
-      <scope>test</scope>
-    </dependency>
-  </dependencies>
-
   <build>
     <plugins>
       <plugin>
@@ -482,13 +471,6 @@
         <version>3.13.0</version>
         <configuration>
           <parameters>true</parameters>
-          <showWarnings>true</showWarnings>
-          <compilerArgs>
-            <arg>-Xlint:all,-processing,-serial,-classfile</arg>
-            <!-- What Javadoc would warn of, but for comments that are not there: nearly free here. -->
-            <arg>-Xdoclint:all,-missing</arg>
-            <arg>-Werror</arg>
-          </compilerArgs>
         </configuration>
       </plugin>
       <plugin>
@@ -550,14 +532,41 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.5.0</version>
-        <configuration>
-          <rules>
-            <externalRules>
-              <location>${session.executionRootDirectory}/.ci/safe-versions.xml</location>
-            </externalRules>
-          </rules>
-        </configuration>
+        <!-- Later versions do not run on the old versions of Maven that this one must report. -->
+        <version>3.4.1</version>
+        <executions>
+          <execution>
+            <!-- mvn enforcer:enforce -->
+            <id>default-cli</id>
+            <configuration>
+              <rules>
+                <externalRules>
+                  <location>${session.executionRootDirectory}/.ci/safe-versions.xml</location>
+                </externalRules>
+              </rules>
+            </configuration>
+          </execution>
+          <execution>
+            <id>tool-versions</id>
+            <inherited>false</inherited>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <failFast>true</failFast>
+              <rules>
+                <requireJavaVersion>
+                  <version>17</version>
+                  <message>Tidemark needs JDK 17 or later, but Maven runs on Java ${java.version} in ${java.home}. Install a newer JDK, and point JAVA_HOME at it.</message>
+                </requireJavaVersion>
+                <requireMavenVersion>
+                  <version>3.6.3</version>
+                  <message>Tidemark needs Maven 3.6.3 or later, but this is Maven ${maven.version}. Install a newer Maven, and put it first on your PATH.</message>
+                </requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
@@ -576,20 +585,110 @@
             <removeUnusedImports/>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <id>format-check</id>
-            <phase>process-sources</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
 
   <profiles>
+    <profile>
+      <!-- What the tests need. Each module that bin/tidemark builds keeps its own test dependencies in
+           such a profile, too, because Maven would otherwise download them even with -Dmaven.test.skip. -->
+      <id>tests</id>
+      <activation>
+        <property>
+          <name>maven.test.skip</name>
+          <value>!true</value>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>org.junit.jupiter</groupId>
+          <artifactId>junit-jupiter</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>net.jqwik</groupId>
+          <artifactId>jqwik</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.awaitility</groupId>
+          <artifactId>awaitility</artifactId>
+          <version>${awaitility.version}</version>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <!-- Keeps Maven from downloading Surefire only to skip it. -->
+      <id>no-tests</id>
+      <activation>
+        <property>
+          <name>maven.test.skip</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <skipTests>true</skipTests>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-test</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- For contributors and CI: compiler warnings, mistakes in Javadoc and a wrong format fail the build.
+           A plain build has none of these checks, because each new JDK adds warnings, and can break the formatter. -->
+      <id>strict</id>
+      <activation>
+        <property>
+          <name>env.TIDEMARK_STRICT</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <bytecode.verification/>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs>
+                <arg>-Xlint:all,-processing,-serial,-classfile</arg>
+                <!-- What Javadoc would warn of, except for missing comments. -->
+                <arg>-Xdoclint:all,-missing</arg>
+                <arg>-Werror</arg>
+              </compilerArgs>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>format-check</id>
+                <phase>process-sources</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- -Dexample=seats adds one example to the build, so that it needs no installed modules. -->
       <id>example</id>
@@ -606,6 +705,7 @@
       <!-- Only the tests that a plain build leaves out. -->
       <id>long</id>
       <properties>
+        <forkCount>${forks.long}</forkCount>
         <groups>long</groups>
         <excludedGroups/>
       </properties>
@@ -619,6 +719,7 @@
         </property>
       </activation>
       <properties>
+        <forkCount>${forks.long}</forkCount>
         <excludedGroups/>
       </properties>
     </profile>

@@ -161,7 +161,8 @@
         <!-- Writes the version into the POM that applications get. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
-        <version>1.7.3</version>
+        <!-- Later versions fail on an old Maven before the main POM can say which Maven is needed. -->
+        <version>1.5.0</version>
         <executions>
           <execution>
             <phase>verify</phase>

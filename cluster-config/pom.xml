@@ -14,7 +14,9 @@
 
   <properties>
     <module.name>io.tidemark.cluster</module.name>
-    <forkCount>2</forkCount>
+    <forks.plain>2</forks.plain>
+    <forks.long>2</forks.long>
+    <locale.options>${latin.digits}</locale.options>
   </properties>
 
   <dependencies>
@@ -38,15 +40,29 @@
       <groupId>com.typesafe.akka</groupId>
       <artifactId>akka-slf4j_${scala.binary}</artifactId>
     </dependency>
-    <dependency>
-      <groupId>ch.qos.logback</groupId>
-      <artifactId>logback-classic</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.typesafe.akka</groupId>
-      <artifactId>akka-actor-testkit-typed_${scala.binary}</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <id>tests</id>
+      <activation>
+        <property>
+          <name>maven.test.skip</name>
+          <value>!true</value>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>ch.qos.logback</groupId>
+          <artifactId>logback-classic</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>com.typesafe.akka</groupId>
+          <artifactId>akka-actor-testkit-typed_${scala.binary}</artifactId>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

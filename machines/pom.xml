@@ -14,8 +14,7 @@
 
   <properties>
     <module.name>io.tidemark.machines</module.name>
-    <!-- Another module is built at the same time, and each JVM must load Akka. -->
-    <forkCount>1</forkCount>
+    <forks.plain>2</forks.plain>
   </properties>
 
   <dependencies>
@@ -23,22 +22,36 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-cluster-config</artifactId>
     </dependency>
-    <dependency>
-      <groupId>ch.qos.logback</groupId>
-      <artifactId>logback-classic</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.typesafe.akka</groupId>
-      <artifactId>akka-serialization-jackson_${scala.binary}</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-protocol</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <id>tests</id>
+      <activation>
+        <property>
+          <name>maven.test.skip</name>
+          <value>!true</value>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>ch.qos.logback</groupId>
+          <artifactId>logback-classic</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>com.typesafe.akka</groupId>
+          <artifactId>akka-serialization-jackson_${scala.binary}</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-protocol</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

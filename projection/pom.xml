@@ -14,8 +14,6 @@
 
   <properties>
     <module.name>io.tidemark.projection</module.name>
-    <!-- Another module is built at the same time, and each JVM must load Akka. -->
-    <forkCount>1</forkCount>
   </properties>
 
   <dependencies>
@@ -44,26 +42,40 @@
       <groupId>com.lightbend.akka</groupId>
       <artifactId>akka-projection-core_${scala.binary}</artifactId>
     </dependency>
-    <dependency>
-      <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-testkit</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <!-- A store of offsets, as applications have one. -->
-    <dependency>
-      <groupId>com.lightbend.akka</groupId>
-      <artifactId>akka-projection-jdbc_${scala.binary}</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.h2database</groupId>
-      <artifactId>h2</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>ch.qos.logback</groupId>
-      <artifactId>logback-classic</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <id>tests</id>
+      <activation>
+        <property>
+          <name>maven.test.skip</name>
+          <value>!true</value>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-testkit</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <!-- A store of offsets, as applications have one. -->
+        <dependency>
+          <groupId>com.lightbend.akka</groupId>
+          <artifactId>akka-projection-jdbc_${scala.binary}</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>com.h2database</groupId>
+          <artifactId>h2</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>ch.qos.logback</groupId>
+          <artifactId>logback-classic</artifactId>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

@@ -14,7 +14,6 @@
 
   <properties>
     <module.name>io.tidemark.s3</module.name>
-    <forkCount>1</forkCount>
     <aws.version>2.59.7</aws.version>
   </properties>
 

@@ -16,7 +16,6 @@
     <module.name>io.tidemark.scaladsl</module.name>
     <!-- Jackson's Scala module needs at least this one. -->
     <scala.version>2.13.18</scala.version>
-    <forkCount>1</forkCount>
   </properties>
 
   <dependencies>
@@ -49,11 +48,6 @@
       <artifactId>tidemark-entities</artifactId>
       <optional>true</optional>
     </dependency>
-    <dependency>
-      <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-testkit</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>
@@ -71,11 +65,12 @@
           <args>
             <arg>-deprecation</arg>
             <arg>-feature</arg>
-            <arg>-Werror</arg>
           </args>
           <jvmArgs>
             <jvmArg>-XX:TieredStopAtLevel=1</jvmArg>
             <jvmArg>-XX:+UseSerialGC</jvmArg>
+            <jvmArg>-XX:+IgnoreUnrecognizedVMOptions</jvmArg>
+            <jvmArg>-XX:+UseTransparentHugePages</jvmArg>
           </jvmArgs>
         </configuration>
         <executions>
@@ -89,4 +84,46 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>tests</id>
+      <activation>
+        <property>
+          <name>maven.test.skip</name>
+          <value>!true</value>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-testkit</artifactId>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <!-- See the profile of this name in the parent. -->
+      <id>strict</id>
+      <activation>
+        <property>
+          <name>env.TIDEMARK_STRICT</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>net.alchim31.maven</groupId>
+            <artifactId>scala-maven-plugin</artifactId>
+            <configuration>
+              <args combine.children="append">
+                <arg>-Werror</arg>
+              </args>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -12,10 +12,10 @@
   <description>Runs the cores of whole clusters in virtual time, with faults from a seed</description>
 
   <properties>
-    <forkCount>2</forkCount>
     <maven.install.skip>true</maven.install.skip>
     <!-- It is never published. -->
     <maven.deploy.skip>true</maven.deploy.skip>
+    <forks.long>2</forks.long>
   </properties>
 
   <dependencies>

@@ -12,12 +12,13 @@
   <description>Tests of the whole: with processes, with Kafka's real clients, and of the architecture</description>
 
   <properties>
-    <forkCount>2</forkCount>
     <maven.install.skip>true</maven.install.skip>
     <!-- It is never published. -->
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- As Spring Boot 3.5 brings it. -->
     <other.jackson.version>2.19.2</other.jackson.version>
+    <forks.plain>2</forks.plain>
+    <forks.long>2</forks.long>
   </properties>
 
   <dependencies>

@@ -43,7 +43,6 @@
         <configuration>
           <compilerArgs>
             <arg>-Xlint:all,-processing,-serial,-classfile</arg>
-            <arg>-Werror</arg>
           </compilerArgs>
           <showWarnings>true</showWarnings>
         </configuration>
@@ -51,6 +50,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
+        <version>3.6.1</version>
         <executions>
           <execution>
             <phase>package</phase>

@@ -73,7 +73,6 @@
           <parameters>true</parameters>
           <compilerArgs>
             <arg>-Xlint:all,-processing,-serial,-classfile</arg>
-            <arg>-Werror</arg>
           </compilerArgs>
         </configuration>
       </plugin>

@@ -561,8 +561,7 @@ public final class ReplicaScenario {
     return (ListOffsetsResponse) answers.get(token);
   }
 
-  /** {@link #listed} tells the answer. */
-  /** Like a leading standby that measures the round trip. */
+  /** Like a leading standby that measures the round trip. {@link #listed} tells the answer. */
   public long probe(int leader, int epoch) {
     return ask(
         leader,

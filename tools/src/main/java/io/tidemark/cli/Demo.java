@@ -111,6 +111,7 @@ final class Demo {
     if (plan.watch()) {
       nodes.withHttp();
     }
+    progress.show("nodes up", 0, plan.nodes());
     cluster = new ProcessCluster(nodes, progress);
     client = cluster.client();
     cluster.awaitNodes();
@@ -148,6 +149,9 @@ final class Demo {
     // In so short a life, the optimizing compiler takes more time than it saves.
     List<String> options =
         new ArrayList<>(List.of("-Xms128m", "-Xmx512m", "-XX:TieredStopAtLevel=1"));
+    // Most of the demo's time goes into starting JVMs. Only Linux knows the huge pages.
+    options.addAll(List.of("-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages"));
+    options.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
     options.add("-Dtidemark.controller.election-timeout=" + (id == 1 ? 250 : 500) + "ms");
     // Java refuses to start with two.
     if (!NodeProcesses.namesCollector(System.getenv("JDK_JAVA_OPTIONS"))) {
@@ -227,7 +231,13 @@ final class Demo {
           if (lines.length() > MAX_RECORD_BYTES) {
             rejected++;
             progress.report(
-                String.format(Locale.ROOT, "%s:%d: rejected, a record of %,d bytes is above the maximum of %,d", file, number, lines.length(), MAX_RECORD_BYTES));
+                String.format(
+                    Locale.ROOT,
+                    "%s:%d: rejected, a record of %,d bytes is above the maximum of %,d",
+                    file,
+                    number,
+                    lines.length(),
+                    MAX_RECORD_BYTES));
           } else {
             send(producer, value, room, records);
           }

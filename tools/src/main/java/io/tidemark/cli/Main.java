@@ -11,7 +11,8 @@ import picocli.CommandLine.Command;
     versionProvider = Version.class,
     description = "A replicated, partitioned, durable log that lives inside an Akka application.",
     footer =
-        "%nbin/tidemark simulate --help: clusters in virtual time (only with the sources)."
+        "%nbin/tidemark bench --help: benchmarks and chaos tests (only with the sources)."
+            + "%nbin/tidemark simulate --help: clusters in virtual time (only with the sources)."
             + "%nbin/tidemark kafka-topics --help: one of Apache Kafka's own tools.",
     subcommands = {
       NodeCommand.class,
