@@ -14,12 +14,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Java 17 has no switch over the kinds of a sealed type, so nothing but this finds a place that
  * does not know a new kind.
  */
+@Tag("long")
 class DispatchTest {
   /** A class that checks for this many kinds counts as a dispatch. */
   private static final int MANY = 3;

@@ -208,7 +208,12 @@ final class BenchCluster {
       TimeUnit.MILLISECONDS.sleep(1);
     }
     throw new IllegalStateException(
-        String.format(Locale.ROOT, "node %d does not tell what it has counted; %,d MB are free below %s", id, Files.getFileStore(dir).getUsableSpace() / 1_000_000, dir.getParent()));
+        String.format(
+            Locale.ROOT,
+            "node %d does not tell what it has counted; %,d MB are free below %s",
+            id,
+            Files.getFileStore(dir).getUsableSpace() / 1_000_000,
+            dir.getParent()));
   }
 
   /** The size of a node's files that have this text in their paths. */

@@ -108,7 +108,13 @@ final class ClusterOptions {
     long free = Files.getFileStore(parent()).getUsableSpace();
     require(
         free >= bytes,
-        String.format(Locale.ROOT, "%s; it takes %,.0f MB below %s, where %,d are free", option, bytes / 1e6, parent(), free / 1_000_000));
+        String.format(
+            Locale.ROOT,
+            "%s; it takes %,.0f MB below %s, where %,d are free",
+            option,
+            bytes / 1e6,
+            parent(),
+            free / 1_000_000));
   }
 
   ParameterException wrong(String message) {

@@ -117,7 +117,9 @@ final class CompactionCommand implements Callable<Integer> {
         largest = Math.max(largest, bench.diskBytesOf(id, topic.topicId().toString()));
       }
     }
-    bench.progress().report(String.format(Locale.ROOT, "largest size on a node: %,.1f MB", largest / MB));
+    bench
+        .progress()
+        .report(String.format(Locale.ROOT, "largest size on a node: %,.1f MB", largest / MB));
     figures
         .add("writtenMb", "written, MB", tally.acknowledged() * load.size() / MB, 0)
         .add("liveMb", "live keys and values, MB", liveBytes() / MB, 1)

@@ -117,11 +117,13 @@ final class CostCommand implements Callable<Integer> {
       with.bench
           .progress()
           .report(
-              String.format(Locale.ROOT, "%s: %.0f records/s with %s, %.0f without", 
-                      pair < 0 ? "warming up" : "pair " + (pair + 1),
-                      with.rates[at],
-                      feature,
-                      without.rates[at]));
+              String.format(
+                  Locale.ROOT,
+                  "%s: %.0f records/s with %s, %.0f without",
+                  pair < 0 ? "warming up" : "pair " + (pair + 1),
+                  with.rates[at],
+                  feature,
+                  without.rates[at]));
     }
     double[] ratios =
         IntStream.range(0, pairs)

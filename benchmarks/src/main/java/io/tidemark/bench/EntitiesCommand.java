@@ -231,13 +231,15 @@ final class EntitiesCommand implements Callable<Integer> {
     bench
         .progress()
         .report(
-            String.format(Locale.ROOT, "%s of node %d%s: %d accounts back after %.0f ms (p50), %.0f ms (max)", 
-                    next.name().toLowerCase(Locale.ROOT),
-                    failing,
-                    failing == controller ? ", the controller" : "",
-                    times.length,
-                    Window.median(times),
-                    Arrays.stream(times).max().orElse(0)));
+            String.format(
+                Locale.ROOT,
+                "%s of node %d%s: %d accounts back after %.0f ms (p50), %.0f ms (max)",
+                next.name().toLowerCase(Locale.ROOT),
+                failing,
+                failing == controller ? ", the controller" : "",
+                times.length,
+                Window.median(times),
+                Arrays.stream(times).max().orElse(0)));
     stayed = Math.max(stayed, load.longestStay() / MILLI);
     next.end(bench, faults, failing);
     return times;

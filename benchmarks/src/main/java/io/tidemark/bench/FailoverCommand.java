@@ -52,7 +52,13 @@ final class FailoverCommand implements Callable<Integer> {
    */
   private record Kill(int node, double gapMs, double returnGapMs, double inSyncMs) {
     String text() {
-      return String.format(Locale.ROOT, "node %d, gap %.0f ms, at its return %.0f ms, in sync %.0f ms after its start", node, gapMs, returnGapMs, inSyncMs);
+      return String.format(
+          Locale.ROOT,
+          "node %d, gap %.0f ms, at its return %.0f ms, in sync %.0f ms after its start",
+          node,
+          gapMs,
+          returnGapMs,
+          inSyncMs);
     }
   }
 

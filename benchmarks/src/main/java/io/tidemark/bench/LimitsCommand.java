@@ -189,7 +189,14 @@ final class LimitsCommand implements Callable<Integer> {
     }
     bench
         .progress()
-        .report(String.format(Locale.ROOT, "%s: %.0f s, %d MiB of heap, %d threads", phase, seconds, heap, threads));
+        .report(
+            String.format(
+                Locale.ROOT,
+                "%s: %.0f s, %d MiB of heap, %d threads",
+                phase,
+                seconds,
+                heap,
+                threads));
     figures
         .add(phase + "Seconds", phase + ": time with the check, s", seconds, 0)
         .add(phase + "HeapMiB", phase + ": most heap of a node, MiB", heap, 0)

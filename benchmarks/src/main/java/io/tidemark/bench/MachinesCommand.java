@@ -235,7 +235,13 @@ final class MachinesCommand implements Callable<Integer> {
       bench
           .progress()
           .report(
-              String.format(Locale.ROOT, "kill %d: node %d, stall %.0f ms, at its return %.0f ms", i + 1, node, stalls[i], returns[i]));
+              String.format(
+                  Locale.ROOT,
+                  "kill %d: node %d, stall %.0f ms, at its return %.0f ms",
+                  i + 1,
+                  node,
+                  stalls[i],
+                  returns[i]));
     }
     figures
         .add("stallP50Ms", "stall after a kill, p50, ms", Window.median(stalls), 0)

@@ -66,8 +66,12 @@ public final class StorageBenchmark implements Callable<Integer> {
   public Integer call() throws Exception {
     Files.createDirectories(directory);
     out.printf(
-        Locale.ROOT, "%d runs of %d s after %d s, medians; load of the machine before: %.1f%n",
-        runs, seconds, warmUp, ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
+        Locale.ROOT,
+        "%d runs of %d s after %d s, medians; load of the machine before: %.1f%n",
+        runs,
+        seconds,
+        warmUp,
+        ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
     if (parts.contains(Part.RATES)) {
       rates();
     }

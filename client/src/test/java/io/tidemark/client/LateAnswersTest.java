@@ -27,6 +27,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Brokers answer a request only after the client has begun its next attempt. */
@@ -53,6 +54,7 @@ class LateAnswersTest implements BrokerTransport {
   }
 
   @Test
+  @Tag("long")
   void a_late_answer_ends_a_commit_and_no_other_attempt_commits_afterwards() throws Exception {
     var retrier = new RequestRetrier(nodes, Duration.ofMinutes(1));
     var commit = new GroupCoordinatorClient(nodes, retrier).commit("billing", List.of());

@@ -51,6 +51,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class TidemarkClientTest {
@@ -103,6 +104,7 @@ class TidemarkClientTest {
   }
 
   @Test
+  @Tag("long")
   void a_producer_warns_of_a_missing_topic() {
     var producer =
         Producer.create(

@@ -81,6 +81,7 @@ class EntityFailoverTest {
   }
 
   @Test
+  @Tag("long")
   void a_member_that_the_quorum_has_not_accepted_gets_no_shards(@TempDir Path dir) {
     try (TidemarkTestKit kit =
         TidemarkTestKit.singleNode().withSettings(SETTINGS + LONG_TIMEOUTS).start()) {

@@ -62,6 +62,7 @@ class FailingEventsTest {
   }
 
   @Test
+  @Tag("long")
   void each_kind_of_bad_event_holds_up_only_its_partition_of_an_outbox_until_a_skip_or_a_purge() {
     kit.createTopic("poisoned", 1);
     List<String> bad = List.of("throws", "no topic", "no partition", "too large", "future");

@@ -215,6 +215,7 @@ class JournalQueriesTest {
   }
 
   @Test
+  @Tag("long")
   void an_akka_projection_restarts_at_its_offset_in_a_database_and_a_caller_waits_for_it() {
     result(JdbcProjection.createTablesIfNotExists(Session::open, system));
     SourceProvider<Offset, akka.persistence.query.typed.EventEnvelope<String>> provider =
@@ -258,6 +259,7 @@ class JournalQueriesTest {
   }
 
   @Test
+  @Tag("long")
   void a_projection_stores_its_progress_while_nothing_matches() {
     JournalProjection projection =
         JournalProjection.start(system, "idle", "Never", CompletableFuture::completedFuture);

@@ -32,6 +32,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import scala.runtime.BoxedUnit;
@@ -253,6 +254,7 @@ class MigrationTest {
   }
 
   @Test
+  @Tag("long")
   void outboxes_projections_and_queries_continue_after_the_migrated_events() {
     old("Moved|a").write("old", "large".repeat(120_000));
     result(migrate("Moved|a", it -> {}));
@@ -287,6 +289,7 @@ class MigrationTest {
   }
 
   @Test
+  @Tag("long")
   void the_way_back_waits_for_outboxes_and_projections() {
     AnyJournal own = AnyJournal.tidemark(() -> SharedNode.system, "left");
     var migration =

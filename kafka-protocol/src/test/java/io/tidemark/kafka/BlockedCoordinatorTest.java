@@ -27,6 +27,7 @@ import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InvalidCommitOffsetSizeException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -72,6 +73,7 @@ class BlockedCoordinatorTest {
   }
 
   @Test
+  @Tag("long")
   void a_group_continues_when_the_operator_has_aborted_its_hanging_offsets() throws Exception {
     KIT.createTopic("in", 1);
     KIT.createTopic("out", 1);

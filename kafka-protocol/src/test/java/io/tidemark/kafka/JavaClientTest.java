@@ -40,6 +40,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -199,6 +200,7 @@ class JavaClientTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"0", "1"})
+  @Tag("long")
   void producers_may_ask_for_less_than_all_acks(String acks) throws Exception {
     String topic = "acks-" + acks;
     try (KafkaProducer<String, String> producer =

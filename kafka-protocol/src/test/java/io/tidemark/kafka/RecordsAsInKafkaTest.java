@@ -41,12 +41,14 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Writes and reads, for which Tidemark gives the same answers as Apache Kafka. */
 @Timeout(120)
+@Tag("long")
 class RecordsAsInKafkaTest {
   private static final int CRC = 17;
   private static final int ATTRIBUTES = 21;

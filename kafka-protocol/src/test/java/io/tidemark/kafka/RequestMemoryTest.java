@@ -16,6 +16,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -49,6 +50,7 @@ class RequestMemoryTest {
   }
 
   @Test
+  @Tag("long")
   void requests_that_wait_for_memory_are_answered_in_their_order_and_free_it() throws IOException {
     for (Socket socket : List.of(describeGroups(3_500, 2), describeGroups(3_500, 2))) {
       try (DataInputStream in = new DataInputStream(socket.getInputStream())) {

@@ -35,6 +35,7 @@ import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -145,6 +146,7 @@ class TransactionalClientTest {
   }
 
   @Test
+  @Tag("long")
   void an_operator_finds_and_aborts_an_open_transaction() throws Exception {
     TopicPartition partition = new TopicPartition("stuck", 0);
     try (var stuck = producer("stuck-1");

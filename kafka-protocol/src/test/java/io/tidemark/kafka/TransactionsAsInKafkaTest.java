@@ -9,12 +9,14 @@ import java.util.Map;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Transactions, for which Tidemark gives the same answers as Apache Kafka. */
 @Timeout(120)
+@Tag("long")
 class TransactionsAsInKafkaTest {
   @RegisterExtension static final ThreeBrokers BROKERS = new ThreeBrokers();
 

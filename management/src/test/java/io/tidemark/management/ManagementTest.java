@@ -39,6 +39,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -98,6 +99,7 @@ class ManagementTest {
   }
 
   @Test
+  @Tag("long")
   void the_sums_over_all_nodes_describe_the_cluster() throws Exception {
     for (int id = 1; id <= 3; id++) {
       bind(id);

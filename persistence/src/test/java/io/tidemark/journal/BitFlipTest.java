@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -72,6 +73,7 @@ class BitFlipTest {
   }
 
   @Test
+  @Tag("long")
   void recovery_handles_a_bit_flip_in_any_byte_after_a_kill() throws IOException {
     SimulatedDisk left = history().copy();
     flipEveryByte(left, "boot", true);

@@ -13,6 +13,7 @@ import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -55,6 +56,7 @@ class FaultyDiskTest {
   }
 
   @Test
+  @Tag("long")
   void acknowledged_entries_survive_errors_of_file_lookup_creation_rename_and_deletion() {
     run(errors(EnumSet.of(Op.LOOK, Op.OPEN, Op.CREATE, Op.MOVE, Op.DELETE, Op.FORCE_DIRECTORY)));
   }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -123,6 +124,7 @@ class PersistenceIdsTest {
   }
 
   @Test
+  @Tag("long")
   void all_files_are_private_to_their_owner_regardless_of_the_umask() throws Exception {
     for (String umask : List.of("000", "027")) {
       Path written = parent.resolve("umask-" + umask);

@@ -10,6 +10,7 @@ import java.util.Random;
 import java.util.function.IntUnaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -47,6 +48,7 @@ class PowerLossTest {
 
   /** A short life that ends at each of its changes; where there are too many losses, any. */
   @Test
+  @Tag("long")
   void acknowledged_entries_survive_a_power_loss_at_every_step_of_a_short_run() throws IOException {
     System.out.println("PowerLossTest: -Dtidemark.power-loss.seed=" + SEED);
     int exhausted = 0;

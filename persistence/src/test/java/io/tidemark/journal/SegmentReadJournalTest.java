@@ -29,6 +29,7 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -328,6 +329,7 @@ class SegmentReadJournalTest {
   }
 
   @Test
+  @Tag("long")
   void a_long_log_is_read_in_a_small_heap() throws Exception {
     Path output = Files.createTempFile("read-journal", ".out");
     Process reader =

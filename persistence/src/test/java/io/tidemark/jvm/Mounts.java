@@ -21,7 +21,8 @@ public final class Mounts {
 
   /** Mounts a file system of this size on an existing directory, and returns whether it worked. */
   public static boolean mount(Path directory, long bytes) {
-    return run("mount", "-t", "tmpfs", "-o", "size=" + bytes, "tidemark-test", directory.toString());
+    return run(
+        "mount", "-t", "tmpfs", "-o", "size=" + bytes, "tidemark-test", directory.toString());
   }
 
   /** Returns false if the size could not be changed, for example because more is in use. */

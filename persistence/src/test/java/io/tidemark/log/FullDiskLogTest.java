@@ -3,7 +3,6 @@ package io.tidemark.log;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;
@@ -167,6 +166,7 @@ class FullDiskLogTest {
   }
 
   @Test
+  @Tag("long")
   void records_are_deleted_when_the_disk_takes_snapshots_again() throws IOException {
     start(parent.resolve("data"));
     append(40);

@@ -7,6 +7,7 @@ import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.record.RecordBatches;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -49,6 +50,7 @@ class LargeLogTest {
 
   @ParameterizedTest
   @ValueSource(longs = {8, 64, 1_024, 10_240})
+  @Tag("long")
   void a_log_exceeds_its_retention_size_only_slightly(long retentionGib) {
     long retention = retentionGib * GIB;
     Layout layout = Layout.EMPTY;

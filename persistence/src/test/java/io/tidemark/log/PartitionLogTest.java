@@ -43,6 +43,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -104,6 +105,7 @@ class PartitionLogTest {
   }
 
   @Test
+  @Tag("long")
   void logs_start_while_other_actors_hold_all_of_akkas_permits_to_recover() throws IOException {
     inSystem(
         kit -> {
@@ -252,7 +254,8 @@ class PartitionLogTest {
     LogState written = inSystem(kit -> persistBatches(start(kit), 5));
 
     String newest = snapshots().get(snapshots().size() - 1).getFileName().toString();
-    assertTrue(newest.startsWith(String.format(Locale.ROOT, "%019d-", written.sequenceNr())), newest);
+    assertTrue(
+        newest.startsWith(String.format(Locale.ROOT, "%019d-", written.sequenceNr())), newest);
     assertEquals(written, inSystem(kit -> start(kit).state()));
   }
 
@@ -370,6 +373,7 @@ class PartitionLogTest {
   }
 
   @Test
+  @Tag("long")
   void a_log_with_missing_snapshots_fails_with_advice_instead_of_starting_with_a_gap()
       throws IOException {
     inSystem(

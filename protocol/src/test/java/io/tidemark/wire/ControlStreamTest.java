@@ -23,6 +23,7 @@ import java.io.Serializable;
 import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ControlStreamTest {
@@ -66,6 +67,7 @@ class ControlStreamTest {
   }
 
   @Test
+  @Tag("long")
   void a_member_that_only_others_cannot_reach_keeps_the_control_stream() {
     join();
     Address peer = receiver.system().address();
@@ -93,6 +95,7 @@ class ControlStreamTest {
   }
 
   @Test
+  @Tag("long")
   void messages_to_an_unreachable_member_do_not_fill_the_control_queue() {
     join();
     receiver.shutdownTestKit();

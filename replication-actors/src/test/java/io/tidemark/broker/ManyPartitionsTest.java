@@ -7,9 +7,11 @@ import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.function.ToLongFunction;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The same story with 1,000 and with 10,000 partitions, compared by counts. */
+@Tag("long")
 class ManyPartitionsTest {
   private record Counts(long messages, long controllerRequests, long steps) {}
 

@@ -6,6 +6,7 @@ import io.tidemark.quorum.QuorumSimulation.Node;
 import java.util.Random;
 import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class QuorumSimulationTest {
@@ -41,6 +42,7 @@ class QuorumSimulationTest {
   }
 
   @Test
+  @Tag("long")
   void five_voters_keep_the_invariants_and_recover() {
     for (long seed = FIRST; seed < FIRST + RUNS / 2; seed++) {
       simulate(seed, 5);
@@ -48,6 +50,7 @@ class QuorumSimulationTest {
   }
 
   @Test
+  @Tag("long")
   void lagging_members_follow_again_after_loading_any_snapshot() {
     for (long seed = FIRST; seed < FIRST + RUNS; seed++) {
       QuorumSettings settings = seed % 2 == 0 ? MANY_SNAPSHOTS : ONE_BATCH_A_FETCH;

@@ -43,6 +43,7 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What goes wrong when replication is done by actors whose writes end later: on the actors. */
@@ -345,6 +346,7 @@ class ActorTrapsTest {
   }
 
   @Test
+  @Tag("long")
   void trap_e_a_recovery_brings_back_epochs_producers_and_a_high_watermark_within_the_log() {
     lead(3, SELF);
     produce(Acks.ALL, batchOf(9, 0, 0, "once"));
@@ -422,6 +424,7 @@ class ActorTrapsTest {
   }
 
   @Test
+  @Tag("long")
   void s38_a_failed_append_stops_the_replica_and_is_absent_after_the_restart() {
     lead(0, SELF);
     produce(Acks.LEADER, batch("kept"));
@@ -444,6 +447,7 @@ class ActorTrapsTest {
   }
 
   @Test
+  @Tag("long")
   void a_disk_read_error_is_reported_once_despite_repeated_requests() {
     lead(0, SELF);
     produce(Acks.LEADER, batch("m0"));

@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class CatchUpSchedulerTest {
@@ -115,6 +116,7 @@ class CatchUpSchedulerTest {
    * Each asks at its assigned time, holds its turn for a while, and some are gone without a word.
    */
   @Test
+  @Tag("long")
   void every_replica_gets_a_turn() {
     long seed = Long.getLong("tidemark.turns.seed", System.nanoTime());
     Random random = new Random(seed);

@@ -129,7 +129,8 @@ abstract class ObjectStoreContract {
   @Test
   void a_listing_may_be_longer_than_a_page() {
     ObjectStore opened = store();
-    List<String> names = IntStream.range(0, 1_003).mapToObj(index -> "p/" + (1_000 + index)).toList();
+    List<String> names =
+        IntStream.range(0, 1_003).mapToObj(index -> "p/" + (1_000 + index)).toList();
     names.parallelStream().forEach(it -> opened.put(it, List.of(ByteBuffer.allocate(0))));
 
     assertEquals(names, opened.list("p/", "", ALL));

@@ -16,11 +16,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Late messages, and the last epoch of a producer ID. */
+@Tag("long")
 class LateMessagesTest {
   private final TransactionScenario s = new TransactionScenario(Mutant.NONE);
 

@@ -16,11 +16,13 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** M22 to M24 in virtual time. The callers check order, and that no refused command has run. */
+@Tag("long")
 class OverloadScenariosTest {
   private static final String ID = "m0";
 

@@ -24,6 +24,7 @@ import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.replica.ReplicaInput;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The scenarios of docs/internals/protocol.md for a partition's part in transactions. */
@@ -181,6 +182,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
+  @Tag("long")
   void t17_an_open_transaction_is_not_forgotten_among_too_many_producers() {
     for (int i = 1; i <= 10_100; i++) {
       var sent = s.send(s.leader(), s.plain(1_000_000 + i, "x"));
@@ -195,6 +197,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
+  @Tag("long")
   void t21_the_next_transaction_waits_for_the_marker() {
     s.holdMarkers();
     a = s.commit(a);

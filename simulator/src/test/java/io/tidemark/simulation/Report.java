@@ -26,7 +26,8 @@ final class Report {
   void violation(Outcome outcome, List<Integer> faults) {
     Violation violation = outcome.violation();
     out.printf(
-        Locale.ROOT, "VIOLATION of invariant %s in seed %s at step %d, %.3f ms: %s%n",
+        Locale.ROOT,
+        "VIOLATION of invariant %s in seed %s at step %d, %.3f ms: %s%n",
         violation.invariant(),
         Long.toUnsignedString(outcome.seed()),
         outcome.steps(),
@@ -69,7 +70,8 @@ final class Report {
   void text(Totals totals, Coverage coverage) {
     coverage.counts().forEach((name, count) -> out.printf("%12s %s%n", count, name));
     out.printf(
-        Locale.ROOT, "%d seeds, %d steps, %d violations, hash %016x, %.1f s, %.1f seeds/s%n",
+        Locale.ROOT,
+        "%d seeds, %d steps, %d violations, hash %016x, %.1f s, %.1f seeds/s%n",
         totals.seeds(),
         totals.steps(),
         totals.violations(),
@@ -88,7 +90,8 @@ final class Report {
     json.append(",\"mutant\":\"").append(Options.title(options.mutant())).append('"');
     json.append(",\"hash\":\"").append("%016x".formatted(totals.hash())).append('"');
     json.append(",\"seconds\":").append(String.format(Locale.ROOT, "%.3f", totals.seconds()));
-    json.append(",\"seedsPerSecond\":").append(String.format(Locale.ROOT, "%.1f", totals.seedsPerSecond()));
+    json.append(",\"seedsPerSecond\":")
+        .append(String.format(Locale.ROOT, "%.1f", totals.seedsPerSecond()));
     if (violated != null) {
       json.append(",\"violatedSeed\":").append(Long.toUnsignedString(violated.seed()));
       json.append(",\"violatedStep\":").append(violated.steps());

@@ -20,12 +20,14 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Counts rounds and round trips in virtual time (M25). A flush takes 0.1 to 1.1 ms. */
+@Tag("long")
 class RoundsTest {
   private static final int OUTSIDE = 0;
 
@@ -161,8 +163,12 @@ class RoundsTest {
     pass(millis);
     Collections.sort(latencies);
     System.out.printf(
-        Locale.ROOT, "%d calls, %d appends, p50 %.2f ms, p99 %.2f ms%n",
-        latencies.size(), appends, percentileMs(50), percentileMs(99));
+        Locale.ROOT,
+        "%d calls, %d appends, p50 %.2f ms, p99 %.2f ms%n",
+        latencies.size(),
+        appends,
+        percentileMs(50),
+        percentileMs(99));
   }
 
   private double percentileMs(int percent) {

@@ -66,12 +66,14 @@ final class Trace {
 
   private static String line(long step, Event event) {
     String text =
-        String.format(Locale.ROOT, "%6d %12.3f ms %-8s %s %s", 
-                step,
-                event.at() / 1e6,
-                event.kind(),
-                event.node() == 0 ? "      " : "node " + event.node(),
-                event.what());
+        String.format(
+            Locale.ROOT,
+            "%6d %12.3f ms %-8s %s %s",
+            step,
+            event.at() / 1e6,
+            event.kind(),
+            event.node() == 0 ? "      " : "node " + event.node(),
+            event.what());
     return text.length() <= MAX_LINE ? text : text.substring(0, MAX_LINE) + "…";
   }
 }

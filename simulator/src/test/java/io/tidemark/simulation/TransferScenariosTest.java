@@ -220,6 +220,7 @@ class TransferScenariosTest {
   }
 
   @Test
+  @Tag("long")
   void more_messages_leave_the_heap_and_the_compacted_logs_flat() {
     start(1, Profile.SCRIPTED_TRANSFERS, Mutant.NONE);
 

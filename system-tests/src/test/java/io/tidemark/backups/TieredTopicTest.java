@@ -14,7 +14,6 @@ import io.tidemark.processes.ForkedCluster;
 import io.tidemark.processes.Polling;
 import io.tidemark.serialization.Serializer;
 import java.io.File;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -96,7 +95,6 @@ class TieredTopicTest {
     }
     System.out.printf("%s disks of %s MiB are mounted%n", mounted.size(), DISK >> 20);
   }
-
 
   private ByteBuffer value(int partition, long offset) {
     int at = (int) ((offset * PARTITIONS + partition) * 61 % (random.length - RECORD));

@@ -26,12 +26,14 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Greetings between the two ends of real sockets. It is here for the certificate authority. */
 @Timeout(120)
+@Tag("long")
 class AuthenticationTest {
   private static final String NODE = "akka://a@127.0.0.1:1";
   private static final String SECRET =

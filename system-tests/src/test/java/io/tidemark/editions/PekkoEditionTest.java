@@ -10,10 +10,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tidemark for Apache Pekko is made from these sources by a program. */
+@Tag("long")
 class PekkoEditionTest {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 

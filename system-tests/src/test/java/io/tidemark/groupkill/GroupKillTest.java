@@ -105,8 +105,10 @@ class GroupKillTest {
 
   private void printLine(String format, Object... arguments) {
     System.out.printf(
-        Locale.ROOT, "GroupKillTest: after %.1f s: %s%n",
-        (System.nanoTime() - began) / 1e9, String.format(Locale.ROOT, format, arguments));
+        Locale.ROOT,
+        "GroupKillTest: after %.1f s: %s%n",
+        (System.nanoTime() - began) / 1e9,
+        String.format(Locale.ROOT, format, arguments));
   }
 
   private SteadyWriter write(int first, Load load) {

@@ -1,5 +1,8 @@
 package io.tidemark.multijvm;
 
+import org.junit.jupiter.api.Tag;
+
+@Tag("long")
 class ControllerExitTest extends MultiJvm {
   ControllerExitTest() {
     super(ControllerExit.class, 1);

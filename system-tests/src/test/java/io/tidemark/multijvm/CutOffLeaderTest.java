@@ -1,5 +1,8 @@
 package io.tidemark.multijvm;
 
+import org.junit.jupiter.api.Tag;
+
+@Tag("long")
 class CutOffLeaderTest extends MultiJvm {
   CutOffLeaderTest() {
     super(CutOffLeader.class, 0);

@@ -77,6 +77,8 @@ final class ForkedJvms {
     command.addAll(
         List.of(
             "-Xmx256m",
+            // Akka's test kit names its probes with the locale's digits, and only ASCII is allowed.
+            "-Duser.extensions=u-nu-latn",
             "-Dmultinode.max-nodes=" + count,
             "-Dmultinode.host=127.0.0.1",
             "-Dmultinode.port=" + ports.get(index),

@@ -4,14 +4,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 
 /**
  * Runs one spec in four JVMs: three nodes and a conductor. Each spec has a test class of its own,
  * so that Surefire can run several at a time.
  */
-@Tag("long")
 abstract class MultiJvm {
   private final Class<?> spec;
   private final int ended;

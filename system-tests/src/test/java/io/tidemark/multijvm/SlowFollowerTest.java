@@ -1,5 +1,8 @@
 package io.tidemark.multijvm;
 
+import org.junit.jupiter.api.Tag;
+
+@Tag("long")
 class SlowFollowerTest extends MultiJvm {
   SlowFollowerTest() {
     super(SlowFollower.class, 0);

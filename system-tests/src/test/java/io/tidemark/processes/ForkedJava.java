@@ -5,6 +5,7 @@ import io.tidemark.cli.local.Directories;
 import io.tidemark.jvm.JavaCommand;
 import java.io.File;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.Files;
@@ -53,10 +54,22 @@ public final class ForkedJava {
     return productionEntries().map(Path::toString).collect(Collectors.joining(File.pathSeparator));
   }
 
-  /** Like {@link #production}, with test classes and test kits. */
+  /**
+   * Like {@link #production}, with test classes and test kits. It uses the archive only if another
+   * test has made it, because making it takes longer than a single multi-JVM test saves.
+   */
   public static List<String> tests() throws IOException, InterruptedException {
-    List<String> command = production();
     String all = System.getProperty("java.class.path");
+    if (!isCurrent()) {
+      List<String> command = java();
+      // The options that the POM chooses for a quick start of this JVM.
+      ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+          .filter(option -> option.startsWith("-XX:"))
+          .forEach(command::add);
+      command.addAll(List.of("-cp", all));
+      return command;
+    }
+    List<String> command = production();
     command.add(command.remove(command.size() - 1) + File.pathSeparator + all);
     return command;
   }

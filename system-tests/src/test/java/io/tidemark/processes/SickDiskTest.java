@@ -246,7 +246,11 @@ class SickDiskTest {
   /** Stops all threads of a node, as its collector does. */
   private static void pause(int id, int millis, int thenRunsMillis) throws Exception {
     String script =
-        String.format(Locale.ROOT, "kill -STOP %1$d; sleep 0.%2$03d; kill -CONT %1$d", cluster.process(id).pid(), millis);
+        String.format(
+            Locale.ROOT,
+            "kill -STOP %1$d; sleep 0.%2$03d; kill -CONT %1$d",
+            cluster.process(id).pid(),
+            millis);
     assertEquals(0, new ProcessBuilder("sh", "-c", script).start().waitFor());
     Thread.sleep(thenRunsMillis);
   }

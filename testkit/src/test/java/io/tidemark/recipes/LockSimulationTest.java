@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The shipped lock and its claims, on the shipped runtime, with pauses and slow clocks. */
@@ -47,6 +48,7 @@ class LockSimulationTest {
   }
 
   @Test
+  @Tag("long")
   void holders_never_overlap_and_their_tokens_rise() {
     simulate(LockSimulationTest::shipped, SEEDS);
   }

@@ -22,6 +22,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,6 +36,7 @@ class ScheduledJobTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("long")
   void a_run_that_has_lost_its_lock_is_repeated(boolean hangs) throws Exception {
     CompletableFuture<Instant> secondRun = new CompletableFuture<>();
     ScheduledJob job =
@@ -75,6 +77,7 @@ class ScheduledJobTest {
   }
 
   @Test
+  @Tag("long")
   void a_shutdown_waits_for_the_run_of_a_job_that_was_stopped_before() throws Exception {
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "worker");
     CompletableFuture<Done> work = new CompletableFuture<>();
@@ -110,6 +113,7 @@ class ScheduledJobTest {
   }
 
   @Test
+  @Tag("long")
   void a_failed_run_is_repeated_and_shown_until_it_is_discarded() throws Exception {
     AtomicInteger attempts = new AtomicInteger();
     CompletableFuture<Instant> nextRun = new CompletableFuture<>();

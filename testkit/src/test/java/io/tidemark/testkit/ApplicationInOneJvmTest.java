@@ -8,10 +8,12 @@ import io.tidemark.cluster.Tidemark;
 import io.tidemark.machine.MachineRef;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ApplicationInOneJvmTest {
   @Test
+  @Tag("long")
   void the_application_starts_on_each_node_and_again_after_a_restart() {
     Map<Integer, MachineRef<Long>> counters = new ConcurrentHashMap<>();
     TidemarkTestKit nodes =

@@ -307,6 +307,7 @@ class BackupTest {
   }
 
   @Test
+  @Tag("long")
   void a_cluster_whose_application_has_started_gets_the_whole_state_of_the_moment() {
     try (TidemarkTestKit target = TidemarkTestKit.singleNode().start()) {
       TidemarkAdmin admin = target.client().admin();

@@ -14,31 +14,40 @@ import io.tidemark.client.TopicDescription;
 import io.tidemark.common.PartitionState;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ClusterTest {
-  private static final String TOPIC = "orders";
+  private static LocalCluster cluster;
 
-  @TempDir private Path dir;
-  private LocalCluster cluster;
+  /** The tests share the cluster, so each has its own topic. */
+  private final String topic = "orders-" + UUID.randomUUID();
 
-  @BeforeEach
-  void startCluster() {
+  @BeforeAll
+  static void startCluster(@TempDir Path dir) {
     cluster = new LocalCluster(dir);
   }
 
-  @AfterEach
-  void stopCluster() {
+  @BeforeEach
+  void restartStoppedNodes() {
+    LocalCluster.IDS.forEach(cluster::start);
+    cluster.awaitTopic(null, described -> described.unfenced().size() == LocalCluster.IDS.size());
+  }
+
+  @AfterAll
+  static void stopCluster() {
     cluster.close();
   }
 
   @Test
   void acknowledged_records_are_read_back_in_order() {
-    NumberedRecords records = cluster.createTopic(TOPIC, 3);
+    NumberedRecords records = cluster.createTopic(topic, 3);
 
     await(records.write(3_000));
 
@@ -47,10 +56,11 @@ class ClusterTest {
   }
 
   @Test
+  @Tag("long")
   void a_node_that_is_stopped_has_handed_everything_over_before_it_ends() {
-    NumberedRecords records = cluster.createTopic(TOPIC, 3);
+    NumberedRecords records = cluster.createTopic(topic, 3);
     await(records.write(300));
-    int stopped = cluster.awaitWhole(TOPIC).partitions().get(0).leader();
+    int stopped = cluster.awaitWhole(topic).partitions().get(0).leader();
     CompletableFuture<TopicDescription> atTheEnd = describeWhenEnding(stopped);
 
     cluster.stop(stopped);
@@ -64,8 +74,8 @@ class ClusterTest {
 
   @Test
   void writes_continue_while_a_node_is_stopped_and_it_rejoins_the_isr_after_a_restart() {
-    NumberedRecords records = cluster.createTopic(TOPIC, 3);
-    int stopped = cluster.awaitWhole(TOPIC).partitions().get(0).leader();
+    NumberedRecords records = cluster.createTopic(topic, 3);
+    int stopped = cluster.awaitWhole(topic).partitions().get(0).leader();
 
     CompletableFuture<Void> before = records.write(300);
     cluster.stop(stopped);
@@ -73,7 +83,7 @@ class ClusterTest {
     await(before);
     await(without);
     cluster.start(stopped);
-    cluster.awaitWhole(TOPIC);
+    cluster.awaitWhole(topic);
     await(records.write(300));
 
     records.assertAllThere();
@@ -81,14 +91,15 @@ class ClusterTest {
   }
 
   @Test
+  @Tag("long")
   void an_external_client_keeps_working_during_a_rolling_restart() {
-    NumberedRecords records = cluster.createTopic(TOPIC, 3);
+    NumberedRecords records = cluster.createTopic(topic, 3);
     await(records.write(300));
 
     for (int id : LocalCluster.IDS) {
       cluster.stop(id);
       cluster.start(id);
-      cluster.awaitWhole(TOPIC);
+      cluster.awaitWhole(topic);
     }
     await(records.write(300));
 
@@ -98,14 +109,14 @@ class ClusterTest {
 
   @Test
   void every_partition_recovers_all_its_records_after_all_nodes_crash_at_once() {
-    NumberedRecords records = cluster.createTopic(TOPIC, 3);
+    NumberedRecords records = cluster.createTopic(topic, 3);
     await(records.write(300));
     CompletableFuture<Void> unfinished = records.write(3_000);
 
     cluster.crashAll();
     LocalCluster.IDS.forEach(cluster::start);
 
-    cluster.awaitWhole(TOPIC);
+    cluster.awaitWhole(topic);
     await(unfinished);
     records.assertAllThere();
     assertEquals(3_300, records.acknowledged());
@@ -124,7 +135,7 @@ class ClusterTest {
             "describe",
             () ->
                 client
-                    .describeTopic(TOPIC)
+                    .describeTopic(topic)
                     .thenApply(
                         found -> {
                           described.complete(found);

@@ -50,6 +50,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The examples of docs/how-to/compaction.md, and what it promises about tables, on three nodes. */
 @Timeout(180)
+@Tag("long")
 class CompactionExamplesTest {
   @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.threeNodes();
 
@@ -299,7 +300,6 @@ class CompactionExamplesTest {
   }
 
   @Test
-  @Tag("long")
   void a_pass_skips_a_dead_node_and_a_table_survives_its_leaders_death_and_return() {
     TIDEMARK.createTopic("rooms", 1, COMPACT);
     put("rooms", "101", "Ada");

@@ -52,6 +52,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -228,6 +229,7 @@ class ConsumerGroupClusterTest {
   }
 
   @Test
+  @Tag("long")
   void groups_that_are_created_while_the_groups_log_is_rewritten_keep_their_offsets() {
     List<PartitionState> partitions = cluster.awaitWhole(TopicName.GROUPS).partitions();
     int partition = GroupRequests.partitionOf(group, partitions.size());
@@ -378,6 +380,7 @@ class ConsumerGroupClusterTest {
   }
 
   @Test
+  @Tag("long")
   void the_rebalance_listener_is_called_before_the_first_record_of_a_partition() {
     NumberedRecords records = cluster.createTopic(topic, 1);
     await(records.write(1));

@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -116,6 +117,7 @@ class ConsumerRestartsTest {
   }
 
   @Test
+  @Tag("long")
   void a_failure_during_the_drain_ends_the_stream_and_the_consumer() {
     var consumer = consume("draining", Duration.ofHours(1), this::handleSlowly);
     await(handling);

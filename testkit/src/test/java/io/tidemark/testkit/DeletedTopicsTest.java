@@ -75,8 +75,12 @@ class DeletedTopicsTest {
     assertEquals(2, Files.readAllLines(directory.resolve("journal/.manifest")).size());
     long startAfter = restart();
     System.out.printf(
-        Locale.ROOT, "%d topics: heap %+d bytes; start %d ms before, %d ms after%n",
-        TOPICS, grown, startBefore, startAfter);
+        Locale.ROOT,
+        "%d topics: heap %+d bytes; start %d ms before, %d ms after%n",
+        TOPICS,
+        grown,
+        startBefore,
+        startAfter);
     assertTrue(grown < (1 << 20) + (long) TOPICS * BYTES_PER_TOPIC, "heap grew by " + grown);
     assertEquals(
         2, Storage.get(TIDEMARK.node(1)).metrics().recoveries(), "logs opened at the start");

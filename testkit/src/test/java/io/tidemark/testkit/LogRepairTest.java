@@ -58,6 +58,7 @@ class LogRepairTest {
   }
 
   @Test
+  @Tag("long")
   void damage_in_unread_data_is_found_and_repaired() throws IOException {
     TIDEMARK.createTopic("events", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "events")) {
@@ -75,6 +76,7 @@ class LogRepairTest {
   }
 
   @Test
+  @Tag("long")
   void a_leader_that_cannot_read_a_record_hands_over_and_is_filled_again() throws IOException {
     TestNodes.await(TIDEMARK.client().createTopic("sales", 1, 2, Map.of()));
     TIDEMARK.awaitInSync("sales");

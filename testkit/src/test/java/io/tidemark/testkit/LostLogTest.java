@@ -11,10 +11,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.commons.io.file.PathUtils;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The only replica of a partition loses its log, and the partition begins again. */
+@Tag("long")
 class LostLogTest {
   private static final String TOPIC = "orders";
   private static final String GROUP = "billing";

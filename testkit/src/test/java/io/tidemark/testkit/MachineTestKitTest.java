@@ -18,6 +18,7 @@ import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class MachineTestKitTest {
@@ -71,6 +72,7 @@ class MachineTestKitTest {
   }
 
   @Test
+  @Tag("long")
   void a_correct_machine_passes_also_when_it_must_be_loaded_from_the_log() {
     MachineTestKit.simulate(
         LIST.withMaxInMemory(1),

@@ -15,12 +15,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A rolling deployment brings Tidemark to nodes that already run: each waits for the one before.
  */
+@Tag("long")
 class NodeByNodeStartTest {
   @TempDir private Path dir;
 

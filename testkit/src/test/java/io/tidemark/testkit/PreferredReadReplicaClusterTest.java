@@ -10,9 +10,11 @@ import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("long")
 class PreferredReadReplicaClusterTest {
   private static final String TOPIC = "orders";
 

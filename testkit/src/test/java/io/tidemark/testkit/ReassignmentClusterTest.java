@@ -20,10 +20,12 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Partitions move between the nodes of a running cluster (KIP-455). */
+@Tag("long")
 class ReassignmentClusterTest {
   @TempDir private static Path dir;
   private static LocalCluster cluster;

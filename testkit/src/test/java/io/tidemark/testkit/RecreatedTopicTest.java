@@ -26,6 +26,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -76,6 +77,7 @@ class RecreatedTopicTest {
   }
 
   @Test
+  @Tag("long")
   void a_transactional_stream_copies_each_record_of_the_new_topic_once() {
     var producing = ProducerSettings.create(KIT.client(), Serializer.string(), Serializer.string());
     var consuming =

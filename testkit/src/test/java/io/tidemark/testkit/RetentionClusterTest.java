@@ -20,6 +20,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -79,6 +80,7 @@ class RetentionClusterTest {
   }
 
   @Test
+  @Tag("long")
   void retention_gives_disk_space_back_on_all_replicas_and_the_rest_is_read_also_after_a_restart() {
     // More than a producer has in flight: a replica that restarts at the log's start can tell
     // each of its retries from a gap.

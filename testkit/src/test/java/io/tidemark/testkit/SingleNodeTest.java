@@ -30,6 +30,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.function.Executable;
@@ -88,6 +89,7 @@ class SingleNodeTest {
   }
 
   @Test
+  @Tag("long")
   void an_isolated_node_is_not_reached_until_it_is_healed() {
     try (TidemarkTestKit kit = TidemarkTestKit.singleNode().withNetworkFaults().start();
         Numbers numbers = new Numbers(kit, "isolated")) {
@@ -109,6 +111,7 @@ class SingleNodeTest {
   }
 
   @Test
+  @Tag("long")
   void a_client_first_used_during_a_network_partition_is_isolated_too() {
     try (TidemarkTestKit kit = TidemarkTestKit.singleNode().withNetworkFaults().start()) {
       kit.isolate(1);

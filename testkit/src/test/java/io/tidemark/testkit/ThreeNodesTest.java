@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -56,6 +57,7 @@ class ThreeNodesTest {
   }
 
   @Test
+  @Tag("long")
   void a_node_that_is_stopped_hands_over() {
     TIDEMARK.createTopic("stopped", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "stopped")) {
@@ -72,6 +74,7 @@ class ThreeNodesTest {
 
   /** It still answers clients, and its log ends before what the group has committed. */
   @Test
+  @Tag("long")
   void a_deposed_leader_does_not_make_a_group_reset_its_offsets() {
     TIDEMARK.createTopic("deposed", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "deposed")) {

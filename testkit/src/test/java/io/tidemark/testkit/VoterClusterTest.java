@@ -17,10 +17,12 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Voters of the controller quorum come and go while the cluster is in use (KIP-853). */
+@Tag("long")
 class VoterClusterTest {
   @TempDir private Path dir;
 

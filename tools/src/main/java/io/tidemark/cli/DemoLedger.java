@@ -134,10 +134,12 @@ final class DemoLedger {
     if (longestStallNanos == 0) {
       return "no record waited";
     }
-    return String.format(Locale.ROOT, "partition %d, from %,d ms after the %s", 
-            longestStallPartition,
-            Math.max(0, longestStallAt - (killed ? killedAt : firstSendAt)) / 1_000_000,
-            killed ? "kill" : "first record");
+    return String.format(
+        Locale.ROOT,
+        "partition %d, from %,d ms after the %s",
+        longestStallPartition,
+        Math.max(0, longestStallAt - (killed ? killedAt : firstSendAt)) / 1_000_000,
+        killed ? "kill" : "first record");
   }
 
   synchronized long recordsPerSecond() {

@@ -97,15 +97,28 @@ record DemoResult(
         "stall         a time in which a partition acknowledged none of its waiting records");
     out.println();
     out.printf(
-        Locale.ROOT, "records     %,d sent, %,d acknowledged, %,d rejected, %,d/s%n",
-        f.records(), f.acked(), f.rejected(), f.recordsPerSecond());
+        Locale.ROOT,
+        "records     %,d sent, %,d acknowledged, %,d rejected, %,d/s%n",
+        f.records(),
+        f.acked(),
+        f.rejected(),
+        f.recordsPerSecond());
     out.printf(
-        Locale.ROOT, "read back   %,d; lost %,d, duplicated %,d, reordered %,d, never sent %,d%n",
-        f.read(), f.lost(), f.duplicated(), f.reordered(), strange);
+        Locale.ROOT,
+        "read back   %,d; lost %,d, duplicated %,d, reordered %,d, never sent %,d%n",
+        f.read(),
+        f.lost(),
+        f.duplicated(),
+        f.reordered(),
+        strange);
     String killed = f.killedBroker() < 0 ? "none" : String.valueOf(f.killedBroker());
     out.printf(
-        Locale.ROOT, "killed      %s; longest stall %,d ms (%s); %,d records truncated to follow new leaders%n",
-        f.killedBroker() == 0 ? "all" : killed, f.failoverMs(), stall, truncated);
+        Locale.ROOT,
+        "killed      %s; longest stall %,d ms (%s); %,d records truncated to follow new leaders%n",
+        f.killedBroker() == 0 ? "all" : killed,
+        f.failoverMs(),
+        stall,
+        truncated);
     out.printf(
         "replicas    %s, in-sync replicas %s%n",
         f.replicasIdentical() ? "identical" : "DIFFERENT",

@@ -137,7 +137,10 @@ final class NodeCommand implements Callable<Integer> {
     String name = id == null ? "The node" : "Node " + id;
     // On busy cores, the first line of the log can take a minute.
     System.out.printf(
-        Locale.ROOT, "%1$tT.%1$tL %2$s starts its actor system%n", LocalTime.now(ZoneId.systemDefault()), name);
+        Locale.ROOT,
+        "%1$tT.%1$tL %2$s starts its actor system%n",
+        LocalTime.now(ZoneId.systemDefault()),
+        name);
     while (runOnce(settings)) {
       System.out.println(
           name

@@ -41,8 +41,12 @@ final class SteadyLoad implements AutoCloseable {
     reported = all.size();
     if (nanos.length > 0) {
       System.out.printf(
-          Locale.ROOT, "%s: %d writes, p99 %.1f ms, slowest %.1f ms%n",
-          phase, nanos.length, nanos[nanos.length * 99 / 100] / 1e6, nanos[nanos.length - 1] / 1e6);
+          Locale.ROOT,
+          "%s: %d writes, p99 %.1f ms, slowest %.1f ms%n",
+          phase,
+          nanos.length,
+          nanos[nanos.length * 99 / 100] / 1e6,
+          nanos[nanos.length - 1] / 1e6);
     }
   }
 

@@ -57,14 +57,16 @@ public final class Budget {
       return Optional.empty();
     }
     return Optional.of(
-        String.format(Locale.ROOT, "%s %s is %.4f, usually %.4f, and at %s %.4f. Remove the new cost, or change the line in %s"
-                + " and say why", 
-                work,
-                count,
-                measured,
-                line.usual(),
-                isMinimum ? "least" : "most",
-                line.limit(),
-                FILE));
+        String.format(
+            Locale.ROOT,
+            "%s %s is %.4f, usually %.4f, and at %s %.4f. Remove the new cost, or change the line in %s"
+                + " and say why",
+            work,
+            count,
+            measured,
+            line.usual(),
+            isMinimum ? "least" : "most",
+            line.limit(),
+            FILE));
   }
 }

@@ -189,7 +189,12 @@ public final class Chaos {
             "nodes %s ended after %s".formatted(ended, episode));
     if (recovered) {
       report(
-          String.format(Locale.ROOT, "  recovered in %.1f s; nodes that ended: %s; longest stalls in ms: %s", (System.nanoTime() - healedAt - CALM_NANOS) / 1e9, ended, stalls));
+          String.format(
+              Locale.ROOT,
+              "  recovered in %.1f s; nodes that ended: %s; longest stalls in ms: %s",
+              (System.nanoTime() - healedAt - CALM_NANOS) / 1e9,
+              ended,
+              stalls));
     }
     log.end = System.nanoTime();
     return recovered && (log.end - sampledAt < SAMPLE_NANOS || sampleResources());
@@ -282,6 +287,11 @@ public final class Chaos {
   /** With the time of day, as in the nodes' logs. */
   private void report(String text) {
     progress.report(
-        String.format(Locale.ROOT, "%1$tT.%1$tL %2$4.0f s  %3$s", LocalTime.now(), log.secondsAt(System.nanoTime()), text));
+        String.format(
+            Locale.ROOT,
+            "%1$tT.%1$tL %2$4.0f s  %3$s",
+            LocalTime.now(),
+            log.secondsAt(System.nanoTime()),
+            text));
   }
 }

@@ -35,6 +35,7 @@ import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHand
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -183,6 +184,7 @@ class SecurityTest {
   }
 
   @Test
+  @Tag("long")
   void a_token_needs_the_right_signature_issuer_and_audience() throws Exception {
     writeWith(token(TOKENS.issue("login", "tidemark")));
     assertRefused(token(TOKENS.issue("other", "tidemark")));
@@ -272,6 +274,7 @@ class SecurityTest {
   }
 
   @Test
+  @Tag("long")
   void new_connections_get_a_rotated_certificate_and_open_ones_stay() throws Exception {
     Path next = createKeys("another-name");
     try (TlsWire open = loggedIn(3_600)) {
@@ -287,6 +290,7 @@ class SecurityTest {
 
   @Test
   @Timeout(120)
+  @Tag("long")
   void a_backlog_is_read_from_its_files() {
     String[] login = login("PLAIN", "plain.PlainLoginModule", PASSWORD);
     KIT.createTopic("backlog", 1);

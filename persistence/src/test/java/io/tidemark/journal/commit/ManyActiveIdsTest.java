@@ -24,6 +24,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Group commits of small events by far more logs than can be forced between two of them. */
@@ -86,6 +87,7 @@ class ManyActiveIdsTest {
   }
 
   @Test
+  @Tag("long")
   void a_group_is_forced_at_once_while_the_background_is_far_behind() {
     for (int id = 0; id < IDS; id++) {
       commitGroup(List.of(id));
@@ -117,6 +119,7 @@ class ManyActiveIdsTest {
   }
 
   @Test
+  @Tag("long")
   void a_flush_failure_of_one_log_does_not_affect_other_logs() throws IOException {
     for (int id = 0; id < IDS; id++) {
       commitGroup(List.of(id));

@@ -28,6 +28,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -191,6 +192,7 @@ class WriteAheadTest {
   }
 
   @Test
+  @Tag("long")
   void two_write_ahead_files_alternate_without_growing() throws IOException {
     List<String> expected = new ArrayList<>();
     String payload = "x".repeat(3_000);

@@ -21,6 +21,7 @@ import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class QuorumTransportTest {
@@ -59,6 +60,7 @@ class QuorumTransportTest {
 
   /** The transport gives the refs that it sees often numbers, also that of an actor not there. */
   @Test
+  @Tag("long")
   void a_member_that_was_not_there_at_the_first_message_gets_all_the_later_ones() {
     TestProbe<DeadLetter> lost = late.createDeadLetterProbe();
     TestProbe<Integer> epochs = late.createTestProbe();

@@ -39,6 +39,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The coordinators of a broker, over a replica that answers as the test says. */
@@ -205,6 +206,7 @@ class GroupCoordinatorsTest {
   }
 
   @Test
+  @Tag("long")
   void an_unreadable_log_stops_only_the_groups_of_its_partition_and_only_temporarily() {
     RecordBatchBuilder garbage = new RecordBatchBuilder(Compression.NONE, 100);
     garbage.append(0, null, ByteBuffer.wrap(new byte[] {99}), List.of());
@@ -231,6 +233,7 @@ class GroupCoordinatorsTest {
   }
 
   @Test
+  @Tag("long")
   void a_log_with_a_gap_is_not_taken_for_a_shorter_one() {
     leads(SELF, 1);
     assertEquals(1, joined("a").generation());
@@ -252,6 +255,7 @@ class GroupCoordinatorsTest {
   }
 
   @Test
+  @Tag("long")
   void a_damaged_log_is_read_again_after_a_while_and_not_written_to_each_time() {
     replica.isDamaged(true);
     leads(SELF, 1);

@@ -121,7 +121,8 @@ public final class ClusterBenchmark implements Callable<Integer> {
           memory.fill();
         }
         System.out.printf(
-            Locale.ROOT, "run %d of %d, %s; load average %.1f%n",
+            Locale.ROOT,
+            "run %d of %d, %s; load average %.1f%n",
             run,
             runs,
             contestant,

@@ -89,30 +89,41 @@ public final class Table {
       Map<String, List<Measurement>> contestants) {
     List<Measurement> tidemark = contestants.get(TIDEMARK);
     if (Plan.Workload.valueOf(setup.workload().toUpperCase(Locale.ROOT)).callsMachine()) {
-      return String.format(Locale.ROOT, "| %,d | %d | %s | %s | %d | %s | %s | %s | %s | %s |%n", 
+      return String.format(
+          Locale.ROOT,
+          "| %,d | %d | %s | %s | %d | %s | %s | %s | %s | %s |%n",
+          setup.rate(),
+          setup.partitions(),
+          setup.flush(),
+          name,
+          runs.size(),
+          cell(runs, "recordsPerSecond"),
+          cell(runs, "p50Ms"),
+          cell(runs, "p99Ms"),
+          cell(runs, "cpuMicrosPerRecord"),
+          ratio(tidemark, runs, "recordsPerSecond"));
+    }
+    String start =
+        String.format(
+            Locale.ROOT,
+            "| %,d B | %d | %s | %s | %d",
+            setup.size(),
+            setup.partitions(),
+            setup.flush(),
+            name,
+            runs.size());
+    if (setup.workload().equals("latency")) {
+      return start
+          + String.format(
+              Locale.ROOT,
+              " | %,d | %s | %s | %s | %s | %s | %s |%n",
               setup.rate(),
-              setup.partitions(),
-              setup.flush(),
-              name,
-              runs.size(),
               cell(runs, "recordsPerSecond"),
               cell(runs, "p50Ms"),
               cell(runs, "p99Ms"),
-              cell(runs, "cpuMicrosPerRecord"),
-              ratio(tidemark, runs, "recordsPerSecond"));
-    }
-    String start =
-        String.format(Locale.ROOT, "| %,d B | %d | %s | %s | %d", setup.size(), setup.partitions(), setup.flush(), name, runs.size());
-    if (setup.workload().equals("latency")) {
-      return start
-          + String.format(Locale.ROOT, " | %,d | %s | %s | %s | %s | %s | %s |%n", 
-                  setup.rate(),
-                  cell(runs, "recordsPerSecond"),
-                  cell(runs, "p50Ms"),
-                  cell(runs, "p99Ms"),
-                  cell(runs, "p999Ms"),
-                  cell(runs, "maxMs"),
-                  ratio(tidemark, runs, "p99Ms"));
+              cell(runs, "p999Ms"),
+              cell(runs, "maxMs"),
+              ratio(tidemark, runs, "p99Ms"));
     }
     if (setup.workload().equals("transactions")) {
       return start
