@@ -15,9 +15,30 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  test:
+  # Finds the shares in the sources, so that the matrix cannot miss a new one.
+  shares:
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 5
+    outputs:
+      arguments: ${{ steps.list.outputs.arguments }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - id: list
+        run: |
+          arguments=$(.ci/run list | jq -Rcn '["no-share", "only " + inputs]')
+          echo "arguments=$arguments" >>"$GITHUB_OUTPUT"
+
+  # One job for each share of the longest tests, and one for everything else.
+  test:
+    needs: shares
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        arguments: ${{ fromJSON(needs.shares.outputs.arguments) }}
     steps:
       - uses: actions/checkout@v4
         with:
@@ -27,18 +48,22 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: 17
+          # The last one is the default. .ci/run finds the other in JAVA_HOME_25_X64.
+          java-version: |
+            25
+            17
           cache: maven
-      - run: .ci/run ${{ github.event_name == 'schedule' && 'all' || '' }}
+      - run: .ci/run ${{ matrix.arguments }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: test-output
+          name: test-output ${{ matrix.arguments }}
           path: |
             **/target/surefire-reports
-            system-tests/target/multi-jvm
+            **/target/multi-jvm
             system-tests/target/runs
 
+  # The README's two commands, as a user of a newer JDK runs them.
   newer-jdks:
     runs-on: ubuntu-latest
     timeout-minutes: 30
@@ -55,4 +80,5 @@ jobs:
           distribution: temurin
           java-version: ${{ matrix.java }}
           cache: maven
+      - run: bin/tidemark demo
       - run: mvn -B verify

@@ -1,0 +1,33 @@
+version: 2
+updates:
+  - package-ecosystem: maven
+    directories:
+      - /
+      - /benchmarks/*
+      - /examples/*
+      - /system-tests/applications/*
+      - /tools/kafka
+    schedule:
+      interval: weekly
+    groups:
+      # The examples and the BOM repeat versions of the main POM, and tests compare them.
+      libraries:
+        patterns: ["*"]
+        update-types: [minor, patch]
+    ignore:
+      # Later releases of Akka have another licence. See docs/adr/0001-akka-2.8.5.md.
+      - dependency-name: com.typesafe.akka:*
+      - dependency-name: com.lightbend.akka:*
+      - dependency-name: com.lightbend.akka.*:*
+      - dependency-name: io.tidemark:*
+      # scalatest-junit-runner and jqwik are built for JUnit 5, and the test kit must work with it.
+      - dependency-name: org.junit*:*
+        update-types: [version-update:semver-major]
+      # Later versions add unrelated messages to the output of the tests.
+      - dependency-name: net.jqwik:*
+        versions: [">= 1.10"]
+
+  - package-ecosystem: github-actions
+    directory: /
+    schedule:
+      interval: weekly
