@@ -21,8 +21,9 @@ public final class Mounts {
 
   /** Mounts a file system of this size on an existing directory, and returns whether it worked. */
   public static boolean mount(Path directory, long bytes) {
-    return run(
-        "mount", "-t", "tmpfs", "-o", "size=" + bytes, "tidemark-test", directory.toString());
+    // Without the owner, a file system that was mounted through sudo would belong to root.
+    String options = "size=" + bytes + ",uid=" + System.getProperty("user.name");
+    return run("mount", "-t", "tmpfs", "-o", options, "tidemark-test", directory.toString());
   }
 
   /** Returns false if the size could not be changed, for example because more is in use. */
