@@ -5,7 +5,7 @@ import io.tidemark.record.NewerVersionException;
 import java.nio.ByteBuffer;
 
 /** Lets projections store a {@link JournalOffset}. {@code tidemark-journal.conf} binds it. */
-public final class JournalOffsetSerializer extends SerializerWithStringManifest {
+final class JournalOffsetSerializer extends SerializerWithStringManifest {
   private static final String VERSION = "1";
 
   /** Made by Akka. */

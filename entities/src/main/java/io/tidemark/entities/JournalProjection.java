@@ -16,7 +16,6 @@ import io.tidemark.cluster.journal.Payload;
 import io.tidemark.cluster.journal.StreamId;
 import io.tidemark.common.JournalException;
 import io.tidemark.entities.journal.Stores;
-import io.tidemark.entities.migration.ReaderOffsets;
 import io.tidemark.entities.query.EventHandling;
 import io.tidemark.entities.query.Restarts;
 import io.tidemark.supervision.OnFailure;
@@ -52,7 +51,7 @@ public final class JournalProjection {
 
   private JournalProjection(
       ReplicatedJournal journal, String name, String entityType, EventHandling<?, Done> handling) {
-    this.tag = ReaderOffsets.PROJECTION + entityType;
+    this.tag = Stores.PROJECTION_PREFIX + entityType;
     this.journal = journal;
     this.stores = journal.stores();
     this.name = name;

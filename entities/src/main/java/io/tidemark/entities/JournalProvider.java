@@ -10,7 +10,7 @@ import com.typesafe.config.Config;
 import io.tidemark.entities.journal.Stores;
 
 /** Gives Akka the queries and the store of durable states. Applications do not need this class. */
-public final class JournalProvider implements ReadJournalProvider, DurableStateStoreProvider {
+final class JournalProvider implements ReadJournalProvider, DurableStateStoreProvider {
   private final ActorSystem<?> system;
   private final Stores stores;
   private final String pluginId;

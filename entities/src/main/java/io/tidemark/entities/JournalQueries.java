@@ -75,7 +75,7 @@ public final class JournalQueries
   public static final String IDENTIFIER = "tidemark.entities.query";
 
   /**
-   * The ID of a plugin whose queries by tag and by slices leave out the events that a {@link
+   * The ID of a plugin whose queries by tag and by slices leave out the events that a {@code
    * JournalMigration} has copied. They never start from snapshots.
    */
   public static final String AFTER_MIGRATION = "tidemark.entities.query-after-migration";

@@ -1,6 +1,7 @@
 package io.tidemark.simulation;
 
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -11,6 +12,11 @@ final class Coverage {
   }
 
   private final Map<String, Counter> counters = new HashMap<>(256);
+
+  /** The name of a constant in counters and on the command line, such as "hw-truncation". */
+  static String title(Enum<?> value) {
+    return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
 
   void expect(Iterable<String> names) {
     names.forEach(name -> counters.computeIfAbsent(name, key -> new Counter()));

@@ -70,7 +70,7 @@ final class EndlessFault {
       sim.workloads.forEach(Workload::probe);
       sim.workloads.forEach(Workload::probe);
     }
-    sim.coverage.count("worked-with-" + Options.title(kind));
+    sim.coverage.count("worked-with-" + Coverage.title(kind));
   }
 
   private void strike(Node node, Node other) {

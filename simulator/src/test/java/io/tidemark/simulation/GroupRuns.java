@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 final class GroupRuns {
   static final String USAGE =
       "usage: tidemark simulate groups [--seeds A-B] [--mutant NAME] [--json]; mutants: "
-          + Arrays.stream(Mutant.values()).map(Options::title).collect(Collectors.joining(", "));
+          + Arrays.stream(Mutant.values()).map(Coverage::title).collect(Collectors.joining(", "));
 
   private GroupRuns() {}
 
@@ -46,7 +46,7 @@ final class GroupRuns {
     args.remove(at);
     String name = args.remove(at);
     return Arrays.stream(Mutant.values())
-        .filter(mutant -> Options.title(mutant).equals(name))
+        .filter(mutant -> Coverage.title(mutant).equals(name))
         .findFirst()
         .orElseThrow(() -> new UsageException("--mutant " + name + " is unknown; " + USAGE));
   }
@@ -65,7 +65,7 @@ final class GroupRuns {
         err.printf(
             "again: bin/tidemark simulate groups --seeds %1$s-%1$s%2$s%n",
             Long.toUnsignedString(seed),
-            mutant == Mutant.NONE ? "" : " --mutant " + Options.title(mutant));
+            mutant == Mutant.NONE ? "" : " --mutant " + Coverage.title(mutant));
       }
       seeds++;
       if (seed == options.last()) {
@@ -80,7 +80,7 @@ final class GroupRuns {
               .collect(Collectors.joining(","));
       out.printf(
           "{\"seeds\":%s,\"violations\":%s,\"mutant\":\"%s\",\"coverage\":{%s}}%n",
-          seeds, violations, Options.title(mutant), counts);
+          seeds, violations, Coverage.title(mutant), counts);
     } else {
       coverage.forEach((name, count) -> out.printf("%12s %s%n", count, name));
       out.printf("%s seeds, %s violations%n", seeds, violations);

@@ -58,7 +58,7 @@ final class LinkFaults {
     await("all nodes run entities", this::isWhole);
     pass(STABLE + random.below(STABLE / 3));
     episode = next;
-    sim.coverage.count("episode-" + Options.title(next));
+    sim.coverage.count("episode-" + Coverage.title(next));
     sim.scheduler.add(sim.now, Scheduler.Kind.FAULT, 0, next, () -> {});
     switch (next) {
       case BROKEN_LINK -> breakLink();

@@ -7,7 +7,7 @@ import java.util.function.Supplier;
  * A mistake that can be built in, to see that it is found. Scenario tests find those of scripted
  * profiles.
  */
-enum Mutant {
+enum Mutant implements Supplier<Rules> {
   NONE(Rules::new, Profile.MIXED),
   /** A new follower truncates its log to its high watermark, as Kafka did before KIP-101. */
   HW_TRUNCATION(FollowerMutants.HighWatermarkTruncation::new),
@@ -341,7 +341,8 @@ enum Mutant {
     this.profile = profile;
   }
 
-  Rules rules() {
+  @Override
+  public Rules get() {
     return rules.get();
   }
 }

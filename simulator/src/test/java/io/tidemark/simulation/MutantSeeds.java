@@ -54,7 +54,7 @@ final class MutantSeeds {
     MutantSeeds known = new MutantSeeds();
     int exitCode = 0;
     for (Mutant mutant : chosen.isEmpty() ? mutants() : chosen) {
-      String name = Options.title(mutant);
+      String name = Coverage.title(mutant);
       Outcome found = known.find(mutant);
       if (found == null) {
         out.printf("%s: NOT FOUND in %s seeds%n", name, LIMIT);
@@ -62,7 +62,7 @@ final class MutantSeeds {
       } else if (run(found.seed(), mutant.profile, Mutant.NONE).isViolation()) {
         out.printf(
             "%s: seed %s of %s has a VIOLATION without it%n",
-            name, found.seed(), Options.title(mutant.profile));
+            name, found.seed(), Coverage.title(mutant.profile));
         exitCode = 1;
       } else {
         out.printf(
@@ -75,7 +75,7 @@ final class MutantSeeds {
 
   /** Null if no seed up to the limit finds it. */
   Outcome find(Mutant mutant) {
-    long hint = seeds.getOrDefault(Options.title(mutant), 1L);
+    long hint = seeds.getOrDefault(Coverage.title(mutant), 1L);
     Outcome outcome = run(hint, mutant.profile, mutant);
     for (long seed = 1; seed <= LIMIT && !outcome.isViolation(); seed++) {
       outcome = seed == hint ? outcome : run(seed, mutant.profile, mutant);
@@ -90,7 +90,7 @@ final class MutantSeeds {
 
   private void save(String mutant, long seed) {
     seeds.put(mutant, seed);
-    seeds.keySet().retainAll(mutants().stream().map(Options::title).toList());
+    seeds.keySet().retainAll(mutants().stream().map(Coverage::title).toList());
     List<String> lines = new ArrayList<>(List.of("# Written by: bin/tidemark simulate mutants"));
     seeds.forEach((name, found) -> lines.add(name + " " + found));
     try {

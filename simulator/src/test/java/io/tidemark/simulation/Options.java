@@ -73,7 +73,7 @@ record Options(
       throw new UsageException("--json goes with --seeds only");
     }
     return options.profile == null
-        ? options.with("--profile", title(options.mutant.profile))
+        ? options.with("--profile", Coverage.title(options.mutant.profile))
         : options;
   }
 
@@ -139,7 +139,7 @@ record Options(
 
   static <E extends Enum<E>> E named(String name, String value, E[] all) throws UsageException {
     for (E one : all) {
-      if (title(one).equals(value)) {
+      if (Coverage.title(one).equals(value)) {
         return one;
       }
     }
@@ -147,7 +147,7 @@ record Options(
   }
 
   private static <E extends Enum<E>> String titles(E[] all) {
-    return Arrays.stream(all).map(Options::title).collect(Collectors.joining(", "));
+    return Arrays.stream(all).map(Coverage::title).collect(Collectors.joining(", "));
   }
 
   private static Set<Integer> indices(String value) throws UsageException {
@@ -162,10 +162,5 @@ record Options(
       indices.add(Integer.parseInt(index));
     }
     return indices;
-  }
-
-  /** As it is named on the command line. */
-  static String title(Enum<?> value) {
-    return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 }

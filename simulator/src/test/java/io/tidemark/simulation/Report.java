@@ -63,8 +63,8 @@ final class Report {
         .formatted(
             task,
             Long.toUnsignedString(seed),
-            Options.title(options.profile()),
-            options.mutant() == Mutant.NONE ? "" : " --mutant " + Options.title(options.mutant()));
+            Coverage.title(options.profile()),
+            options.mutant() == Mutant.NONE ? "" : " --mutant " + Coverage.title(options.mutant()));
   }
 
   void text(Totals totals, Coverage coverage) {
@@ -86,8 +86,8 @@ final class Report {
     json.append("\"seeds\":").append(totals.seeds());
     json.append(",\"steps\":").append(totals.steps());
     json.append(",\"violations\":").append(totals.violations());
-    json.append(",\"profile\":\"").append(Options.title(options.profile())).append('"');
-    json.append(",\"mutant\":\"").append(Options.title(options.mutant())).append('"');
+    json.append(",\"profile\":\"").append(Coverage.title(options.profile())).append('"');
+    json.append(",\"mutant\":\"").append(Coverage.title(options.mutant())).append('"');
     json.append(",\"hash\":\"").append("%016x".formatted(totals.hash())).append('"');
     json.append(",\"seconds\":").append(String.format(Locale.ROOT, "%.3f", totals.seconds()));
     json.append(",\"seedsPerSecond\":")

@@ -104,7 +104,7 @@ final class SickDisk {
             .findFirst()
             .orElseThrow();
     sick = fault == Kind.LEADER_PAUSES ? leader : salt.oneOf(List.of(controller(), leader, other));
-    sim.coverage.count("sick-" + Options.title(fault));
+    sim.coverage.count("sick-" + Coverage.title(fault));
     sim.trace.note("%s: %s".formatted(sick, fault));
     before = image();
     seen = before;
@@ -268,7 +268,7 @@ final class SickDisk {
     }
     boolean followsPausedNode = kind == Kind.LEADER_PAUSES && was.leader() != sick.id;
     sim.coverage.count(
-        "sick-" + Options.title(kind) + (followsPausedNode ? "-follower" : "") + "-isr-shrunk");
+        "sick-" + Coverage.title(kind) + (followsPausedNode ? "-follower" : "") + "-isr-shrunk");
     int count = shrinks.merge(partition, 1, Integer::sum);
     // A failed log that min ISR needs is tried again and again.
     boolean isRetried = kind == Kind.FULL && !hasSpareReplica();

@@ -83,7 +83,7 @@ final class Simulation {
    * @param live sees each step as it is made; null for nobody
    */
   record Setup(
-      long seed, Profile profile, Mutant mutant, FaultFilter faults, Consumer<String> live) {
+      long seed, Profile profile, Supplier<Rules> mutant, FaultFilter faults, Consumer<String> live) {
     Mix mix() {
       return profile.mix(new SeededRandom(SeededRandom.mix(seed ^ Long.MIN_VALUE)));
     }
@@ -111,7 +111,7 @@ final class Simulation {
     this.seed = setup.seed();
     this.mix = setup.mix();
     this.coverage = coverage;
-    this.rules = setup.mutant().rules();
+    this.rules = setup.mutant().get();
     ClusterTopology drawn = ClusterTopology.of(mix, new SeededRandom(seeds.next()));
     this.shape = restored == null ? drawn : drawn.with(restored.source().shape.topics());
     this.random = new SeededRandom(seeds.next());
@@ -223,7 +223,7 @@ final class Simulation {
   EndlessFault begin() {
     machines.drawSettings(random);
     trace.note(mix.toString());
-    mix.traits().forEach(it -> coverage.count("with-" + Options.title(it)));
+    mix.traits().forEach(it -> coverage.count("with-" + Coverage.title(it)));
     nodes.forEach(Node::start);
     if (restored != null) {
       restored.restoreInto(this);

@@ -91,7 +91,7 @@ class SimulationTest {
         .map(
             profile ->
                 DynamicTest.dynamicTest(
-                    Options.title(profile),
+                    Coverage.title(profile),
                     () -> {
                       for (long seed = 1; seed <= 5; seed++) {
                         isWell(run(seed, profile, Mutant.NONE, new Coverage()));
@@ -102,7 +102,7 @@ class SimulationTest {
   @TestFactory
   Stream<DynamicTest> the_simulation_detects_each_injected_bug() {
     return MutantSeeds.mutants().stream()
-        .map(it -> DynamicTest.dynamicTest(Options.title(it), () -> firstViolation(it)));
+        .map(it -> DynamicTest.dynamicTest(Coverage.title(it), () -> firstViolation(it)));
   }
 
   @Test

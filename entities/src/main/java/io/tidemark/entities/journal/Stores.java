@@ -35,6 +35,9 @@ import java.util.function.Function;
  * the node, on a thread that may block.
  */
 public final class Stores {
+  /** Precedes a projection's name in the ID of its state, and its entity type in the tag. */
+  public static final String PROJECTION_PREFIX = "tidemark-projection|";
+
   public static final String DEFAULT_BLOCK = "tidemark.entities";
 
   /** The stores on a node that has started. */

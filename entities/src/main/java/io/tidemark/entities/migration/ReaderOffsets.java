@@ -7,6 +7,7 @@ import io.tidemark.client.GroupDescription;
 import io.tidemark.cluster.journal.JournalRecord;
 import io.tidemark.cluster.journal.JournalState;
 import io.tidemark.cluster.journal.StreamId;
+import io.tidemark.entities.journal.Stores;
 import io.tidemark.protocol.GroupRequests;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -22,9 +23,6 @@ import java.util.function.Predicate;
  * Finds the outboxes and the projections in the replicated journal, and whether they are behind.
  */
 public final class ReaderOffsets {
-  /** Precedes a projection's name in the ID of its state, and its entity type in the tag. */
-  public static final String PROJECTION = "tidemark-projection|";
-
   private static final String OUTBOX = JournalState.HOLDS + GroupRequests.OUTBOX_PREFIX;
 
   /** Reads a projection's stored offset. */
@@ -50,9 +48,9 @@ public final class ReaderOffsets {
         outboxes.add(key);
       }
     } else if (stream.kind() == StreamId.Kind.STATE
-        && stream.persistenceId().startsWith(PROJECTION)) {
+        && stream.persistenceId().startsWith(Stores.PROJECTION_PREFIX)) {
       projections.compute(
-          stream.persistenceId().substring(PROJECTION.length()),
+          stream.persistenceId().substring(Stores.PROJECTION_PREFIX.length()),
           (name, old) ->
               !isRemoved
                       && JournalRecord.decode(record.value()) instanceof JournalRecord.State it
@@ -80,7 +78,7 @@ public final class ReaderOffsets {
           all.put(
               name,
               lastEvents.entrySet().stream()
-                  .filter(it -> state.tag().equals(PROJECTION + it.getKey().entityType()))
+                  .filter(it -> state.tag().equals(Stores.PROJECTION_PREFIX + it.getKey().entityType()))
                   .allMatch(
                       it -> hasPassed.test(it.getValue().partition(), it.getValue().offset())));
         });

@@ -40,7 +40,7 @@ import java.util.stream.IntStream;
 /** The replicated journal. Only one thread calls {@link #versions} and {@link #inOrder}. */
 final class TidemarkJournal implements StoredJournal {
   /** The offsets of projections are durable states, and mean nothing in another journal. */
-  private static final String OWN_STATES = ReaderOffsets.PROJECTION;
+  private static final String OWN_STATES = Stores.PROJECTION_PREFIX;
 
   private static final ByteBuffer CLOSED =
       StandardCharsets.UTF_8.encode(JournalState.HOLDS + MigrationStreams.HOLD);

@@ -13,8 +13,8 @@ import java.util.UUID;
  * order of the log.
  */
 final class KeyIndex {
-  private static final int BUCKET_BITS = 12;
-  static final int HASH_BITS = BUCKET_BITS + Integer.SIZE;
+  static final int HASH_BITS = MachineSettings.MAX_KEY_HASH_BITS;
+  private static final int BUCKET_BITS = HASH_BITS - Integer.SIZE;
 
   private static final long MAX_GAP = 0xffff_ffffL;
   private static final int BUCKET_BYTES = 48;

@@ -16,8 +16,11 @@ public record MachineSettings(
     int snapshotBytes,
     int chunkBytes,
     int keyHashBits) {
+  /** The bits that the index of idempotency keys keeps: 12 select a bucket, and 32 are stored. */
+  static final int MAX_KEY_HASH_BITS = 44;
+
   public static final MachineSettings DEFAULT =
-      new MachineSettings(1, Integer.MAX_VALUE, 86_400_000, 4 << 10, 128 << 10, KeyIndex.HASH_BITS);
+      new MachineSettings(1, Integer.MAX_VALUE, 86_400_000, 4 << 10, 128 << 10, MAX_KEY_HASH_BITS);
 
   public MachineSettings withVersion(int other) {
     return new MachineSettings(

@@ -14,6 +14,8 @@ import java.util.List;
  * @param attempts by this leader
  */
 public record Parked(String id, String key, String command, long attempts, String reason) {
+  /** A parked message is stored as a timer whose key starts with this prefix. */
+  static final String MESSAGE_KEY_PREFIX = "tidemark.message";
 
   /**
    * The key that operators see. That of a call ends with its record's offset, because an annulment
@@ -29,7 +31,7 @@ public record Parked(String id, String key, String command, long attempts, Strin
 
   /** Names the work that is shown with this key. */
   public static String nameOf(String key) {
-    if (ParkedMessages.isKey(key)) {
+    if (key.startsWith(MESSAGE_KEY_PREFIX)) {
       return "received message";
     }
     return CallRecords.isKey(key)

@@ -27,7 +27,7 @@ public final class ParkedMessages {
   static final char KIND = 'q';
 
   /** The name of all messages for the {@link TimerGuard}, and the start of their keys. */
-  static final String NAME = "tidemark.message";
+  static final String NAME = Parked.MESSAGE_KEY_PREFIX;
 
   /** So many messages of a queue are read from the log together. */
   private static final int WOKEN = 64;
