@@ -60,7 +60,7 @@ record AccountMachine(String name, MachineSettings settings, Node node)
     Posting it = decodeCall(command);
     if (it.bug().verb() == it.verb() && node.sim.now < it.bug().untilMs() * MS) {
       node.sim.coverage.count("poison-" + it.verb());
-      throw new IllegalStateException("the handler fails for a while");
+      throw new PlantedHandlerException("the handler fails for a while");
     }
     Payload reply = it.verb().carriesMoney() ? it.atOther(Verb.RECEIPT).payload() : Payload.NONE;
     return new Decision<>(

@@ -79,12 +79,12 @@ record TagMachine(MachineSettings settings, Runnable work) implements MachineLog
       case "fire" -> {
         long now = context.timestampMs();
         if (now >= Long.parseLong(words[3]) && now < Long.parseLong(words[4])) {
-          throw new IllegalStateException("the timer fails for a while");
+          throw new PlantedHandlerException("the timer fails for a while");
         }
         yield persist(List.of(command), List.of());
       }
       case "cancel" -> persist(List.of(command), List.of(new Timer(words[2], null, -1, -1)));
-      case "throw" -> throw new IllegalStateException("as the command says");
+      case "throw" -> throw new PlantedHandlerException("as the command says");
       default -> persist(List.of(command), List.of());
     };
   }
