@@ -40,7 +40,7 @@
 
   <properties>
     <!-- The public API, without subpackages. The profile "javadoc", .ci/api and ApiTest read this list. -->
-    <api.packages>io.tidemark.common:io.tidemark.storage:io.tidemark.client:io.tidemark.serialization:io.tidemark.cluster:io.tidemark.machine:io.tidemark.testkit:io.tidemark.projection:io.tidemark.entities:io.tidemark.recipes:io.tidemark.management</api.packages>
+    <api.packages>io.tidemark.common:io.tidemark.storage:io.tidemark.client:io.tidemark.serialization:io.tidemark.cluster:io.tidemark.machine:io.tidemark.testkit:io.tidemark.projection:io.tidemark.entities:io.tidemark.migration:io.tidemark.recipes:io.tidemark.management</api.packages>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- The JVMs of the tests live for seconds, so the optimizing compiler would cost more time than it saves.

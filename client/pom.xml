@@ -51,7 +51,7 @@
             </goals>
             <configuration>
               <includes>
-                <include>io/tidemark/client/core/ProducerFixture*</include>
+                <include>io/tidemark/client/internal/core/producer/ProducerFixture*</include>
               </includes>
             </configuration>
           </execution>

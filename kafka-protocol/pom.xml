@@ -97,7 +97,7 @@
               <relocations>
                 <relocation>
                   <pattern>org.apache.kafka</pattern>
-                  <shadedPattern>io.tidemark.kafka.shaded</shadedPattern>
+                  <shadedPattern>io.tidemark.internal.kafka.shaded</shadedPattern>
                 </relocation>
               </relocations>
             </configuration>

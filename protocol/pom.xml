@@ -55,7 +55,7 @@
             </goals>
             <configuration>
               <includes>
-                <include>io/tidemark/wire/Samples*</include>
+                <include>io/tidemark/internal/wire/Samples*</include>
               </includes>
             </configuration>
           </execution>

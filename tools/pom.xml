@@ -218,7 +218,7 @@
               </to>
               <containerizingMode>packaged</containerizingMode>
               <container>
-                <mainClass>io.tidemark.cli.Main</mainClass>
+                <mainClass>io.tidemark.internal.cli.Main</mainClass>
                 <user>1000</user>
                 <jvmFlags>
                   <jvmFlag>-XX:+ExitOnOutOfMemoryError</jvmFlag>

@@ -5,8 +5,8 @@ import io.tidemark.machine.Command;
 import io.tidemark.machine.Effect;
 import io.tidemark.machine.Effects;
 import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Migration;
 import io.tidemark.machine.Query;
+import io.tidemark.machine.SchemaChange;
 import java.time.Duration;
 import org.pcollections.PVector;
 import org.pcollections.TreePVector;
@@ -55,7 +55,7 @@ record Account(long total, PVector<String> lines, String currency) {
                   new Account(
                       account.total + it.cents, account.lines.plus(it.line), account.currency))
           .withMigration(
-              Migration.toVersion(2)
+              SchemaChange.toVersion(2)
                   .renameClass("Booked", Posted.class)
                   .renameClass("Remind", Due.class)
                   .renameField(Account.class, "balance", "total")

@@ -37,38 +37,43 @@ class ArchitectureTest {
           "backup",
           "broker");
 
-  /** The packages of cores in the other modules. */
+  /** The packages of cores in the other modules. Subpackages count, unless named "actor". */
   private static final Set<String> OTHER_CORES =
       Set.of(
-          "record",
-          "log",
-          "log.compaction",
           "common",
-          "protocol",
-          "retry",
-          "client.core",
-          "machine.core",
-          "entities.lease",
-          "management.status");
+          "internal.record",
+          "internal.log",
+          "internal.protocol",
+          "internal.retry",
+          "client.internal.core",
+          "machine.internal.core",
+          "entities.internal.lease",
+          "management.internal.status");
 
   /** The classes through which records and logs meet the disk; each with its reason. */
   private static final Map<String, String> DISK_ACCESS =
       Map.ofEntries(
-          Map.entry("record.BufferInput", "a stream over memory, for the decompressors"),
-          Map.entry("record.GrowingBytes", "a stream into memory, for the compressors"),
-          Map.entry("record.CompressionCodec", "compressors are streams; these end in memory"),
-          Map.entry("record.SnappyFormat", "a compressor is a stream; this one ends in memory"),
-          Map.entry("record.FileRegion", "the way from a file to a socket"),
-          Map.entry("protocol.CborCodec", "parses bytes in memory; catches Jackson's IOException"),
-          Map.entry("log.BatchFinder", "reads for several threads; passes on an IOException"),
-          Map.entry("log.BatchReader", "reads for several threads; passes on an IOException"),
-          Map.entry("log.EntrySource", "the way to the disk, with its IOException"),
-          Map.entry("log.LatestLogStates", "hands the actors' last states to the storage"),
-          Map.entry("log.JournalSpace", "deletes the events that the log's actor does not need"),
-          Map.entry("log.LogSerializer", "Akka's serializer of log events"),
-          Map.entry("log.PartitionLog", "the actor that writes the log"),
-          Map.entry("log.RecoveryPermits", "lets the logs' actors recover"),
-          Map.entry("log.SnapshotRetry", "asks the snapshot store's actor"));
+          Map.entry(
+              "internal.record.ByteBufferInputStream",
+              "a stream over memory, for the decompressors"),
+          Map.entry(
+              "internal.record.GrowableByteArray", "a stream into memory, for the compressors"),
+          Map.entry(
+              "internal.record.CompressionCodec", "compressors are streams; these end in memory"),
+          Map.entry(
+              "internal.record.SnappyFormat", "a compressor is a stream; this one ends in memory"),
+          Map.entry("internal.record.FileRegion", "the way from a file to a socket"),
+          Map.entry(
+              "internal.protocol.codec.CborCodec",
+              "parses bytes in memory; catches Jackson's IOException"),
+          Map.entry(
+              "internal.log.read.SingleBatchReader",
+              "reads for several threads; passes on an IOException"),
+          Map.entry(
+              "internal.log.read.BatchReader",
+              "reads for several threads; passes on an IOException"),
+          Map.entry(
+              "internal.log.read.JournalEntrySource", "the way to the disk, with its IOException"));
 
   private static JavaClasses classes;
 
@@ -105,27 +110,26 @@ class ArchitectureTest {
   @Test
   void every_package_of_the_server_is_in_a_layer() {
     assertEquals(
-        Set.copyOf(SERVER_LAYERS),
-        server().map(it -> packageOf(it).split("\\.")[0]).collect(toSet()));
+        Set.copyOf(SERVER_LAYERS), server().map(ArchitectureTest::layerNameOf).collect(toSet()));
   }
 
   @Test
   void the_coordinator_runtime_does_not_use_any_kind_of_coordinator() {
-    Set<String> runtime = Set.of("coordinator", "coordinator.actor");
+    Set<String> runtime = Set.of("internal.coordinator", "internal.coordinator.actor");
 
     assertEquals(
         Set.of(),
         uses(
             server().filter(it -> runtime.contains(packageOf(it))),
-            (from, to) ->
-                packageOf(to).startsWith("coordinator.") && !runtime.contains(packageOf(to))));
+            (from, to) -> isBelow(to, "internal.coordinator") && !runtime.contains(packageOf(to))));
   }
 
   @Test
   void the_cores_of_the_other_modules_are_pure_except_where_they_meet_the_disk() {
     Set<String> impure =
         classes.stream()
-            .filter(it -> OTHER_CORES.contains(packageOf(it)))
+            .filter(it -> OTHER_CORES.stream().anyMatch(core -> isBelow(it, core)))
+            .filter(it -> !isInActorPackage(it))
             .filter(it -> !impurities(Stream.of(it)).isEmpty())
             .map(ArchitectureTest::nameOf)
             .collect(toCollection(TreeSet::new));
@@ -137,7 +141,7 @@ class ArchitectureTest {
   @Test
   void the_cores_of_the_replicated_journal_are_pure_except_for_futures() {
     Set<String> found =
-        impurities(classes.stream().filter(it -> packageOf(it).equals("cluster.journal")));
+        impurities(classes.stream().filter(it -> isBelow(it, "cluster.internal.journal")));
     found.removeIf(
         it ->
             it.matches(".*java.util.concurrent.(Complet|ConcurrentHashMap).*")
@@ -146,8 +150,8 @@ class ArchitectureTest {
     // On a node, a future sets each of these on another thread than the one that reads it.
     assertEquals(
         Set.of(
-            "THREADS: io.tidemark.cluster.journal.Deadlines.aheadMs is volatile",
-            "THREADS: io.tidemark.cluster.journal.Incarnation.since is volatile"),
+            "THREADS: io.tidemark.cluster.internal.journal.store.CommandDeadlines.aheadMs is volatile",
+            "THREADS: io.tidemark.cluster.internal.journal.store.EntityIncarnation.since is volatile"),
         found);
   }
 
@@ -156,7 +160,10 @@ class ArchitectureTest {
     assertEquals(
         Set.of(),
         uses(
-            classes.stream().filter(it -> packageOf(it).equals("recipes")),
+            classes.stream()
+                .filter(it -> isBelow(it, "recipes"))
+                // It stores the values of a map with the codec of state machines.
+                .filter(it -> !nameOf(it).endsWith(".StrictJsonSerializer")),
             (from, to) -> packageOf(to).startsWith("machine.")));
   }
 
@@ -165,7 +172,7 @@ class ArchitectureTest {
     assertEquals(
         List.of(),
         classes.stream()
-            .filter(it -> packageOf(it).equals("record"))
+            .filter(it -> isBelow(it, "internal.record"))
             .flatMap(Impurity.AKKA::in)
             .toList());
   }
@@ -202,7 +209,16 @@ class ArchitectureTest {
 
   /** -1 outside of the server. */
   private static int layerOf(JavaClass type) {
-    return SERVER_LAYERS.indexOf(packageOf(type).split("\\.")[0]);
+    return SERVER_LAYERS.indexOf(layerNameOf(type));
+  }
+
+  private static String layerNameOf(JavaClass type) {
+    return packageOf(type).replaceFirst("^internal\\.", "").split("\\.")[0];
+  }
+
+  /** Whether the class is in the given package or in one of its subpackages. */
+  private static boolean isBelow(JavaClass type, String parent) {
+    return (packageOf(type) + ".").startsWith(parent + ".");
   }
 
   private static Set<String> uses(

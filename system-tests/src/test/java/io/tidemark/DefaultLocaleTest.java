@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DefaultLocaleTest {
   /** These files format all their texts with one method, which passes {@code Locale.ROOT}. */
   private static final Set<String> FORMATTED_ELSEWHERE =
-      Set.of("Svg.java", "Chart.java", "NodeDiagnosis.java", "GroupKillTest.java");
+      Set.of("Svg.java", "ChaosChart.java", "NodeDiagnosis.java", "GroupKillTest.java");
 
   /** These files contain percent signs that are data, and not a format. */
   private static final Set<String> NOT_FORMATS =

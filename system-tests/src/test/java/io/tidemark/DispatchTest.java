@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import io.tidemark.protocol.ForwardedRequest;
+import io.tidemark.internal.protocol.replica.ForwardedRequest;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -42,16 +42,16 @@ class DispatchTest {
               "refused: ControllerReplicaCore gives them to the quorum, or to the backups",
               "RunBackupTask AddVoter DescribeQuorum RemoveVoter ResignController"),
           new Exemption(
-              "BrokerNode BrokerEffect",
-              "DiskWork does the others",
-              "DeleteQuarantined EraseLog FetchRange MendLog QuarantineLog SupplyRange"
+              "BrokerActor BrokerEffect",
+              "LogFileEffectExecutor does the others",
+              "DeleteQuarantined EraseLog FetchRange RepairLog QuarantineLog SupplyRange"
                   + " KeepQuarantined"
                   + " TrimQuarantined"),
           new Exemption(
-              "ClientRequests BrokerMessage",
+              "ClientPortRequestHandler BrokerMessage",
               "refused: only nodes send the others",
               "FetchRange Local RangeFetched"),
-          new Exemption("ClusterJoin Decision", "it waits", "Wait"),
+          new Exemption("ClusterJoinActor Decision", "it waits", "Wait"),
           new Exemption(
               "EntityStream JournalRecord",
               "they name no writer",
@@ -65,18 +65,18 @@ class DispatchTest {
               "they have no events",
               "SnapshotPart SnapshotRange State"),
           new Exemption(
-              "ReaderOffsets JournalRecord",
+              "ProjectionAndOutboxOffsets JournalRecord",
               "they have neither whole events nor offsets",
               "EventsDeleted Part SnapshotPart SnapshotRange"),
           new Exemption(
-              "Replay JournalRecord",
+              "EventReplay JournalRecord",
               "they neither give nor delete events",
               "Part SnapshotPart SnapshotRange State"),
           new Exemption(
               "LogEntry JournalRecord", "they have no tags", "EventsDeleted SnapshotRange"),
           new Exemption(
               "ControllerReplicaCore QuorumEffect",
-              "MemberGate sends the others",
+              "QuorumMessageFilter sends the others",
               "SendBegin SendEnd SendHello SendVote"),
           new Exemption(
               "ControllerReplicaCore ReplicaEffect",
@@ -84,38 +84,38 @@ class DispatchTest {
               "CheckCompaction CheckRetention Clean DiskIsSlow FindAndAnswer Forward"
                   + " ReadBackup ProposeIsr Verify WalkAndAnswer ReadTrailer UseArchive KeepFetch Push"),
           new Exemption(
-              "BrokerTicks BrokerInput",
+              "BrokerTickSchedule BrokerInput",
               "all others are news",
-              "ControllerMoved LeaveRequested LogQuarantined Mended MetadataChanged PeerDied"
+              "ControllerMoved LeaveRequested LogQuarantined RepairProgressed MetadataChanged PeerDied"
                   + " RangeFetched RangeRequested ReplicaErased Requested TopicRequested"),
-          new Exemption("MemberGate Verdict", "it needs nothing", "Drop"),
+          new Exemption("QuorumMessageFilter Verdict", "it needs nothing", "Drop"),
           new Exemption(
-              "DiskWork BrokerEffect",
-              "refused: BrokerNode does the others",
-              "Answer AskController Left Refused Remove Report Stop TakeView"),
+              "LogFileEffectExecutor BrokerEffect",
+              "refused: BrokerActor does the others",
+              "Answer AskController Left RegistrationRejected Remove Report Stop TakeView"),
           new Exemption(
-              "FollowerRole LogEvent",
+              "QuorumFollower LogEvent",
               "no others take records away from a quorum's log",
               "BatchesAppended BatchesCleaned CleaningStarted CleaningStopped"
                   + " HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced"
                   + " SnapshotTaken VoteRecorded VotersRecorded LocalStartAdvanced RemotePartInstalled"
                   + " ProducersAged ProducersLearned"),
           new Exemption(
-              "MembersReader GroupRecord",
+              "MemberRecordReader GroupRecord",
               "they change no members; GroupCoordinator loads them",
               "CoordinatorStarted GroupIdle GroupOwned OffsetsCommitted OffsetsDeleted OffsetsPending"),
           new Exemption(
               "GroupCoordinator GroupRequest",
-              "Groups gets the others",
+              "GroupRegistry gets the others",
               "CommitOffsets FetchOffsets Heartbeat Leave ListGroups"),
           new Exemption(
-              "Groups GroupRequest",
+              "GroupRegistry GroupRequest",
               "refused: GroupCoordinator handles the others",
               "ClassicHeartbeat CommitInTransaction DeleteGroup DeleteOffsets DescribeGroup"
                   + " JoinGroup OfPrincipal SyncGroup WriteMarker ConsumerHeartbeat PatternMatched"
                   + " DescribeProducers RemoveMember ReserveMemberId"),
           new Exemption(
-              "LeaderRole ReplicaRequest",
+              "QuorumLeader ReplicaRequest",
               "refused with INVALID_REQUEST",
               "BackupRequest CompactRequest"
                   + " DeleteRecordsRequest DescribeProducersRequest ForwardedRequest"
@@ -127,13 +127,15 @@ class DispatchTest {
                   + " HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced SnapshotTaken"
                   + " VoteRecorded VotersRecorded LocalStartAdvanced ProducersAged ProducersLearned"),
           new Exemption(
-              "LogRepairs MendProgress",
-              "MendAttempts handles the steps, and the last branch the end",
-              "Advanced Finished Lacks Rejected"),
+              "DamagedLogRepairer RepairProgress",
+              "LogRepairAttempts handles the steps, and the last branch the end",
+              "Advanced Finished NeedsRecords Rejected"),
           new Exemption(
-              "MendAttempts MendProgress", "they end the attempt", "Failed Finished Impossible"),
+              "LogRepairAttempts RepairProgress",
+              "they end the attempt",
+              "Failed Finished Impossible"),
           new Exemption(
-              "MendProgress MendProgress",
+              "RepairProgress RepairProgress",
               "they end the attempt",
               "Failed Finished Impossible NeedsStop"),
           new Exemption(
@@ -177,7 +179,7 @@ class DispatchTest {
                   + " ResignController RevokeLease RunBackupTask StepAside UnpinTopic"
                   + " UnregisterBroker"),
           new Exemption(
-              "MemberGate QuorumEffect",
+              "QuorumMessageFilter QuorumEffect",
               "ControllerReplicaCore does the others",
               "AnswerHello AnswerVote AnswerVoterChange BecameLeader Fatal HighWatermarkMoved"
                   + " LeaderKnown LostLeadership RecordsRead RecoverLog Replicate SnapshotLoaded"
@@ -197,7 +199,8 @@ class DispatchTest {
               "the leader gets the others, and all other roles refuse them",
               "BackupRequest DeleteRecordsRequest DescribeProducersRequest FetchSnapshotRequest ForwardedRequest"
                   + " ListOffsetsRequest OffsetsForLeaderEpochRequest WriteMarkerRequest"),
-          new Exemption("ReplicaCore Role", "it compares the idle roles by identity", "Idle"),
+          new Exemption(
+              "ReplicaCore ReplicaRole", "it compares the idle roles by identity", "Idle"),
           new Exemption(
               "RequestGate GroupRequest",
               "the others name no topics",
@@ -216,7 +219,7 @@ class DispatchTest {
               "refused: the others change nothing",
               "DescribeTransaction ListTransactions"),
           new Exemption(
-              "Transactor TransactionEffect",
+              "TransactionRunner TransactionEffect",
               "refused: it gets only results",
               "AskCoordinator AskGroup AskTopic"));
 

@@ -18,8 +18,8 @@ import io.tidemark.cluster.Tidemark;
 import io.tidemark.entities.JournalProjection;
 import io.tidemark.entities.Outbox;
 import io.tidemark.machine.Machines;
-import io.tidemark.management.AliveCheck;
-import io.tidemark.management.watch.ClusterWatch;
+import io.tidemark.management.internal.LivenessCheck;
+import io.tidemark.management.internal.monitor.ClusterMonitor;
 import io.tidemark.recipes.ReplicatedMap;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
@@ -170,7 +170,7 @@ class FailingActorsTest {
   }
 
   private static void useAllModules(ActorSystem<Void> system) {
-    ClusterWatch.get(system);
+    ClusterMonitor.get(system);
     Persistence.get(system).journalFor("", ConfigFactory.empty());
     Persistence.get(system).snapshotStoreFor("", ConfigFactory.empty());
     map =
@@ -191,7 +191,7 @@ class FailingActorsTest {
   }
 
   private static boolean isAlive(ActorSystem<Void> system) {
-    return await(new AliveCheck(system.classicSystem()).get());
+    return await(new LivenessCheck(system.classicSystem()).get());
   }
 
   private static List<ActorRef> send(ActorSystem<Void> node, String path, Object failure) {

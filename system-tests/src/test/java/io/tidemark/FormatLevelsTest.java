@@ -11,24 +11,24 @@ import com.tngtech.archunit.core.domain.JavaField;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.Formats.Part;
-import io.tidemark.cluster.journal.JournalCommand;
-import io.tidemark.cluster.journal.JournalRecord;
-import io.tidemark.cluster.journal.Scan;
-import io.tidemark.cluster.journal.ScanPage;
-import io.tidemark.coordinator.group.GroupRecord;
-import io.tidemark.coordinator.transaction.TransactionRecord;
-import io.tidemark.log.LogEvent;
-import io.tidemark.management.status.NodeReport;
-import io.tidemark.metadata.TopicConfig;
-import io.tidemark.protocol.MetadataRecord;
-import io.tidemark.protocol.ReplicaRequest;
-import io.tidemark.protocol.ReplicaResponse;
-import io.tidemark.protocol.TopicName;
-import io.tidemark.protocol.TransactionRequest;
-import io.tidemark.protocol.TransactionResponse;
-import io.tidemark.version.Build;
-import io.tidemark.version.SinceLevel;
-import io.tidemark.wire.ControlMessage;
+import io.tidemark.cluster.internal.journal.JournalCommand;
+import io.tidemark.cluster.internal.journal.JournalRecord;
+import io.tidemark.cluster.internal.journal.Scan;
+import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.internal.coordinator.group.record.GroupRecord;
+import io.tidemark.internal.coordinator.transaction.TransactionRecord;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.TransactionRequest;
+import io.tidemark.internal.protocol.replica.TransactionResponse;
+import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.internal.version.SinceFeatureLevel;
+import io.tidemark.internal.wire.ControlMessage;
+import io.tidemark.management.internal.status.NodeReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,7 +68,7 @@ class FormatLevelsTest {
                       && !location.contains("-tests.jar")
                       && !location.contains("Test$")
                       // Kafka defines the formats of its port.
-                      && !location.contains("io/tidemark/kafka/"))
+                      && !location.contains("io/tidemark/internal/kafka/"))
           .importPackages("io.tidemark");
 
   private static final List<Class<?>> MESSAGES =
@@ -131,7 +131,7 @@ class FormatLevelsTest {
     List<Part> frozen = Files.readAllLines(FILE).stream().map(Part::parse).toList();
     int level = highestLevel(frozen);
 
-    List<String> changes = changes(frozen, current, Build.CURRENT.maxLevel());
+    List<String> changes = changes(frozen, current, BuildVersion.CURRENT.maxLevel());
 
     assertTrue(
         changes.isEmpty(),
@@ -185,7 +185,10 @@ class FormatLevelsTest {
   private record Inner(int size) {}
 
   private record Grown(
-      long retyped, int unmarked, @SinceLevel(2) Inner marked, @SinceLevel(3) int early) {}
+      long retyped,
+      int unmarked,
+      @SinceFeatureLevel(2) Inner marked,
+      @SinceFeatureLevel(3) int early) {}
 
   @Test
   void each_kind_of_change_is_detected_and_a_part_with_a_new_level_passes() {

@@ -1,7 +1,7 @@
 package io.tidemark;
 
-import io.tidemark.version.SinceLevel;
-import io.tidemark.wire.ControlMessage;
+import io.tidemark.internal.version.SinceFeatureLevel;
+import io.tidemark.internal.wire.ControlMessage;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
 import java.lang.reflect.ParameterizedType;
@@ -89,7 +89,7 @@ final class Formats {
   }
 
   private static int levelOf(AnnotatedElement element, int outerLevel) {
-    SinceLevel since = element.getAnnotation(SinceLevel.class);
+    SinceFeatureLevel since = element.getAnnotation(SinceFeatureLevel.class);
     return since == null ? outerLevel : Math.max(outerLevel, since.value());
   }
 

@@ -139,17 +139,19 @@ class SourcesTest {
         Set.of(
             // They pass on their callers' choice.
             "client.TidemarkClient",
-            "client.internal.Spawner",
-            // Classic actors, which Supervisor watches.
-            "supervision.Supervisor",
-            "entities.journal.PermitsMailbox",
-            "log.RecoveryPermits",
-            "management.watch.ReportServer",
+            "client.internal.ActorSpawner",
+            // Classic actors, which FatalFailureMonitor watches.
+            "internal.supervision.FatalFailureMonitor",
+            "entities.internal.journal.RecoveryPermitsMailbox",
+            "internal.log.actor.LogRecoveryPermits",
+            "management.internal.monitor.NodeReportServer",
             // It lives for one call.
-            "entities.migration.PluginCalls"),
-        namesOf(inNodes(spawns + "(?![^;(]*OnFailure\\.\\w+\\s*\\.supervise)")));
+            "migration.internal.journal.PersistencePluginClient"),
+        namesOf(inNodes(spawns + "(?![^;(]*ActorFailurePolicy\\.\\w+\\s*\\.supervise)")));
     assertEquals(
-        Set.of("supervision.Supervisor", "entities.migration.PluginCalls"),
+        Set.of(
+            "internal.supervision.FatalFailureMonitor",
+            "migration.internal.journal.PersistencePluginClient"),
         namesOf(
             inNodes("extends (AbstractActor|AsyncWriteJournal|SnapshotStore)")
                 .filter(it -> !it.code().contains(").watch("))));
@@ -159,16 +161,16 @@ class SourcesTest {
   void no_thread_and_no_schedule_ends_unnoticed() {
     assertEquals(
         Set.of(
-            "supervision.Supervisor",
+            "internal.supervision.FatalFailureMonitor",
             // Their pools replace a thread that has failed.
-            "dispatch.ElasticPool",
-            "journal.SegmentSnapshotStore",
-            "journal.StorageThreads",
-            "kafka.admin.LogDirRequests",
-            "replica.actor.BackgroundLog",
-            "replica.actor.NodeArchive",
+            "internal.dispatch.ElasticThreadPool",
+            "internal.journal.plugin.SegmentSnapshotStore",
+            "internal.journal.StorageThreads",
+            "internal.kafka.admin.LogDirRequests",
+            "internal.replica.actor.BackgroundLogger",
+            "internal.replica.actor.NodeObjectStore",
             // It has a time limit.
-            "cluster.internal.ControlledShutdown"),
+            "cluster.internal.node.ControlledShutdown"),
         namesOf(
             inNodes(
                 "new Thread\\(|Thread::new|\\.schedule(WithFixedDelay|AtFixedRate)\\((?![^;]*vital\\()")));

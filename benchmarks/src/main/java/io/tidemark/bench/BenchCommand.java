@@ -1,6 +1,29 @@
 package io.tidemark.bench;
 
-import io.tidemark.cli.Subcommand;
+import io.tidemark.bench.attack.AttackCommand;
+import io.tidemark.bench.budget.BudgetCommand;
+import io.tidemark.bench.chaos.ChaosCommand;
+import io.tidemark.bench.limits.LimitsCommand;
+import io.tidemark.bench.machines.MachinesBenchCommand;
+import io.tidemark.bench.machines.TransfersCommand;
+import io.tidemark.bench.overload.BusyClusterCommand;
+import io.tidemark.bench.overload.OverloadCommand;
+import io.tidemark.bench.recovery.CatchUpCommand;
+import io.tidemark.bench.recovery.DamageRepairCommand;
+import io.tidemark.bench.recovery.EntityFailoverCommand;
+import io.tidemark.bench.recovery.FailoverCommand;
+import io.tidemark.bench.recovery.GroupsCommand;
+import io.tidemark.bench.topics.BackupBenchCommand;
+import io.tidemark.bench.topics.CompactionCommand;
+import io.tidemark.bench.topics.EndToEndLatencyCommand;
+import io.tidemark.bench.topics.FeatureCostCommand;
+import io.tidemark.bench.topics.IdleClusterCommand;
+import io.tidemark.bench.topics.LatencyCommand;
+import io.tidemark.bench.topics.PartitionScaleCommand;
+import io.tidemark.bench.topics.ReadBacklogCommand;
+import io.tidemark.bench.topics.ThroughputCommand;
+import io.tidemark.bench.topics.TransactionsCommand;
+import io.tidemark.internal.cli.Subcommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -24,27 +47,27 @@ import picocli.CommandLine.Command;
     subcommands = {
       ThroughputCommand.class,
       LatencyCommand.class,
-      EndToEndCommand.class,
-      ReadCommand.class,
+      EndToEndLatencyCommand.class,
+      ReadBacklogCommand.class,
       TransactionsCommand.class,
       FailoverCommand.class,
       ChaosCommand.class,
-      MachinesCommand.class,
+      MachinesBenchCommand.class,
       TransfersCommand.class,
       OverloadCommand.class,
-      DamageCommand.class,
+      DamageRepairCommand.class,
       LimitsCommand.class,
       AttackCommand.class,
-      EntitiesCommand.class,
+      EntityFailoverCommand.class,
       GroupsCommand.class,
       CatchUpCommand.class,
       CompactionCommand.class,
-      BackupCommand.class,
-      CostCommand.class,
-      IdleCommand.class,
-      BusyCommand.class,
+      BackupBenchCommand.class,
+      FeatureCostCommand.class,
+      IdleClusterCommand.class,
+      BusyClusterCommand.class,
       BudgetCommand.class,
-      ScaleCommand.class
+      PartitionScaleCommand.class
     })
 public final class BenchCommand implements Subcommand, Runnable {
   @CommandLine.Spec private CommandLine.Model.CommandSpec spec;

@@ -1,6 +1,7 @@
 /**
- * The commands of {@code bin/tidemark bench}, which measure and attack a cluster of local
- * processes. Measurements within one JVM are in {@code benchmark}. Start with {@code BenchCommand}
- * and {@code BenchCluster}.
+ * The entry point of {@code bin/tidemark bench}, which measures and attacks a cluster of local
+ * processes. {@code BenchCommand} lists the subcommands, which are in the subpackages together with
+ * their workloads. Benchmarks of the journal and microbenchmarks are in {@code
+ * io.tidemark.benchmark}.
  */
 package io.tidemark.bench;

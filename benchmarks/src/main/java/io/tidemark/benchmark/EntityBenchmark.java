@@ -16,7 +16,7 @@ import akka.stream.javadsl.Source;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.entities.JournalQueries;
-import io.tidemark.protocol.TopicName;
+import io.tidemark.internal.protocol.TopicName;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,9 +5,9 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.SpawnProtocol;
 import akka.actor.typed.javadsl.Behaviors;
 import io.tidemark.common.Compression;
-import io.tidemark.log.LogEvent;
-import io.tidemark.log.PartitionLog;
-import io.tidemark.record.RecordBatchBuilder;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.actor.PartitionLog;
+import io.tidemark.internal.record.RecordBatchBuilder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -28,15 +28,18 @@ final class ReplayBenchmark {
   static void writeEvents(Path directory, long bytes) throws Exception {
     ActorSystem<SpawnProtocol.Command> system = system(directory);
     CountDownLatch written = new CountDownLatch((int) (bytes / EVENT_BYTES));
-    ActorRef<Writer.Command> writer =
-        Load.spawn(
+    ActorRef<PersistingActor.Command> writer =
+        JournalWriteLoad.spawn(
             system,
-            Writer.create(
-                REPLAYED, Load.event(EVENT_BYTES), nanos -> written.countDown(), () -> {}),
+            PersistingActor.create(
+                REPLAYED,
+                JournalWriteLoad.event(EVENT_BYTES),
+                nanos -> written.countDown(),
+                () -> {}),
             "writer");
-    writer.tell(Writer.Command.WRITE);
-    Load.await(written);
-    writer.tell(Writer.Command.STOP);
+    writer.tell(PersistingActor.Command.WRITE);
+    JournalWriteLoad.await(written);
+    writer.tell(PersistingActor.Command.STOP);
     terminate(system);
   }
 
@@ -46,7 +49,7 @@ final class ReplayBenchmark {
     long batches = bytes >> 20;
     CountDownLatch written = new CountDownLatch((int) batches);
     ActorRef<PartitionLog.Notice> owner =
-        Load.spawn(
+        JournalWriteLoad.spawn(
             system,
             Behaviors.receiveMessage(
                 notice -> {
@@ -71,21 +74,23 @@ final class ReplayBenchmark {
 
   private static ByteBuffer batch(long offset) {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 2 << 20);
-    builder.append(0, null, ByteBuffer.wrap(Load.event((1 << 20) - 100)), List.of());
+    builder.append(0, null, ByteBuffer.wrap(JournalWriteLoad.event((1 << 20) - 100)), List.of());
     return builder.build(offset, 0);
   }
 
   private static ActorRef<PartitionLog.Command> partitionLog(
       ActorSystem<SpawnProtocol.Command> system, ActorRef<PartitionLog.Notice> owner)
       throws Exception {
-    return Load.spawn(
+    return JournalWriteLoad.spawn(
         system,
-        PartitionLog.create(PARTITION, Contestant.OS.plugin, "tidemark.log-snapshot-store", owner),
+        PartitionLog.create(
+            PARTITION, JournalUnderTest.OS.plugin, "tidemark.log-snapshot-store", owner),
         "log");
   }
 
   private static ActorSystem<SpawnProtocol.Command> system(Path directory) {
-    return ActorSystem.create(SpawnProtocol.create(), "benchmark", Contestant.OS.config(directory));
+    return ActorSystem.create(
+        SpawnProtocol.create(), "benchmark", JournalUnderTest.OS.config(directory));
   }
 
   private static void terminate(ActorSystem<?> system) throws Exception {
@@ -130,13 +135,13 @@ final class ReplayBenchmark {
     long began;
     if (args[1].equals(REPLAYED)) {
       began = System.nanoTime();
-      Load.spawn(
+      JournalWriteLoad.spawn(
           system,
-          Writer.create(REPLAYED, new byte[0], nanos -> {}, recovered::countDown),
+          PersistingActor.create(REPLAYED, new byte[0], nanos -> {}, recovered::countDown),
           "writer");
     } else {
       ActorRef<PartitionLog.Notice> owner =
-          Load.spawn(
+          JournalWriteLoad.spawn(
               system,
               Behaviors.receiveMessage(
                   notice -> {
@@ -147,7 +152,7 @@ final class ReplayBenchmark {
       began = System.nanoTime();
       partitionLog(system, owner);
     }
-    Load.await(recovered);
+    JournalWriteLoad.await(recovered);
     System.out.println((System.nanoTime() - began) / 1e6);
     terminate(system);
   }

@@ -87,8 +87,10 @@ public final class StorageBenchmark implements Callable<Integer> {
     return 0;
   }
 
-  private Load.Result load(Contestant contestant, int entities, int bytes) throws Exception {
-    return Load.run(contestant, directory, entities, bytes, duration(warmUp), duration(seconds));
+  private JournalWriteLoad.Result load(JournalUnderTest contestant, int entities, int bytes)
+      throws Exception {
+    return JournalWriteLoad.run(
+        contestant, directory, entities, bytes, duration(warmUp), duration(seconds));
   }
 
   private static Duration duration(int seconds) {
@@ -97,52 +99,67 @@ public final class StorageBenchmark implements Callable<Integer> {
 
   private void rates() throws Exception {
     heading("Events per second", "noop", "memory", "leveldb", "os", "each-commit");
-    Map<String, Map<Contestant, Double>> all = new TreeMap<>();
+    Map<String, Map<JournalUnderTest, Double>> all = new TreeMap<>();
     for (int bytes : new int[] {100, 64 * 1024}) {
       for (int entities : new int[] {1, 8}) {
-        Map<Contestant, List<Double>> rates = new TreeMap<>();
-        Map<Contestant, List<Double>> cpu = new TreeMap<>();
+        Map<JournalUnderTest, List<Double>> rates = new TreeMap<>();
+        Map<JournalUnderTest, List<Double>> cpu = new TreeMap<>();
         for (int run = 0; run < runs; run++) {
-          for (Contestant contestant : Contestant.values()) {
-            Load.Result result = load(contestant, entities, bytes);
+          for (JournalUnderTest contestant : JournalUnderTest.values()) {
+            JournalWriteLoad.Result result = load(contestant, entities, bytes);
             add(rates, contestant, result.eventsPerSecond());
             add(cpu, contestant, result.cpuMicros());
           }
         }
-        Map<Contestant, Double> medians = medians(rates);
+        Map<JournalUnderTest, Double> medians = medians(rates);
         row(bytes + " B, " + entities + " entities", numbers(medians));
         row("  µs of CPU for an event", numbers(medians(cpu)));
         all.put(bytes + "/" + entities, medians);
       }
     }
-    Map<Contestant, Double> large = all.get("65536/8");
-    Map<Contestant, Double> small = all.get("100/8");
-    ratio("os to leveldb, 64 KiB, 8 entities", large, Contestant.OS, Contestant.LEVELDB, "≥ 8");
-    ratio("os to noop, 100 B, 8 entities", small, Contestant.OS, Contestant.NOOP, "≥ 0.75");
+    Map<JournalUnderTest, Double> large = all.get("65536/8");
+    Map<JournalUnderTest, Double> small = all.get("100/8");
+    ratio(
+        "os to leveldb, 64 KiB, 8 entities",
+        large,
+        JournalUnderTest.OS,
+        JournalUnderTest.LEVELDB,
+        "≥ 8");
+    ratio(
+        "os to noop, 100 B, 8 entities",
+        small,
+        JournalUnderTest.OS,
+        JournalUnderTest.NOOP,
+        "≥ 0.75");
     ratio(
         "each-commit to os, 64 KiB, 8 entities",
         large,
-        Contestant.EACH_COMMIT,
-        Contestant.OS,
+        JournalUnderTest.EACH_COMMIT,
+        JournalUnderTest.OS,
         "≥ 0.60");
   }
 
-  private static void add(Map<Contestant, List<Double>> all, Contestant contestant, double value) {
+  private static void add(
+      Map<JournalUnderTest, List<Double>> all, JournalUnderTest contestant, double value) {
     all.computeIfAbsent(contestant, it -> new ArrayList<>()).add(value);
   }
 
-  private static Map<Contestant, Double> medians(Map<Contestant, List<Double>> all) {
-    Map<Contestant, Double> medians = new TreeMap<>();
+  private static Map<JournalUnderTest, Double> medians(Map<JournalUnderTest, List<Double>> all) {
+    Map<JournalUnderTest, Double> medians = new TreeMap<>();
     all.forEach((contestant, values) -> medians.put(contestant, median(values)));
     return medians;
   }
 
-  private static List<String> numbers(Map<Contestant, Double> values) {
+  private static List<String> numbers(Map<JournalUnderTest, Double> values) {
     return values.values().stream().map(StorageBenchmark::number).toList();
   }
 
   private void ratio(
-      String what, Map<Contestant, Double> rates, Contestant of, Contestant to, String aim) {
+      String what,
+      Map<JournalUnderTest, Double> rates,
+      JournalUnderTest of,
+      JournalUnderTest to,
+      String aim) {
     ratio(what, rates.get(of) / rates.get(to), aim);
   }
 
@@ -156,9 +173,9 @@ public final class StorageBenchmark implements Callable<Integer> {
     List<Double> eachCommit = new ArrayList<>();
     List<Double> ratios = new ArrayList<>();
     for (int run = 0; run < runs; run++) {
-      bare.add(p99(BareFsync.run(directory, 4096, duration(seconds))));
-      noop.add(p99(lone(Contestant.NOOP)));
-      eachCommit.add(p99(lone(Contestant.EACH_COMMIT)));
+      bare.add(p99(FsyncBaseline.run(directory, 4096, duration(seconds))));
+      noop.add(p99(lone(JournalUnderTest.NOOP)));
+      eachCommit.add(p99(lone(JournalUnderTest.EACH_COMMIT)));
       ratios.add(eachCommit.get(run) / (bare.get(run) + noop.get(run)));
     }
     heading("p99 of a lone 100 B event, µs", "bare fsync", "noop", "each-commit");
@@ -166,8 +183,9 @@ public final class StorageBenchmark implements Callable<Integer> {
     ratio("each-commit to fsync + noop", median(ratios), "< 3");
   }
 
-  private Histogram lone(Contestant contestant) throws Exception {
-    return Load.run(contestant, directory, 1, 100, duration(warmUp), duration(seconds)).latencies();
+  private Histogram lone(JournalUnderTest contestant) throws Exception {
+    return JournalWriteLoad.run(contestant, directory, 1, 100, duration(warmUp), duration(seconds))
+        .latencies();
   }
 
   private static double p99(Histogram nanos) {
@@ -177,7 +195,8 @@ public final class StorageBenchmark implements Callable<Integer> {
   private void ids() throws Exception {
     heading("Events per second, 100 B", "16 ids", "1,000 ids");
     // The first one stores nothing: it shows what many actors cost without any journal.
-    for (Contestant contestant : List.of(Contestant.NOOP, Contestant.EACH_COMMIT, Contestant.OS)) {
+    for (JournalUnderTest contestant :
+        List.of(JournalUnderTest.NOOP, JournalUnderTest.EACH_COMMIT, JournalUnderTest.OS)) {
       List<Double> few = new ArrayList<>();
       List<Double> many = new ArrayList<>();
       List<Double> ratios = new ArrayList<>();
@@ -190,7 +209,7 @@ public final class StorageBenchmark implements Callable<Integer> {
       ratio(
           contestant.plugin + ", 1,000 ids to 16",
           median(ratios),
-          contestant == Contestant.NOOP ? "none" : "≥ 0.5");
+          contestant == JournalUnderTest.NOOP ? "none" : "≥ 0.5");
     }
   }
 
@@ -210,7 +229,7 @@ public final class StorageBenchmark implements Callable<Integer> {
       ratio("replay of 1 GiB of 64 KiB events, MB/s", median(rates), "≥ 500");
       ratio("recovery of 4 GiB of batches with a snapshot, ms", median(recoveries), "< 1000");
     } finally {
-      Load.delete(target);
+      JournalWriteLoad.delete(target);
     }
   }
 

@@ -1,9 +1,9 @@
 package io.tidemark.client;
 
 import io.tidemark.common.Acl;
-import io.tidemark.dispatch.ElasticPool;
-import io.tidemark.protocol.ControllerRequest;
-import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,9 +16,9 @@ import java.util.concurrent.CompletionStage;
  */
 public final class AclAdmin {
   private final MetadataClient metadata;
-  private final ElasticPool pool;
+  private final ElasticThreadPool pool;
 
-  AclAdmin(MetadataClient metadata, ElasticPool pool) {
+  AclAdmin(MetadataClient metadata, ElasticThreadPool pool) {
     this.pool = pool;
     this.metadata = metadata;
   }

@@ -5,12 +5,12 @@ import io.tidemark.common.BackupCheck;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.common.BackupStatus;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.dispatch.ElasticPool;
-import io.tidemark.protocol.BackupTask;
-import io.tidemark.protocol.BackupTask.Kind;
-import io.tidemark.protocol.ControllerRequest;
-import io.tidemark.protocol.ControllerResponse;
-import io.tidemark.protocol.ControllerResponse.BackupTaskState;
+import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.ControllerResponse.BackupTaskState;
+import io.tidemark.internal.protocol.metadata.BackupTask;
+import io.tidemark.internal.protocol.metadata.BackupTask.Kind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -34,9 +34,9 @@ public final class BackupAdmin {
       CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
 
   private final MetadataClient metadata;
-  private final ElasticPool pool;
+  private final ElasticThreadPool pool;
 
-  BackupAdmin(MetadataClient metadata, ElasticPool pool) {
+  BackupAdmin(MetadataClient metadata, ElasticThreadPool pool) {
     this.pool = pool;
     this.metadata = metadata;
   }
@@ -81,7 +81,8 @@ public final class BackupAdmin {
    * tidemark.restore.from} instead. Retention and compaction of the restored topics wait for {@link
    * #finishRestore}.
    */
-  public CompletionStage<Backup> restore(Restore restore, Consumer<BackupProgress> progress) {
+  public CompletionStage<Backup> restore(
+      RestoreOptions restore, Consumer<BackupProgress> progress) {
     return pool.deliver(run(restore.task(), progress).thenApply(it -> it.backups().get(0)));
   }
 

@@ -61,7 +61,7 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
   private final class Logic extends TimerGraphStageLogic {
     private CommittableOffsetBatch.Builder batch = new CommittableOffsetBatch.Builder();
     private boolean isDue;
-    private final CommitterRun stage = new CommitterRun();
+    private final CommitterRegistration stage = new CommitterRegistration();
 
     Logic() {
       super(CommitBatcher.this.shape());

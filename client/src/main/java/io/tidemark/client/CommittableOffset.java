@@ -1,7 +1,8 @@
 package io.tidemark.client;
 
 import akka.Done;
-import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.client.internal.consumer.OffsetGapDetector;
+import io.tidemark.internal.protocol.group.CommittedOffset;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
@@ -15,7 +16,7 @@ public final class CommittableOffset implements Committable {
   private final long offset;
   private final CommittedOffset next;
   private final ConsumerHandle consumer;
-  private final OffsetOrder order;
+  private final OffsetGapDetector order;
   private final long number;
 
   CommittableOffset(
@@ -23,7 +24,7 @@ public final class CommittableOffset implements Committable {
       long offset,
       CommittedOffset next,
       ConsumerHandle consumer,
-      OffsetOrder order) {
+      OffsetGapDetector order) {
     this.partition = partition;
     this.offset = offset;
     this.next = next;

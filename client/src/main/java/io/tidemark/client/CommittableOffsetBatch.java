@@ -1,8 +1,8 @@
 package io.tidemark.client;
 
 import akka.Done;
-import io.tidemark.protocol.CommittedOffset;
-import io.tidemark.protocol.PartitionId;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.group.CommittedOffset;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.tidemark.client;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
-import io.tidemark.client.internal.CommitterConfig;
+import io.tidemark.client.internal.consumer.CommitterConfig;
 import java.time.Duration;
 import java.util.Objects;
 

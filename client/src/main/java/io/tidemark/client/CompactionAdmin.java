@@ -3,11 +3,11 @@ package io.tidemark.client;
 import akka.actor.typed.ActorSystem;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.CompactionCall.Target;
-import io.tidemark.client.internal.ClusterNodes;
-import io.tidemark.client.internal.Spawner;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.supervision.OnFailure;
+import io.tidemark.client.CompactionRequestActor.Target;
+import io.tidemark.client.internal.ActorSpawner;
+import io.tidemark.client.internal.transport.ClusterNodes;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,15 +20,15 @@ final class CompactionAdmin {
 
   private final ActorSystem<?> system;
   private final ClusterNodes nodes;
-  private final Spawner spawner;
-  private final PartitionReaders readers;
+  private final ActorSpawner spawner;
+  private final PartitionReaderFactory readers;
   private final Duration apiTimeout;
 
   CompactionAdmin(
       ActorSystem<?> system,
       ClusterNodes nodes,
-      Spawner spawner,
-      PartitionReaders readers,
+      ActorSpawner spawner,
+      PartitionReaderFactory readers,
       Duration apiTimeout) {
     this.system = system;
     this.nodes = nodes;
@@ -63,8 +63,8 @@ final class CompactionAdmin {
     CompletableFuture<CompactionResult.Replica> result = new CompletableFuture<>();
     return spawner
         .spawn(
-            OnFailure.OWNER_DECIDES.supervise(
-                CompactionCall.create(target, nodes, apiTimeout, result)))
+            ActorFailurePolicy.OWNER_DECIDES.supervise(
+                CompactionRequestActor.create(target, nodes, apiTimeout, result)))
         .thenCompose(started -> result);
   }
 }

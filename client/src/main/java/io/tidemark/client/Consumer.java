@@ -8,9 +8,9 @@ import akka.stream.BoundedSourceQueue;
 import akka.stream.RestartSettings;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.ConsumerActor.Commits;
-import io.tidemark.client.internal.FetchMemory;
-import io.tidemark.dispatch.ElasticPool;
-import io.tidemark.supervision.OnFailure;
+import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
+import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -182,14 +182,14 @@ public final class Consumer {
         settings
             .client()
             .spawn(
-                OnFailure.OWNER_DECIDES.supervise(
+                ActorFailurePolicy.OWNER_DECIDES.supervise(
                     ConsumerActor.create(
                         new ConsumerActor.Setup(
                             settings,
                             subscription,
                             commits,
                             queue,
-                            new FetchMemory(settings.bufferMemory()),
+                            new FetchMemoryLimiter(settings.bufferMemory()),
                             ended))));
     actor.whenComplete(
         (ref, failure) -> {
@@ -215,7 +215,7 @@ public final class Consumer {
   private record RunningConsumer(
       CompletionStage<ActorRef<ConsumerActor.Command>> actor,
       CompletableFuture<Done> ended,
-      ElasticPool pool)
+      ElasticThreadPool pool)
       implements Control {
 
     @Override

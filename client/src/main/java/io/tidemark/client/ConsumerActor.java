@@ -16,22 +16,24 @@ import akka.actor.typed.javadsl.TimerScheduler;
 import akka.stream.AbruptStageTerminationException;
 import akka.stream.BoundedSourceQueue;
 import akka.stream.QueueOfferResult;
-import io.tidemark.client.core.GroupMember;
-import io.tidemark.client.core.MemberEffect;
-import io.tidemark.client.core.MemberSettings;
-import io.tidemark.client.internal.FetchMemory;
-import io.tidemark.client.internal.TopicSearch;
+import io.tidemark.client.internal.ClientShutdown;
+import io.tidemark.client.internal.TopicDiscovery;
+import io.tidemark.client.internal.consumer.ActiveCommitterCount;
+import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
+import io.tidemark.client.internal.core.consumer.GroupMemberCore;
+import io.tidemark.client.internal.core.consumer.GroupMemberEffect;
+import io.tidemark.client.internal.core.consumer.GroupMemberSettings;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
-import io.tidemark.protocol.CommittedOffset;
-import io.tidemark.protocol.GroupRequests;
-import io.tidemark.protocol.GroupResponse.AssignedPartition;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.TopicName;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.GroupRequestRules;
+import io.tidemark.internal.protocol.group.GroupResponse.AssignedPartition;
+import io.tidemark.internal.wire.BrokerMessage.AskGroup;
+import io.tidemark.internal.wire.BrokerMessage.GroupAnswered;
+import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.serialization.SerializationException;
-import io.tidemark.wire.BrokerMessage.AskGroup;
-import io.tidemark.wire.BrokerMessage.GroupAnswered;
-import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -46,7 +48,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The actor of a consumer, which serves its stream and runs {@link GroupMember}. */
+/** The actor of a consumer, which serves its stream and runs {@link GroupMemberCore}. */
 final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   sealed interface Command {}
@@ -94,7 +96,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private record Tick() implements Command {}
 
   /** The listener has returned, or has thrown the failure. */
-  private record Listened(Runnable next, @Nullable Throwable failure)
+  private record ListenerCompleted(Runnable next, @Nullable Throwable failure)
       implements Command, DeadLetterSuppression {}
 
   /**
@@ -108,11 +110,11 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       Subscription subscription,
       Commits commits,
       BoundedSourceQueue<PartitionFeed> feeds,
-      FetchMemory memory,
+      FetchMemoryLimiter memory,
       CompletableFuture<Done> ended) {}
 
   /** Turns the calls of offsets into commands. */
-  record Mailbox(ActorRef<Command> actor, Committers committers)
+  record Mailbox(ActorRef<Command> actor, ActiveCommitterCount committers)
       implements ConsumerHandle.Receiver {
     @Override
     public void commit(List<CommittedOffset> offsets, CompletableFuture<Done> result) {
@@ -137,10 +139,10 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private static final Duration LAST_COMMIT_DELAY = Duration.ofMillis(200);
 
   private final Setup setup;
-  private final GroupMember member;
+  private final GroupMemberCore member;
   private final Executor listening;
-  private final TopicSearch search;
-  private final FirstOffsets first;
+  private final TopicDiscovery search;
+  private final InitialGroupOffsets first;
   private final String groupId;
 
   /** Whether the consumer needs a group coordinator. */
@@ -172,7 +174,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private boolean leavesAfterLastCommit;
 
-  private final Committers committers = new Committers();
+  private final ActiveCommitterCount committers = new ActiveCommitterCount();
 
   /** Whether the stream ended without a stop or a shutdown. */
   private boolean cancelled;
@@ -194,10 +196,10 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
         setup.subscription() instanceof Subscription.Topics subscribed
             ? List.copyOf(subscribed.topics())
             : List.of();
-    this.search = new TopicSearch(topics);
-    this.first = new FirstOffsets(settings);
-    MemberSettings own =
-        new MemberSettings(
+    this.search = new TopicDiscovery(topics);
+    this.first = new InitialGroupOffsets(settings);
+    GroupMemberSettings own =
+        new GroupMemberSettings(
             groupId,
             topics.isEmpty() ? "" : settings.client().newInstance().toString(),
             topics,
@@ -207,8 +209,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
             settings.commitTimeoutMs());
     this.member =
         setup.commits() == Commits.BY_TRANSACTIONS
-            ? GroupMember.transactional(own)
-            : new GroupMember(own);
+            ? GroupMemberCore.transactional(own)
+            : new GroupMemberCore(own);
     if (setup.subscription() instanceof Subscription.Assignment assignment) {
       assignment
           .partitions()
@@ -236,7 +238,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
         .onMessage(Tick.class, this::onTick)
         .onMessage(Described.class, this::onDescribed)
         .onMessage(FeedEnded.class, this::onFeedEnded)
-        .onMessage(Listened.class, this::onListened)
+        .onMessage(ListenerCompleted.class, this::onListened)
         .onMessage(Stop.class, this::onStop)
         .onMessage(Shutdown.class, this::onShutdown)
         .onMessage(SystemStops.class, this::onSystemStops)
@@ -296,7 +298,9 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
             topic ->
                 failStream(
                     new TopicException(
-                        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topic, TopicSearch.NO_SUCH_TOPIC)));
+                        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+                        topic,
+                        TopicDiscovery.NO_SUCH_TOPIC)));
     endHopelessDrains();
     Behavior<Command> next = perform(member.timePassed(now()));
     return leavesAfterLastCommit ? leave() : next;
@@ -330,7 +334,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     }
     brokers = topic.brokers();
     PartitionState state =
-        topic.partitions().get(GroupRequests.partitionOf(groupId, topic.partitions().size()));
+        topic.partitions().get(GroupRequestRules.partitionOf(groupId, topic.partitions().size()));
     return perform(member.coordinatorFound(state.leader(), state.leaderEpoch(), now()));
   }
 
@@ -417,15 +421,15 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     return perform(member.leave(now()));
   }
 
-  private Behavior<Command> perform(List<MemberEffect> effects) {
+  private Behavior<Command> perform(List<GroupMemberEffect> effects) {
     effects.forEach(this::perform);
     return over ? Behaviors.stopped() : this;
   }
 
-  private void perform(MemberEffect effect) {
-    if (effect instanceof MemberEffect.FindCoordinator) {
+  private void perform(GroupMemberEffect effect) {
+    if (effect instanceof GroupMemberEffect.FindCoordinator) {
       ask(TopicName.GROUPS);
-    } else if (effect instanceof MemberEffect.Send send) {
+    } else if (effect instanceof GroupMemberEffect.Send send) {
       String address = brokers.get(send.broker());
       if (address != null) {
         setup
@@ -434,20 +438,20 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
             .nodes()
             .tell(address, new AskGroup(send.requestId(), send.request(), answers));
       }
-    } else if (effect instanceof MemberEffect.Start start) {
+    } else if (effect instanceof GroupMemberEffect.Start start) {
       start(start.partition());
-    } else if (effect instanceof MemberEffect.Revoke revoke) {
+    } else if (effect instanceof GroupMemberEffect.Revoke revoke) {
       end(revoke.partition(), ConsumerEvent.Revoked::new);
-    } else if (effect instanceof MemberEffect.Lost lost) {
+    } else if (effect instanceof GroupMemberEffect.Lost lost) {
       end(lost.partition(), ConsumerEvent.Lost::new);
-    } else if (effect instanceof MemberEffect.Committed committed) {
+    } else if (effect instanceof GroupMemberEffect.Committed committed) {
       requireNonNull(commits.remove(committed.token())).complete(Done.getInstance());
-    } else if (effect instanceof MemberEffect.CommitFailed failed) {
+    } else if (effect instanceof GroupMemberEffect.CommitFailed failed) {
       requireNonNull(commits.remove(failed.token()))
           .completeExceptionally(new GroupException(failed.error(), groupId, failed.reason()));
-    } else if (effect instanceof MemberEffect.Refused refused) {
+    } else if (effect instanceof GroupMemberEffect.Rejected refused) {
       failStream(new GroupException(refused.error(), groupId, refused.reason()));
-    } else if (effect instanceof MemberEffect.Left) {
+    } else if (effect instanceof GroupMemberEffect.Left) {
       over = true;
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
@@ -461,14 +465,14 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
         () -> {
           try {
             setup.settings().listener().accept(event);
-            self.tell(new Listened(next, null));
+            self.tell(new ListenerCompleted(next, null));
           } catch (Throwable e) {
-            self.tell(new Listened(next, e));
+            self.tell(new ListenerCompleted(next, e));
           }
         });
   }
 
-  private Behavior<Command> onListened(Listened listened) {
+  private Behavior<Command> onListened(ListenerCompleted listened) {
     if (listened.failure() != null) {
       failStream(
           new GroupException(
@@ -484,17 +488,18 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private void start(AssignedPartition assigned) {
     TopicPartition partition =
         new TopicPartition(assigned.topic(), assigned.partition().partition());
-    Start start =
+    StartPosition start =
         assigned.offset() < 0
-            ? new Start.Uncommitted()
-            : new Start.At(assigned.offset(), assigned.leaderEpoch());
+            ? new StartPosition.Uncommitted()
+            : new StartPosition.At(assigned.offset(), assigned.leaderEpoch());
     PartitionFeed feed = feed(partition, assigned.partition().topicId(), start);
     reading.put(assigned.partition(), feed);
     // The listener comes before the partition's first record.
     tell(new ConsumerEvent.Assigned(partition), () -> offer(feed));
   }
 
-  private PartitionFeed feed(TopicPartition partition, @Nullable UUID topicId, Start start) {
+  private PartitionFeed feed(
+      TopicPartition partition, @Nullable UUID topicId, StartPosition start) {
     if (handle == null) {
       handle =
           new ConsumerHandle(
@@ -508,7 +513,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
         partition,
         topicId,
         start,
-        new PartitionFeed.Shared(
+        new PartitionFeed.ConsumerContext(
             handle, setup.memory(), first, byHand, setup.commits() != Commits.NONE));
   }
 

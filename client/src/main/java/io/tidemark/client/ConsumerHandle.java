@@ -1,9 +1,10 @@
 package io.tidemark.client;
 
 import akka.Done;
+import io.tidemark.client.internal.consumer.ActiveCommitterCount;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.protocol.CommittedOffset;
-import io.tidemark.protocol.GroupRequest;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.GroupRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -25,7 +26,7 @@ record ConsumerHandle(
 
   /** The consumer that read the offsets. Any thread may call it. */
   interface Receiver {
-    Committers committers();
+    ActiveCommitterCount committers();
 
     void commit(List<CommittedOffset> offsets, CompletableFuture<Done> result);
 

@@ -8,7 +8,7 @@ import akka.stream.RestartSettings;
 import akka.stream.SharedKillSwitch;
 import akka.stream.javadsl.RestartSource;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.internal.Failures;
+import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.serialization.SerializationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -73,7 +73,7 @@ final class ConsumerRestarts<C> {
   }
 
   private static void warn(Throwable thrown) {
-    Throwable failure = Failures.cause(thrown);
+    Throwable failure = FailureCauses.cause(thrown);
     if (failure instanceof SerializationException bad) {
       LOG.warn(
           "Within restartOnFailures, a consumer has failed at a bad record of topic {}",

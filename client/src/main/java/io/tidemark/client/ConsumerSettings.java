@@ -2,11 +2,11 @@ package io.tidemark.client;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
-import io.tidemark.channel.DataChannels;
-import io.tidemark.client.internal.ConsumerConfig;
+import io.tidemark.client.internal.consumer.ConsumerConfig;
 import io.tidemark.common.IsolationLevel;
+import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.wire.WireSerializer;
 import io.tidemark.serialization.Deserializer;
-import io.tidemark.wire.WireSerializer;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Objects;

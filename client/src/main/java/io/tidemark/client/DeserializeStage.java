@@ -11,7 +11,7 @@ import akka.stream.stage.AsyncCallback;
 import akka.stream.stage.GraphStage;
 import akka.stream.stage.GraphStageLogic;
 import io.tidemark.client.PartitionFeed.Fetched;
-import io.tidemark.client.internal.Failures;
+import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.serialization.SerializationException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +53,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
 
   private final class Logic extends GraphStageLogic {
     private final Attributes attributes;
-    private final BadRecords badRecords = new BadRecords(settings);
+    private final BadRecordHandler badRecords = new BadRecordHandler(settings);
     private final AsyncCallback<Throwable> deadLetterSent = createAsyncCallback(this::resume);
 
     /** The fetch that is being emitted; null when it is finished. */
@@ -174,7 +174,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
     private void resume(@Nullable Throwable notSent) {
       awaitsDeadLetter = false;
       if (notSent != null) {
-        failStage(Failures.cause(notSent));
+        failStage(FailureCauses.cause(notSent));
       } else {
         emitNext();
       }

@@ -2,14 +2,14 @@ package io.tidemark.client;
 
 import static java.util.Objects.requireNonNull;
 
-import io.tidemark.client.core.GapHeader;
-import io.tidemark.client.internal.RecordParts;
-import io.tidemark.protocol.AbortedRecords;
-import io.tidemark.protocol.FetchResponse;
-import io.tidemark.protocol.TopicName;
-import io.tidemark.record.RecordBatch;
-import io.tidemark.record.RecordBatches;
-import io.tidemark.record.RecordReader;
+import io.tidemark.client.internal.KeyValueSerialization;
+import io.tidemark.client.internal.core.consumer.CompactionGapHeader;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.replica.AbortedTransactionFilter;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.record.RecordReader;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.RecordPart;
 import io.tidemark.serialization.SerializationException;
@@ -66,12 +66,12 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
     this.from = from;
     this.until = Math.min(until, response.highWatermark());
     this.visible =
-        AbortedRecords.drop(all, response.abortedTransactions()).stream()
+        AbortedTransactionFilter.drop(all, response.abortedTransactions()).stream()
             .filter(batch -> batch.recordCount() > 0)
             .toList();
   }
 
-  /** Adds a {@link GapHeader} where a topic of machines has a gap. */
+  /** Adds a {@link CompactionGapHeader} where a topic of machines has a gap. */
   FetchedRecords markingGaps(AtomicLong ofReader) {
     expected = TopicName.isOfMachines(topic) ? ofReader : null;
     return this;
@@ -120,11 +120,12 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
         next,
         leaderEpoch,
         current.timestamp(),
-        RecordParts.deserialize(RecordPart.KEY, keys, topic, partition, offset, current.key()),
-        RecordParts.deserialize(
+        KeyValueSerialization.deserialize(
+            RecordPart.KEY, keys, topic, partition, offset, current.key()),
+        KeyValueSerialization.deserialize(
             RecordPart.VALUE, values, topic, partition, offset, current.value()),
         expected != null && next - expected.get() > 1
-            ? GapHeader.addTo(current.headers(), partition, expected.get(), next)
+            ? CompactionGapHeader.addTo(current.headers(), partition, expected.get(), next)
             : current.headers(),
         topicId);
   }

@@ -5,20 +5,20 @@ import static java.util.Objects.requireNonNull;
 import akka.actor.typed.ActorSystem;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.internal.Failures;
+import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.GroupState;
-import io.tidemark.protocol.CommittedOffset;
-import io.tidemark.protocol.GroupRequest.DeleteGroup;
-import io.tidemark.protocol.GroupRequest.DeleteOffsets;
-import io.tidemark.protocol.GroupRequest.DescribeGroup;
-import io.tidemark.protocol.GroupRequest.ListGroups;
-import io.tidemark.protocol.GroupResponse;
-import io.tidemark.protocol.GroupResponse.GroupDescribed;
-import io.tidemark.protocol.GroupResponse.GroupsListed;
-import io.tidemark.protocol.GroupResponse.ListedMember;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.TopicName;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.GroupRequest.DeleteGroup;
+import io.tidemark.internal.protocol.group.GroupRequest.DeleteOffsets;
+import io.tidemark.internal.protocol.group.GroupRequest.DescribeGroup;
+import io.tidemark.internal.protocol.group.GroupRequest.ListGroups;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.group.GroupResponse.GroupDescribed;
+import io.tidemark.internal.protocol.group.GroupResponse.GroupsListed;
+import io.tidemark.internal.protocol.group.GroupResponse.ListedMember;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -38,13 +38,13 @@ final class GroupAdmin {
 
   private final ActorSystem<?> system;
   private final MetadataClient metadata;
-  private final PartitionReaders readers;
+  private final PartitionReaderFactory readers;
   private final GroupCoordinatorClient groups;
 
   GroupAdmin(
       ActorSystem<?> system,
       MetadataClient metadata,
-      PartitionReaders readers,
+      PartitionReaderFactory readers,
       GroupCoordinatorClient groups) {
     this.system = system;
     this.metadata = metadata;
@@ -111,7 +111,7 @@ final class GroupAdmin {
         .ask(new DescribeGroup(groupId), GroupDescribed.class)
         .exceptionallyCompose(
             thrown ->
-                Failures.cause(thrown) instanceof GroupException it
+                FailureCauses.cause(thrown) instanceof GroupException it
                         && it.error() == ErrorCode.GROUP_ID_NOT_FOUND
                     ? CompletableFuture.completedFuture(
                         new GroupDescribed(

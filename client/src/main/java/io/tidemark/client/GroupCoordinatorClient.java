@@ -1,21 +1,21 @@
 package io.tidemark.client;
 
-import io.tidemark.client.internal.ClusterNodes;
-import io.tidemark.client.internal.RequestRetrier;
+import io.tidemark.client.internal.transport.ClusterNodes;
+import io.tidemark.client.internal.transport.RequestRetrier;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
-import io.tidemark.protocol.CommittedOffset;
-import io.tidemark.protocol.GroupRequest;
-import io.tidemark.protocol.GroupRequest.CommitOffsets;
-import io.tidemark.protocol.GroupRequest.FetchOffsets;
-import io.tidemark.protocol.GroupRequests;
-import io.tidemark.protocol.GroupResponse;
-import io.tidemark.protocol.GroupResponse.OffsetsFetched;
-import io.tidemark.protocol.TopicName;
-import io.tidemark.wire.BrokerMessage;
-import io.tidemark.wire.BrokerMessage.DescribeTopic;
-import io.tidemark.wire.BrokerMessage.GroupAnswered;
-import io.tidemark.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
+import io.tidemark.internal.protocol.group.GroupRequest.FetchOffsets;
+import io.tidemark.internal.protocol.group.GroupRequestRules;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.group.GroupResponse.OffsetsFetched;
+import io.tidemark.internal.wire.BrokerMessage;
+import io.tidemark.internal.wire.BrokerMessage.DescribeTopic;
+import io.tidemark.internal.wire.BrokerMessage.GroupAnswered;
+import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -86,7 +86,7 @@ final class GroupCoordinatorClient {
                   partitions.isEmpty()
                       ? PartitionState.NO_LEADER
                       : partitions
-                          .get(GroupRequests.partitionFor(request, partitions.size()))
+                          .get(GroupRequestRules.partitionFor(request, partitions.size()))
                           .leader();
               String address = topic.brokers().get(leader);
               return address == null || left.get().isZero()

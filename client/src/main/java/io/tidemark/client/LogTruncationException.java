@@ -1,6 +1,6 @@
 package io.tidemark.client;
 
-import io.tidemark.client.core.ReaderEffect;
+import io.tidemark.client.internal.core.consumer.ReaderEffect;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 

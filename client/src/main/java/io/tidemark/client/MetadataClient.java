@@ -1,16 +1,16 @@
 package io.tidemark.client;
 
-import io.tidemark.client.internal.RequestRetrier;
+import io.tidemark.client.internal.transport.RequestRetrier;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.protocol.ControllerRequest;
-import io.tidemark.protocol.ControllerRequest.CreateTopic;
-import io.tidemark.protocol.ControllerResponse;
-import io.tidemark.wire.BrokerMessage.AskController;
-import io.tidemark.wire.BrokerMessage.DescribeTopic;
-import io.tidemark.wire.BrokerMessage.ListTopics;
-import io.tidemark.wire.BrokerMessage.TopicDescribed;
-import io.tidemark.wire.BrokerMessage.TopicsListed;
-import io.tidemark.wire.ReplicaMessage.ControllerAnswered;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.wire.BrokerMessage.AskController;
+import io.tidemark.internal.wire.BrokerMessage.DescribeTopic;
+import io.tidemark.internal.wire.BrokerMessage.ListTopics;
+import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.internal.wire.BrokerMessage.TopicsListed;
+import io.tidemark.internal.wire.ReplicaMessage.ControllerAnswered;
 import java.time.Duration;
 import java.util.SortedMap;
 import java.util.TreeMap;

@@ -1,7 +1,7 @@
 package io.tidemark.client;
 
-import io.tidemark.protocol.ControllerRequest.CreateTopic;
-import io.tidemark.protocol.ReplicaCount;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.metadata.ReplicaCount;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;

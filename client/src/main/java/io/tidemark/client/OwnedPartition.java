@@ -22,12 +22,12 @@ public final class OwnedPartition {
 
   /** The next offset to read, as the group had committed it; 0 without one. */
   public long startOffset() {
-    return feed.start() instanceof Start.At at ? at.offset() : 0;
+    return feed.start() instanceof StartPosition.At at ? at.offset() : 0;
   }
 
   /** The leader epoch of the record before that offset; −1 when unknown. */
   public int startEpoch() {
-    return feed.start() instanceof Start.At at ? at.lastEpoch() : -1;
+    return feed.start() instanceof StartPosition.At at ? at.lastEpoch() : -1;
   }
 
   /** Completes when the partition begins to move to another member. */

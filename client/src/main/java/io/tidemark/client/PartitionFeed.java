@@ -9,12 +9,13 @@ import akka.stream.OverflowStrategy;
 import akka.stream.SharedKillSwitch;
 import akka.stream.javadsl.Flow;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.PartitionReader.Place;
-import io.tidemark.client.internal.FetchMemory;
+import io.tidemark.client.PartitionReader.ReadPosition;
+import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
+import io.tidemark.client.internal.consumer.OffsetGapDetector;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.protocol.CommittedOffset;
-import io.tidemark.protocol.FetchResponse;
-import io.tidemark.protocol.PartitionId;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.replica.FetchResponse;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -32,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * no record is emitted, and {@link #end} is the position after the last one.
  */
 final class PartitionFeed {
-  private static final Place NOTHING = new Place(-1, -1);
-  private static final Place STOPPED = new Place(-2, -1);
+  private static final ReadPosition NOTHING = new ReadPosition(-1, -1);
+  private static final ReadPosition STOPPED = new ReadPosition(-2, -1);
 
   /**
    * The records of one fetch.
@@ -48,9 +49,9 @@ final class PartitionFeed {
    * @param share accounts for the records' memory
    * @param expected for {@link FetchedRecords#markingGaps}; −1 before the first fetch
    */
-  record Run(FetchMemory.Share share, OffsetOrder order, AtomicLong expected) {
-    Run(FetchMemory.Share share) {
-      this(share, new OffsetOrder(), new AtomicLong(-1));
+  record Run(FetchMemoryLimiter.Share share, OffsetGapDetector order, AtomicLong expected) {
+    Run(FetchMemoryLimiter.Share share) {
+      this(share, new OffsetGapDetector(), new AtomicLong(-1));
     }
   }
 
@@ -60,10 +61,10 @@ final class PartitionFeed {
    * @param byHand whether its partitions were assigned by hand, and not by a group
    * @param commits whether it commits offsets
    */
-  record Shared(
+  record ConsumerContext(
       ConsumerHandle consumer,
-      FetchMemory memory,
-      FirstOffsets first,
+      FetchMemoryLimiter memory,
+      InitialGroupOffsets first,
       boolean byHand,
       boolean commits) {}
 
@@ -71,7 +72,7 @@ final class PartitionFeed {
   private final TidemarkClient client;
   private final ConsumerSettings<?, ?> settings;
   private final ConsumerHandle consumer;
-  private final FirstOffsets first;
+  private final InitialGroupOffsets first;
   private final boolean commitsInGroup;
 
   /** Whether its group commits, and has {@code offset-reset = latest}. */
@@ -87,27 +88,31 @@ final class PartitionFeed {
   private final @Nullable UUID assigned;
 
   private final int fetchMaxBytes;
-  private final FetchMemory memory;
+  private final FetchMemoryLimiter memory;
   private final SharedKillSwitch kill;
-  private final PartitionOffset.Counts counts = new PartitionOffset.Counts();
+  private final PartitionOffset.OffsetCounters counts = new PartitionOffset.OffsetCounters();
 
   /** Where the next run of {@link #source} begins. */
-  private volatile Start start;
+  private volatile StartPosition start;
 
   /** The partition with its topic's ID; null until the ID is known. */
   private volatile @Nullable PartitionId id;
 
   /** The position after the last emitted record, or {@link #STOPPED}. */
-  private final AtomicReference<Place> emitted = new AtomicReference<>(NOTHING);
+  private final AtomicReference<ReadPosition> emitted = new AtomicReference<>(NOTHING);
 
-  private volatile Place end = NOTHING;
+  private volatile ReadPosition end = NOTHING;
 
   /**
    * @param topicId null when the group did not provide it
    */
-  PartitionFeed(TopicPartition partition, @Nullable UUID topicId, Start start, Shared shared) {
+  PartitionFeed(
+      TopicPartition partition,
+      @Nullable UUID topicId,
+      StartPosition start,
+      ConsumerContext shared) {
     this.partition = partition;
-    UUID stored = start instanceof Start.At at ? at.topicId() : null;
+    UUID stored = start instanceof StartPosition.At at ? at.topicId() : null;
     UUID known = topicId == null ? stored : topicId;
     this.id = known == null ? null : new PartitionId(known, partition.partition());
     this.assigned = shared.byHand() ? null : topicId;
@@ -129,15 +134,15 @@ final class PartitionFeed {
     return partition;
   }
 
-  Start start() {
+  StartPosition start() {
     return start;
   }
 
   /** The application has handled the records before it. */
   synchronized void handled(CommittedOffset next) {
-    if (!(start instanceof Start.At at)
+    if (!(start instanceof StartPosition.At at)
         || next.isBeyond(new CommittedOffset(next.partition(), at.offset(), at.lastEpoch()))) {
-      start = new Start.At(next.offset(), next.leaderEpoch());
+      start = new StartPosition.At(next.offset(), next.leaderEpoch());
     }
   }
 
@@ -154,13 +159,13 @@ final class PartitionFeed {
    * stop.
    */
   @Nullable CommittedOffset end() {
-    Place last = end;
+    ReadPosition last = end;
     return last == NOTHING ? null : new CommittedOffset(id, last.offset(), last.lastEpoch());
   }
 
   /** Stops the feed: it emits no further records. */
   void stop() {
-    Place last = emitted.getAndSet(STOPPED);
+    ReadPosition last = emitted.getAndSet(STOPPED);
     if (last != STOPPED) {
       end = last;
     }
@@ -178,12 +183,12 @@ final class PartitionFeed {
    *     the partition
    */
   boolean mayEmit(ConsumerRecord<?, ?> record) {
-    Place next = new Place(record.nextOffset(), record.leaderEpoch());
+    ReadPosition next = new ReadPosition(record.nextOffset(), record.leaderEpoch());
     // Only a stop may refuse the record. A cancelled run that still emits may not.
     return emitted.accumulateAndGet(next, (old, now) -> old == STOPPED ? old : now) != STOPPED;
   }
 
-  CommittableOffset committable(ConsumerRecord<?, ?> record, OffsetOrder order) {
+  CommittableOffset committable(ConsumerRecord<?, ?> record, OffsetGapDetector order) {
     return new CommittableOffset(
         partition,
         record.offset(),
@@ -235,12 +240,12 @@ final class PartitionFeed {
             });
   }
 
-  private CompletionStage<Place> begin(PartitionReader reader, Start start) {
-    if (start instanceof Start.At at) {
-      return CompletableFuture.completedFuture(new Place(at.offset(), at.lastEpoch()));
+  private CompletionStage<ReadPosition> begin(PartitionReader reader, StartPosition start) {
+    if (start instanceof StartPosition.At at) {
+      return CompletableFuture.completedFuture(new ReadPosition(at.offset(), at.lastEpoch()));
     }
     CompletionStage<Long> offset;
-    if (start instanceof Start.Since since) {
+    if (start instanceof StartPosition.Since since) {
       // The end comes first. Otherwise it could lie behind a record that the search has just
       // missed.
       offset =
@@ -248,11 +253,11 @@ final class PartitionFeed {
               .latest()
               .thenCompose(
                   last -> reader.firstSince(since.time()).thenApply(found -> found.orElse(last)));
-    } else if (start instanceof Start.Earliest) {
+    } else if (start instanceof StartPosition.Earliest) {
       offset = reader.earliest();
-    } else if (start instanceof Start.Latest) {
+    } else if (start instanceof StartPosition.Latest) {
       offset = reader.latest();
-    } else if (start instanceof Start.Uncommitted) {
+    } else if (start instanceof StartPosition.Uncommitted) {
       offset =
           skipsOnce
               ? firstOfGroup(reader)
@@ -264,11 +269,11 @@ final class PartitionFeed {
   }
 
   /** The log's end moves on, so a second run must not look for it again. */
-  private synchronized Place begunAt(long offset) {
-    if (start instanceof Start.Latest) {
-      start = new Start.At(offset, -1);
+  private synchronized ReadPosition begunAt(long offset) {
+    if (start instanceof StartPosition.Latest) {
+      start = new StartPosition.At(offset, -1);
     }
-    return new Place(offset, -1);
+    return new ReadPosition(offset, -1);
   }
 
   private CompletionStage<Long> firstOfGroup(PartitionReader reader) {
@@ -296,8 +301,8 @@ final class PartitionFeed {
     };
   }
 
-  private CompletionStage<Pair<Place, Optional<Fetched>>> next(
-      PartitionReader reader, Place from, Run run) {
+  private CompletionStage<Pair<ReadPosition, Optional<Fetched>>> next(
+      PartitionReader reader, ReadPosition from, Run run) {
     return run.share()
         .mayFetch()
         .thenCompose(
@@ -327,10 +332,11 @@ final class PartitionFeed {
         .thenCompose(result -> result);
   }
 
-  private Pair<Place, Optional<Fetched>> accept(ReaderActor.Served served, Place from, Run run) {
+  private Pair<ReadPosition, Optional<Fetched>> accept(
+      ReaderActor.FetchResult served, ReadPosition from, Run run) {
     FetchResponse response = served.response();
     run.expected().compareAndSet(-1, from.offset());
-    Place next = from.behind(response);
+    ReadPosition next = from.behind(response);
     if (next.offset() <= from.offset()) {
       return Pair.create(next, Optional.empty());
     }
@@ -348,14 +354,15 @@ final class PartitionFeed {
   }
 
   /** Handles a log that does not have the next offset to read. */
-  private CompletionStage<Place> elsewhere(PartitionReader reader, Place from, Throwable thrown) {
+  private CompletionStage<ReadPosition> elsewhere(
+      PartitionReader reader, ReadPosition from, Throwable thrown) {
     Throwable failure = thrown instanceof CompletionException ? thrown.getCause() : thrown;
     if (failure instanceof LogTruncationException truncated
         && settings.offsetReset() != ConsumerSettings.OffsetReset.FAIL) {
       long next = truncated.divergesAt();
       return tell(
           new ConsumerEvent.Truncated(partition, from.offset(), next),
-          new Place(next, truncated.lastEpoch()));
+          new ReadPosition(next, truncated.lastEpoch()));
     }
     if (failure instanceof OffsetOutOfRangeException outOfRange) {
       return (skipsOnce ? nearest(reader, from.offset()) : byPolicy(reader, outOfRange))
@@ -363,24 +370,25 @@ final class PartitionFeed {
               next ->
                   tell(
                       new ConsumerEvent.OutOfRange(partition, from.offset(), next),
-                      new Place(next, -1)));
+                      new ReadPosition(next, -1)));
     }
     return CompletableFuture.failedFuture(failure);
   }
 
   /** A group's offset beyond the log's end would make each restart skip the new records. */
-  private synchronized CompletionStage<Place> rewindGroup(Place from, Place to) {
+  private synchronized CompletionStage<ReadPosition> rewindGroup(
+      ReadPosition from, ReadPosition to) {
     // With records under way, the commit could pass them.
     if (!commitsInGroup || to.offset() >= from.offset() || emitted.get() != NOTHING) {
       return CompletableFuture.completedFuture(to);
     }
-    start = new Start.At(to.offset(), to.lastEpoch());
+    start = new StartPosition.At(to.offset(), to.lastEpoch());
     return consumer
         .rewind(this::isStopped, new CommittedOffset(id, to.offset(), to.lastEpoch()))
         .thenApply(done -> to);
   }
 
-  private CompletionStage<Place> tell(ConsumerEvent event, Place next) {
+  private CompletionStage<ReadPosition> tell(ConsumerEvent event, ReadPosition next) {
     return CompletableFuture.runAsync(() -> settings.listener().accept(event), client.pool())
         .thenApply(told -> next);
   }

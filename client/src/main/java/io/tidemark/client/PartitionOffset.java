@@ -1,25 +1,26 @@
 package io.tidemark.client;
 
+import io.tidemark.client.internal.consumer.OffsetGapDetector;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** The offset of a consumed record. Only a transaction can commit it. */
 public final class PartitionOffset {
   /** Counts the offsets of one feed. Those in the log cannot show a gap: they have their own. */
-  static final class Counts {
-    final OffsetOrder order = new OffsetOrder();
+  static final class OffsetCounters {
+    final OffsetGapDetector order = new OffsetGapDetector();
     private final AtomicLong emitted = new AtomicLong();
     volatile long committed;
   }
 
   final CommittableOffset read;
-  final Counts counts;
+  final OffsetCounters counts;
 
   /** From 1, among the offsets of its feed. */
   final long number;
 
   private boolean hasRecords;
 
-  PartitionOffset(CommittableOffset read, Counts counts) {
+  PartitionOffset(CommittableOffset read, OffsetCounters counts) {
     this.read = read;
     this.counts = counts;
     this.number = counts.emitted.incrementAndGet();

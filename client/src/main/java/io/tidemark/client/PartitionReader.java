@@ -7,11 +7,11 @@ import akka.japi.Pair;
 import akka.stream.ActorAttributes;
 import akka.stream.Supervision;
 import akka.stream.javadsl.Source;
-import io.tidemark.dispatch.ElasticPool;
-import io.tidemark.protocol.FetchResponse;
-import io.tidemark.protocol.ListOffsetsRequest.Position;
-import io.tidemark.record.RecordBatch;
-import io.tidemark.record.RecordBatches;
+import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,7 +39,7 @@ public final class PartitionReader {
 
   private final String topic;
   private final int partition;
-  private final ElasticPool pool;
+  private final ElasticThreadPool pool;
   private final @Nullable Duration timeout;
   private final ActorRef<ReaderActor.Command> actor;
   private final CompletableFuture<Done> ended;
@@ -56,7 +56,7 @@ public final class PartitionReader {
       ReaderActor.Setup setup,
       @Nullable Duration timeout,
       ActorRef<ReaderActor.Command> actor,
-      ElasticPool pool) {
+      ElasticThreadPool pool) {
     this.pool = pool;
     this.topic = setup.topic();
     this.partition = setup.partition();
@@ -152,13 +152,13 @@ public final class PartitionReader {
    *
    * @param lastEpoch leader epoch of the record before the offset; −1 when unknown
    */
-  CompletionStage<ReaderActor.Served> fetch(long offset, int lastEpoch, int maxBytes) {
+  CompletionStage<ReaderActor.FetchResult> fetch(long offset, int lastEpoch, int maxBytes) {
     return fetch(offset, lastEpoch, maxBytes, null);
   }
 
-  private CompletionStage<ReaderActor.Served> fetch(
+  private CompletionStage<ReaderActor.FetchResult> fetch(
       long offset, int lastEpoch, int maxBytes, @Nullable Duration limit) {
-    return this.<ReaderActor.Served>ask(
+    return this.<ReaderActor.FetchResult>ask(
             result -> new ReaderActor.Read(offset, lastEpoch, maxBytes, limit, result))
         .thenApply(
             served -> {
@@ -189,15 +189,16 @@ public final class PartitionReader {
     return Source.lazySingle(() -> new AtomicLong(offset))
         .flatMapConcat(
             expected ->
-                Source.unfoldAsync(new Place(offset, -1), from -> next(from, until, expected)))
+                Source.unfoldAsync(
+                    new ReadPosition(offset, -1), from -> next(from, until, expected)))
         // Not mapConcat, which would decompress and build all records of an answer at once.
         .flatMapConcat(records -> Source.fromIterator(() -> records))
         // Resuming would drop the rest of an answer.
         .addAttributes(ActorAttributes.withSupervisionStrategy(Supervision.getStoppingDecider()));
   }
 
-  private CompletionStage<Optional<Pair<Place, FetchedRecords>>> next(
-      Place from, long until, AtomicLong expected) {
+  private CompletionStage<Optional<Pair<ReadPosition, FetchedRecords>>> next(
+      ReadPosition from, long until, AtomicLong expected) {
     if (from.offset() >= until) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
@@ -222,15 +223,16 @@ public final class PartitionReader {
    *
    * @param lastEpoch leader epoch of the record before the offset; −1 when unknown
    */
-  record Place(long offset, int lastEpoch) {
+  record ReadPosition(long offset, int lastEpoch) {
     /** The position after an answer, which may contain only markers and aborted records. */
-    Place behind(FetchResponse response) {
+    ReadPosition behind(FetchResponse response) {
       List<RecordBatch> batches = RecordBatches.list(response.records());
       if (batches.isEmpty()) {
         return this;
       }
       RecordBatch last = batches.get(batches.size() - 1);
-      return new Place(Math.min(last.nextOffset(), response.highWatermark()), last.leaderEpoch());
+      return new ReadPosition(
+          Math.min(last.nextOffset(), response.highWatermark()), last.leaderEpoch());
     }
   }
 
@@ -242,7 +244,7 @@ public final class PartitionReader {
     return fetch(from, -1, PROBE_BYTES, timeout)
         .thenCompose(
             served -> {
-              long next = new Place(from, -1).behind(served.response()).offset();
+              long next = new ReadPosition(from, -1).behind(served.response()).offset();
               // Without progress, the rest is unknown.
               return next <= from
                       || new FetchedRecords(

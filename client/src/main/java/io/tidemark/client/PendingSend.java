@@ -1,6 +1,6 @@
 package io.tidemark.client;
 
-import io.tidemark.client.internal.BufferMemory;
+import io.tidemark.client.internal.producer.ProducerMemoryLimiter;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -9,7 +9,7 @@ final class PendingSend extends CompletableFuture<RecordMetadata> implements Run
   /** The pool's task that has sent the record; or 0. */
   final long caller;
 
-  private final BufferMemory memory;
+  private final ProducerMemoryLimiter memory;
   private final @Nullable SendCallback counter;
   private @Nullable RecordMetadata written;
   private @Nullable Throwable failure;
@@ -18,7 +18,7 @@ final class PendingSend extends CompletableFuture<RecordMetadata> implements Run
   /**
    * @param counter of a transaction, which gets the result before the application
    */
-  PendingSend(long caller, BufferMemory memory, @Nullable SendCallback counter) {
+  PendingSend(long caller, ProducerMemoryLimiter memory, @Nullable SendCallback counter) {
     this.caller = caller;
     this.memory = memory;
     this.counter = counter;

@@ -6,7 +6,7 @@ import akka.stream.javadsl.Flow;
 import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
 import io.tidemark.client.ProducerMessage.Result;
-import io.tidemark.client.internal.Failures;
+import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.serialization.SerializationException;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -32,12 +32,12 @@ public final class Producer<K, V> {
   private final Supplier<CompletionStage<Done>> closeAtShutdown = this::close;
 
   /** Null without a transactional id. */
-  private final @Nullable Transactor transactor;
+  private final @Nullable TransactionRunner transactor;
 
   private Producer(ProducerSettings<K, V> settings) {
     this.settings = settings;
     this.sender = new RecordSender<>(settings);
-    this.transactor = settings.transactionalId().isEmpty() ? null : new Transactor(settings);
+    this.transactor = settings.transactionalId().isEmpty() ? null : new TransactionRunner(settings);
   }
 
   /**
@@ -176,7 +176,7 @@ public final class Producer<K, V> {
     CompletionStage<TransactionResult> result = transactor.run(transaction);
     CompletableFuture.completedFuture(transaction)
         .thenCompose(it -> body.apply(it).thenRun(() -> {}))
-        .whenComplete((done, failure) -> transaction.close(Failures.cause(failure)));
+        .whenComplete((done, failure) -> transaction.close(FailureCauses.cause(failure)));
     return sender.stages.deliver(result);
   }
 

@@ -11,26 +11,26 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
-import io.tidemark.channel.DataChannels;
-import io.tidemark.client.core.OutgoingRecord;
-import io.tidemark.client.core.ProducerCore;
-import io.tidemark.client.core.ProducerCoreSettings;
-import io.tidemark.client.core.ProducerEffect;
-import io.tidemark.client.core.ProducerEffect.Settled;
-import io.tidemark.client.core.QueueItem;
-import io.tidemark.client.internal.BufferMemory;
-import io.tidemark.client.internal.ClusterNodes;
-import io.tidemark.client.internal.SendQueue;
-import io.tidemark.client.internal.TopicSearch;
+import io.tidemark.client.internal.TopicDiscovery;
+import io.tidemark.client.internal.core.producer.OutgoingRecord;
+import io.tidemark.client.internal.core.producer.ProducerCore;
+import io.tidemark.client.internal.core.producer.ProducerCoreSettings;
+import io.tidemark.client.internal.core.producer.ProducerEffect;
+import io.tidemark.client.internal.core.producer.ProducerEffect.Settled;
+import io.tidemark.client.internal.core.producer.SendQueueItem;
+import io.tidemark.client.internal.producer.ProducerMemoryLimiter;
+import io.tidemark.client.internal.producer.SendQueue;
+import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.dispatch.PreciseTimer;
-import io.tidemark.protocol.ControllerRequest.InitProducerId;
-import io.tidemark.protocol.ProduceResponse;
-import io.tidemark.wire.BrokerMessage.AskController;
-import io.tidemark.wire.BrokerMessage.TopicDescribed;
-import io.tidemark.wire.ReplicaMessage;
-import io.tidemark.wire.ReplicaMessage.ControllerAnswered;
-import io.tidemark.wire.WireSerializer;
+import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.dispatch.PreciseTimer;
+import io.tidemark.internal.protocol.controller.ControllerRequest.InitProducerId;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.wire.BrokerMessage.AskController;
+import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.internal.wire.ReplicaMessage;
+import io.tidemark.internal.wire.ReplicaMessage.ControllerAnswered;
+import io.tidemark.internal.wire.WireSerializer;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -76,14 +76,14 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private final TimerScheduler<Command> timers;
   private final PreciseTimer<Command> lingering;
   private final ProducerCore core;
-  private final TopicSearch search;
+  private final TopicDiscovery search;
 
   private final ActorRef<TopicDescribed> descriptions;
   private final ActorRef<ControllerAnswered> ids;
   private final ActorRef<ReplicaMessage.Reply> answers;
-  private final BufferMemory memory;
+  private final ProducerMemoryLimiter memory;
   private final SendQueue sends;
-  private final SendResults results;
+  private final SendResultDispatcher results;
   private final int ownMaxBatchBytes;
   private final Map<Long, CompletableFuture<Void>> flushes = new HashMap<>();
   private final long origin = System.nanoTime();
@@ -119,7 +119,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     context.setLoggerName(LoggerNames.PRODUCER);
     ClusterNodes nodes = setup.nodes();
     this.topic = topic;
-    this.search = new TopicSearch(List.of(topic));
+    this.search = new TopicDiscovery(List.of(topic));
     this.nodes = nodes;
     this.timers = timers;
     this.lingering = new PreciseTimer<>(context.getSelf(), new Lingered());
@@ -141,8 +141,8 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   record Setup(
       ProducerCoreSettings settings,
       ClusterNodes nodes,
-      BufferMemory memory,
-      SendResults results) {}
+      ProducerMemoryLimiter memory,
+      SendResultDispatcher results) {}
 
   /**
    * @param sends the records to send
@@ -178,7 +178,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     return resume();
   }
 
-  private void take(QueueItem item) {
+  private void take(SendQueueItem item) {
     if (item instanceof OutgoingRecord record) {
       given++;
       try {

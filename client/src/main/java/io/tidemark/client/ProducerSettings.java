@@ -2,13 +2,13 @@ package io.tidemark.client;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
-import io.tidemark.client.core.ProducerCoreSettings;
-import io.tidemark.client.internal.ProducerConfig;
-import io.tidemark.client.internal.RecordParts;
+import io.tidemark.client.internal.KeyValueSerialization;
+import io.tidemark.client.internal.core.producer.ProducerCoreSettings;
+import io.tidemark.client.internal.producer.ProducerConfig;
 import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.record.RecordBatchBuilder;
+import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.serialization.RecordPart;
 import io.tidemark.serialization.SerializationException;
 import io.tidemark.serialization.Serializer;
@@ -69,9 +69,11 @@ public final class ProducerSettings<K, V> {
   public ProducerRecord<ByteBuffer, ByteBuffer> serialize(ProducerRecord<K, V> record) {
     String topic = record.topic();
     int partition = record.partition();
-    ByteBuffer key = RecordParts.serialize(RecordPart.KEY, keys(), topic, partition, record.key());
+    ByteBuffer key =
+        KeyValueSerialization.serialize(RecordPart.KEY, keys(), topic, partition, record.key());
     ByteBuffer value =
-        RecordParts.serialize(RecordPart.VALUE, values(), topic, partition, record.value());
+        KeyValueSerialization.serialize(
+            RecordPart.VALUE, values(), topic, partition, record.value());
     int bytes = RecordBatchBuilder.bytesOfOne(key, value, record.headers());
     if (bytes > bufferMemory()) {
       throw exceedsMemory(record, bytes);

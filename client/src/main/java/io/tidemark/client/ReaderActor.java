@@ -11,17 +11,17 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
-import io.tidemark.client.core.ReaderCore;
-import io.tidemark.client.core.ReaderEffect;
-import io.tidemark.client.internal.ClusterNodes;
+import io.tidemark.client.internal.core.consumer.ReaderCore;
+import io.tidemark.client.internal.core.consumer.ReaderEffect;
+import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
-import io.tidemark.protocol.FetchResponse;
-import io.tidemark.protocol.ListOffsetsRequest.Position;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.wire.BrokerMessage.TopicDescribed;
-import io.tidemark.wire.ReplicaMessage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
+import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.internal.wire.ReplicaMessage;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -50,11 +50,11 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       int lastEpoch,
       int maxBytes,
       @Nullable Duration timeout,
-      CompletableFuture<Served> result)
+      CompletableFuture<FetchResult> result)
       implements Call {}
 
   /** An answer, with the broker that gave it and the topic's ID. */
-  record Served(FetchResponse response, int broker, UUID topicId) {}
+  record FetchResult(FetchResponse response, int broker, UUID topicId) {}
 
   record Find(
       Position position, long timestamp, @Nullable Duration timeout, CompletableFuture<Long> result)
@@ -269,7 +269,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     } else if (effect instanceof ReaderEffect.Deliver deliver) {
       ((Read) calls.remove().call())
           .result()
-          .complete(new Served(deliver.response(), deliver.broker(), requireNonNull(topicId)));
+          .complete(new FetchResult(deliver.response(), deliver.broker(), requireNonNull(topicId)));
     } else if (effect instanceof ReaderEffect.DeliverOffset deliver) {
       Call call = calls.remove().call();
       if (call instanceof Find find) {
@@ -283,7 +283,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       fail(new OffsetOutOfRangeException(topic, partition, outOfRange.offset()));
     } else if (effect instanceof ReaderEffect.Truncated truncated) {
       fail(new LogTruncationException(new TopicPartition(topic, partition), truncated));
-    } else if (effect instanceof ReaderEffect.Refused refused) {
+    } else if (effect instanceof ReaderEffect.Rejected refused) {
       fail(
           refused.error() == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
               ? new ReadException(refused.error(), topic, partition, core.lastFailure().reason())

@@ -2,18 +2,18 @@ package io.tidemark.client;
 
 import akka.Done;
 import akka.actor.typed.ActorRef;
-import io.tidemark.client.core.OutgoingRecord;
-import io.tidemark.client.core.QueueItem;
-import io.tidemark.client.internal.BufferMemory;
-import io.tidemark.client.internal.RecordParts;
-import io.tidemark.client.internal.SendQueue;
+import io.tidemark.client.internal.KeyValueSerialization;
+import io.tidemark.client.internal.core.producer.OutgoingRecord;
+import io.tidemark.client.internal.core.producer.SendQueueItem;
+import io.tidemark.client.internal.producer.ProducerMemoryLimiter;
+import io.tidemark.client.internal.producer.SendQueue;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
-import io.tidemark.dispatch.ElasticPool;
-import io.tidemark.protocol.TopicName;
-import io.tidemark.record.RecordReader;
+import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.record.RecordReader;
+import io.tidemark.internal.wire.ProducerClock;
 import io.tidemark.serialization.RecordPart;
-import io.tidemark.wire.SendTime;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -32,8 +32,9 @@ final class RecordSender<K, V> {
   private static final Executor LATER =
       CompletableFuture.delayedExecutor(1, TimeUnit.MILLISECONDS, Runnable::run);
 
-  record Topic(SendQueue sends, SendResults results, ActorRef<ProducerActor.Command> actor) {
-    void add(QueueItem item) {
+  record Topic(
+      SendQueue sends, SendResultDispatcher results, ActorRef<ProducerActor.Command> actor) {
+    void add(SendQueueItem item) {
       if (sends.add(item)) {
         actor.tell(new ProducerActor.TakeSends());
       }
@@ -54,20 +55,20 @@ final class RecordSender<K, V> {
 
   private final ProducerSettings<K, V> settings;
   private final TidemarkClient client;
-  private final BufferMemory memory;
-  private final SendTime time;
+  private final ProducerMemoryLimiter memory;
+  private final ProducerClock time;
 
   /** Completes all stages of the producer, so that a flush follows its records. */
-  final ElasticPool.Lane stages;
+  final ElasticThreadPool.TaskQueue stages;
 
   private final Map<String, Topic> topics = new ConcurrentHashMap<>();
 
   RecordSender(ProducerSettings<K, V> settings) {
     this.settings = settings;
     this.client = settings.client();
-    this.time = SendTime.get(client.system());
+    this.time = ProducerClock.get(client.system());
     this.stages = client.pool().newLane();
-    this.memory = new BufferMemory(settings.bufferMemory());
+    this.memory = new ProducerMemoryLimiter(settings.bufferMemory());
   }
 
   /**
@@ -75,7 +76,7 @@ final class RecordSender<K, V> {
    * otherwise keep all threads busy, and the actor that frees the memory could not run.
    */
   void refuse(SendCallback callback, RuntimeException refusal) {
-    LATER.execute(() -> stages.execute(() -> SendResults.call(callback, null, refusal)));
+    LATER.execute(() -> stages.execute(() -> SendResultDispatcher.call(callback, null, refusal)));
   }
 
   PendingSend newStage(@Nullable SendCallback counter) {
@@ -149,8 +150,9 @@ final class RecordSender<K, V> {
     return new OutgoingRecord(
         partition,
         record.timestamp() == ProducerRecord.SEND_TIME ? time.nowMs() : record.timestamp(),
-        RecordParts.serialize(RecordPart.KEY, settings.keys(), topic, partition, record.key()),
-        RecordParts.serialize(
+        KeyValueSerialization.serialize(
+            RecordPart.KEY, settings.keys(), topic, partition, record.key()),
+        KeyValueSerialization.serialize(
             RecordPart.VALUE, settings.values(), topic, partition, record.value()),
         record.headers().isEmpty()
             ? List.of()
@@ -198,7 +200,8 @@ final class RecordSender<K, V> {
                     ErrorCode.INVALID_TOPIC_EXCEPTION, name, -1, false, problem);
               }
               SendQueue sends = new SendQueue();
-              SendResults results = new SendResults(client.pool(), stages, memory);
+              SendResultDispatcher results =
+                  new SendResultDispatcher(client.pool(), stages, memory);
               return new Topic(
                   sends,
                   results,

@@ -1,6 +1,6 @@
 package io.tidemark.client;
 
-import io.tidemark.wire.ReplicaMessage;
+import io.tidemark.internal.wire.ReplicaMessage;
 import org.jspecify.annotations.Nullable;
 
 /**

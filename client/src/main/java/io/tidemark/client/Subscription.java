@@ -25,7 +25,7 @@ public sealed interface Subscription {
   }
 
   /** Exactly these partitions, even if other consumers read them too. */
-  record Assignment(Map<TopicPartition, Start> partitions) implements Subscription {
+  record Assignment(Map<TopicPartition, StartPosition> partitions) implements Subscription {
     public Assignment {
       partitions = Map.copyOf(partitions);
       if (partitions.isEmpty()) {

@@ -32,31 +32,31 @@ public final class Subscriptions {
    * @param offsets offset of the first record to read, by partition
    */
   public static Subscription assignmentWithOffset(Map<TopicPartition, Long> offsets) {
-    return assignment(offsets, offset -> new Start.At(offset, -1));
+    return assignment(offsets, offset -> new StartPosition.At(offset, -1));
   }
 
   /**
    * @param times time of the first record to read, by partition
    */
   public static Subscription assignmentOffsetsForTimes(Map<TopicPartition, Instant> times) {
-    return assignment(times, Start.Since::new);
+    return assignment(times, StartPosition.Since::new);
   }
 
   public static Subscription assignmentFromEarliest(TopicPartition... partitions) {
-    return assignment(partitions, new Start.Earliest());
+    return assignment(partitions, new StartPosition.Earliest());
   }
 
   public static Subscription assignmentFromLatest(TopicPartition... partitions) {
-    return assignment(partitions, new Start.Latest());
+    return assignment(partitions, new StartPosition.Latest());
   }
 
-  private static Subscription assignment(TopicPartition[] partitions, Start start) {
+  private static Subscription assignment(TopicPartition[] partitions, StartPosition start) {
     return new Subscription.Assignment(
         Arrays.stream(partitions).distinct().collect(Collectors.toMap(it -> it, it -> start)));
   }
 
   private static <T> Subscription assignment(
-      Map<TopicPartition, T> partitions, Function<T, Start> start) {
+      Map<TopicPartition, T> partitions, Function<T, StartPosition> start) {
     return new Subscription.Assignment(
         partitions.entrySet().stream()
             .collect(Collectors.toMap(Map.Entry::getKey, it -> start.apply(it.getValue()))));

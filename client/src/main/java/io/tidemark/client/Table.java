@@ -6,8 +6,8 @@ import akka.actor.typed.ActorRef;
 import akka.stream.ActorAttributes;
 import akka.stream.Supervision;
 import akka.stream.javadsl.Source;
-import io.tidemark.dispatch.ElasticPool;
-import io.tidemark.supervision.OnFailure;
+import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -34,7 +34,7 @@ import java.util.concurrent.CompletionStage;
  */
 public final class Table<K, V> implements AutoCloseable {
   private final TableView<K, V> view;
-  private final ElasticPool pool;
+  private final ElasticThreadPool pool;
   private final CompletionStage<ActorRef<TableActor.Command>> actor;
 
   private Table(ConsumerSettings<K, V> settings, String topic) {
@@ -44,7 +44,8 @@ public final class Table<K, V> implements AutoCloseable {
         settings
             .client()
             .spawnInPool(
-                OnFailure.OWNER_DECIDES.supervise(TableActor.create(settings, topic, view)));
+                ActorFailurePolicy.OWNER_DECIDES.supervise(
+                    TableActor.create(settings, topic, view)));
     actor.whenComplete(
         (started, failure) -> {
           if (failure != null) {

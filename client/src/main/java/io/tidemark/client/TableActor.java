@@ -6,17 +6,17 @@ import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
-import io.tidemark.client.PartitionReader.Place;
-import io.tidemark.client.ReaderActor.Served;
-import io.tidemark.client.core.TableCore;
-import io.tidemark.client.core.TableEffect;
-import io.tidemark.client.internal.Failures;
-import io.tidemark.client.internal.TopicSearch;
+import io.tidemark.client.PartitionReader.ReadPosition;
+import io.tidemark.client.ReaderActor.FetchResult;
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.client.internal.TopicDiscovery;
+import io.tidemark.client.internal.core.consumer.TableCore;
+import io.tidemark.client.internal.core.consumer.TableEffect;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
-import io.tidemark.record.CorruptRecordException;
+import io.tidemark.internal.record.CorruptRecordException;
+import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.serialization.SerializationException;
-import io.tidemark.supervision.BackgroundFailures;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -35,7 +35,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
 
   private record Described(TopicDescription topic) implements Command {}
 
-  private record LookUpFailed(Throwable failure) implements Command {}
+  private record LookupFailed(Throwable failure) implements Command {}
 
   /** Counts only while the table still uses these readers. */
   private record Answered(TableReaders<?, ?> readers, Answer answer) implements Command {}
@@ -44,7 +44,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
 
   private record StartFound(int partition, long offset) implements Answer {}
 
-  private record Fetched(int partition, Place from, Served served) implements Answer {}
+  private record Fetched(int partition, ReadPosition from, FetchResult served) implements Answer {}
 
   private record EndsFound(List<Long> offsets) implements Answer {}
 
@@ -54,7 +54,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
   private final String topic;
   private final TableView<K, V> view;
   private final TableCore<K, V> core = new TableCore<>();
-  private final BadRecords badRecords;
+  private final BadRecordHandler badRecords;
   private TableReaders<K, V> readers;
   private boolean hasFailed;
 
@@ -68,7 +68,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
     this.settings = settings;
     this.topic = topic;
     this.view = view;
-    this.badRecords = new BadRecords(settings);
+    this.badRecords = new BadRecordHandler(settings);
     this.readers = new TableReaders<>(settings, topic, badRecords::skipped);
   }
 
@@ -88,7 +88,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
         .onMessage(CatchUp.class, it -> perform(core.catchUp(it.call())))
         .onMessage(Tick.class, tick -> perform(core.secondPassed()))
         .onMessage(Described.class, this::onDescribed)
-        .onMessage(LookUpFailed.class, this::onLookUpFailed)
+        .onMessage(LookupFailed.class, this::onLookUpFailed)
         .onMessage(Close.class, close -> Behaviors.stopped())
         .onSignal(PostStop.class, this::onPostStop)
         .build();
@@ -99,7 +99,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
     return perform(core.described(found.topicId(), found.partitions().size()));
   }
 
-  private Behavior<Command> onLookUpFailed(LookUpFailed failed) {
+  private Behavior<Command> onLookUpFailed(LookupFailed failed) {
     core.lookUpFailed();
     if (isDenied(failed.failure())) {
       return fail(failed.failure());
@@ -114,7 +114,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
     if (answer instanceof Fetched fetched) {
       return onFetched(fetched);
     } else if (answer instanceof StartFound start) {
-      fetch(start.partition(), new Place(start.offset(), -1));
+      fetch(start.partition(), new ReadPosition(start.offset(), -1));
       return perform(core.startFound(start.partition(), start.offset()));
     } else if (answer instanceof EndsFound ends) {
       return perform(core.endsFound(ends.offsets()));
@@ -125,8 +125,8 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
   }
 
   private Behavior<Command> onFetched(Fetched fetched) {
-    Served served = fetched.served();
-    Place next = fetched.from().behind(served.response());
+    FetchResult served = fetched.served();
+    ReadPosition next = fetched.from().behind(served.response());
     fetch(fetched.partition(), next);
     try {
       var rows =
@@ -174,17 +174,17 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
       readers = new TableReaders<>(settings, topic, badRecords::skipped);
     } else if (effect instanceof TableEffect.NoSuchTopic) {
       ErrorCode error = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-      fail(new TopicException(error, topic, TopicSearch.NO_SUCH_TOPIC));
+      fail(new TopicException(error, topic, TopicDiscovery.NO_SUCH_TOPIC));
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }
   }
 
   private static Command described(TopicDescription found, @Nullable Throwable failure) {
-    return failure == null ? new Described(found) : new LookUpFailed(Failures.cause(failure));
+    return failure == null ? new Described(found) : new LookupFailed(FailureCauses.cause(failure));
   }
 
-  private void fetch(int partition, Place from) {
+  private void fetch(int partition, ReadPosition from) {
     await(readers.fetch(partition, from), served -> new Fetched(partition, from, served));
   }
 
@@ -198,7 +198,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
                     asked,
                     failure == null
                         ? answer.apply(result)
-                        : new ReadFailed(Failures.cause(failure))));
+                        : new ReadFailed(FailureCauses.cause(failure))));
   }
 
   private Behavior<Command> fail(Throwable failure) {

@@ -1,13 +1,13 @@
 package io.tidemark.client;
 
-import io.tidemark.client.PartitionReader.Place;
-import io.tidemark.client.ReaderActor.Served;
-import io.tidemark.client.core.TableRows.Fetch;
-import io.tidemark.client.core.TableRows.Log;
-import io.tidemark.client.core.TableRows.Row;
-import io.tidemark.client.internal.RecordParts;
+import io.tidemark.client.PartitionReader.ReadPosition;
+import io.tidemark.client.ReaderActor.FetchResult;
+import io.tidemark.client.internal.KeyValueSerialization;
+import io.tidemark.client.internal.core.consumer.TableRows.Fetch;
+import io.tidemark.client.internal.core.consumer.TableRows.Log;
+import io.tidemark.client.internal.core.consumer.TableRows.Row;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.protocol.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.RecordPart;
 import io.tidemark.serialization.SerializationException;
@@ -66,7 +66,7 @@ final class TableReaders<K, V> {
   }
 
   /** Each partition has one fetch at a time, and an equal share of the memory. */
-  CompletionStage<Served> fetch(int partition, Place from) {
+  CompletionStage<FetchResult> fetch(int partition, ReadPosition from) {
     long share = Math.max(LEAST_FETCH_BYTES, settings.bufferMemory() / forRecords.size());
     int bytes = (int) Math.min(share, settings.fetchMaxBytes());
     return forRecords
@@ -77,7 +77,7 @@ final class TableReaders<K, V> {
   /**
    * @throws SerializationException at a bad record, unless the settings skip it
    */
-  Fetch<K, V> decode(int partition, Served served, long from, long next) {
+  Fetch<K, V> decode(int partition, FetchResult served, long from, long next) {
     FetchResponse response = served.response();
     List<Row<K, V>> rows = new ArrayList<>();
     var records = new FetchedRecords(topic, served.topicId(), partition, response, from, next);
@@ -111,7 +111,7 @@ final class TableReaders<K, V> {
     // A copy, because a result that refers to the bytes would keep the whole fetch in memory.
     ByteBuffer own = data == null ? null : ByteBuffer.allocate(data.remaining()).put(data).flip();
     try {
-      return RecordParts.deserialize(part, with, topic, of.partition(), of.offset(), own);
+      return KeyValueSerialization.deserialize(part, with, topic, of.partition(), of.offset(), own);
     } catch (SerializationException e) {
       if (settings.badRecords() == ConsumerSettings.BadRecords.STOP) {
         throw e;

@@ -2,36 +2,36 @@ package io.tidemark.client;
 
 import static java.util.Objects.requireNonNull;
 
-import io.tidemark.client.internal.ClusterNodes;
-import io.tidemark.client.internal.RequestRetrier;
-import io.tidemark.client.internal.TopicSearch;
+import io.tidemark.client.internal.TopicDiscovery;
+import io.tidemark.client.internal.transport.ClusterNodes;
+import io.tidemark.client.internal.transport.RequestRetrier;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.GroupState;
 import io.tidemark.common.PartitionState;
 import io.tidemark.common.QuorumDescription;
-import io.tidemark.dispatch.ElasticPool;
-import io.tidemark.protocol.ControllerRequest;
-import io.tidemark.protocol.ControllerRequest.AddVoter;
-import io.tidemark.protocol.ControllerRequest.AlterPartitionReassignment;
-import io.tidemark.protocol.ControllerRequest.AlterTopicConfigs;
-import io.tidemark.protocol.ControllerRequest.CreatePartitions;
-import io.tidemark.protocol.ControllerRequest.CreateTopic;
-import io.tidemark.protocol.ControllerRequest.DeleteTopic;
-import io.tidemark.protocol.ControllerRequest.DescribeQuorum;
-import io.tidemark.protocol.ControllerRequest.DescribeTopicConfigs;
-import io.tidemark.protocol.ControllerRequest.DrainBroker;
-import io.tidemark.protocol.ControllerRequest.ElectLeader;
-import io.tidemark.protocol.ControllerRequest.RemoveVoter;
-import io.tidemark.protocol.ControllerRequest.UnregisterBroker;
-import io.tidemark.protocol.ControllerResponse;
-import io.tidemark.protocol.ControllerResponse.QuorumDescribed;
-import io.tidemark.protocol.ControllerResponse.TopicConfigs;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.TopicName;
-import io.tidemark.wire.BrokerMessage;
-import io.tidemark.wire.BrokerMessage.AskController;
-import io.tidemark.wire.ReplicaMessage;
-import io.tidemark.wire.ReplicaMessage.ControllerAnswered;
+import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AddVoter;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartitionReassignment;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterTopicConfigs;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreatePartitions;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.DeleteTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.DescribeQuorum;
+import io.tidemark.internal.protocol.controller.ControllerRequest.DescribeTopicConfigs;
+import io.tidemark.internal.protocol.controller.ControllerRequest.DrainBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ElectLeader;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RemoveVoter;
+import io.tidemark.internal.protocol.controller.ControllerRequest.UnregisterBroker;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.ControllerResponse.QuorumDescribed;
+import io.tidemark.internal.protocol.controller.ControllerResponse.TopicConfigs;
+import io.tidemark.internal.wire.BrokerMessage;
+import io.tidemark.internal.wire.BrokerMessage.AskController;
+import io.tidemark.internal.wire.ReplicaMessage;
+import io.tidemark.internal.wire.ReplicaMessage.ControllerAnswered;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -52,20 +52,20 @@ public final class TidemarkAdmin {
 
   private final ClusterNodes nodes;
   private final MetadataClient metadata;
-  private final PartitionReaders readers;
+  private final PartitionReaderFactory readers;
   private final GroupAdmin groups;
   private final CompactionAdmin compaction;
   private final Duration apiTimeout;
-  private final ElasticPool pool;
+  private final ElasticThreadPool pool;
 
   TidemarkAdmin(
       ClusterNodes nodes,
       MetadataClient metadata,
-      PartitionReaders readers,
+      PartitionReaderFactory readers,
       GroupAdmin groups,
       CompactionAdmin compaction,
       Duration apiTimeout,
-      ElasticPool pool) {
+      ElasticThreadPool pool) {
     this.pool = pool;
     this.compaction = compaction;
     this.nodes = nodes;
@@ -113,7 +113,7 @@ public final class TidemarkAdmin {
                 found -> {
                   if (found.topicId() == null) {
                     throw new TopicException(
-                        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topic, TopicSearch.NO_SUCH_TOPIC);
+                        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topic, TopicDiscovery.NO_SUCH_TOPIC);
                   }
                   return found;
                 }));

@@ -8,26 +8,27 @@ import akka.actor.typed.Behavior;
 import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Props;
 import com.typesafe.config.Config;
-import io.tidemark.channel.DataChannels;
-import io.tidemark.client.core.ProducerCoreSettings;
-import io.tidemark.client.internal.BufferMemory;
-import io.tidemark.client.internal.ClusterNodes;
-import io.tidemark.client.internal.CommitterConfig;
-import io.tidemark.client.internal.ConsumerConfig;
-import io.tidemark.client.internal.ProducerConfig;
-import io.tidemark.client.internal.RequestRetrier;
-import io.tidemark.client.internal.SendQueue;
-import io.tidemark.client.internal.Spawner;
+import io.tidemark.client.internal.ActorSpawner;
+import io.tidemark.client.internal.ClientShutdown;
+import io.tidemark.client.internal.consumer.CommitterConfig;
+import io.tidemark.client.internal.consumer.ConsumerConfig;
+import io.tidemark.client.internal.core.producer.ProducerCoreSettings;
+import io.tidemark.client.internal.producer.ProducerConfig;
+import io.tidemark.client.internal.producer.ProducerMemoryLimiter;
+import io.tidemark.client.internal.producer.SendQueue;
+import io.tidemark.client.internal.transport.ClusterNodes;
+import io.tidemark.client.internal.transport.RequestRetrier;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.dispatch.ApplicationDispatcher;
-import io.tidemark.dispatch.ElasticPool;
-import io.tidemark.protocol.ControllerRequest.CreateTopic;
-import io.tidemark.protocol.NodeTag;
-import io.tidemark.security.SecuritySettings;
-import io.tidemark.settings.SettingNames;
-import io.tidemark.settings.SettingsReader;
-import io.tidemark.supervision.OnFailure;
+import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.dispatch.ApplicationDispatcher;
+import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.protocol.NodeTag;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.security.SecuritySettings;
+import io.tidemark.internal.settings.SettingNameValidator;
+import io.tidemark.internal.settings.SettingsReader;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -50,10 +51,10 @@ public final class TidemarkClient {
   private final ClusterNodes nodes;
   private final Duration apiTimeout;
   private final RequestRetrier retrier;
-  private final Spawner spawner;
-  private final ElasticPool pool;
+  private final ActorSpawner spawner;
+  private final ElasticThreadPool pool;
   private final MetadataClient metadata;
-  private final PartitionReaders readers;
+  private final PartitionReaderFactory readers;
   private final ClientShutdown shutdown = new ClientShutdown();
 
   private TidemarkClient(ActorSystem<?> system, ClusterNodes nodes) {
@@ -67,9 +68,9 @@ public final class TidemarkClient {
     this.pool = ApplicationDispatcher.pool(system);
     this.nodes = nodes;
     this.retrier = new RequestRetrier(nodes, apiTimeout);
-    this.spawner = new Spawner(system, CLIENTS + "-" + UUID.randomUUID());
+    this.spawner = new ActorSpawner(system, CLIENTS + "-" + UUID.randomUUID());
     this.metadata = new MetadataClient(retrier);
-    this.readers = new PartitionReaders(nodes, spawner, pool, apiTimeout);
+    this.readers = new PartitionReaderFactory(nodes, spawner, pool, apiTimeout);
     CoordinatedShutdown.get(system)
         .addTask(CoordinatedShutdown.PhaseServiceStop(), CLIENTS, shutdown::run);
   }
@@ -105,7 +106,7 @@ public final class TidemarkClient {
    *     and the allowed values
    */
   public static void checkSettings(Config config) {
-    SettingNames.check(config);
+    SettingNameValidator.check(config);
     SecuritySettings.from(config);
     apiTimeout(config);
     new ProducerConfig(config.getConfig(ProducerConfig.CONFIG_PATH));
@@ -138,11 +139,11 @@ public final class TidemarkClient {
   ActorRef<ProducerActor.Command> startProducer(
       String topic,
       SendQueue sends,
-      SendResults results,
+      SendResultDispatcher results,
       ProducerCoreSettings settings,
-      BufferMemory memory) {
+      ProducerMemoryLimiter memory) {
     return system.systemActorOf(
-        OnFailure.OWNER_DECIDES.supervise(
+        ActorFailurePolicy.OWNER_DECIDES.supervise(
             ProducerActor.create(
                 topic, sends, new ProducerActor.Setup(settings, nodes, memory, results))),
         "tidemark-producer-" + UUID.randomUUID(),
@@ -203,7 +204,7 @@ public final class TidemarkClient {
   }
 
   /** Runs the application's code, and completes each stage that the application gets. */
-  ElasticPool pool() {
+  ElasticThreadPool pool() {
     return pool;
   }
 

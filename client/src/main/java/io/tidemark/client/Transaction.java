@@ -2,12 +2,12 @@ package io.tidemark.client;
 
 import static java.util.Objects.requireNonNull;
 
-import io.tidemark.client.core.OutgoingRecord;
-import io.tidemark.client.internal.SendQueue;
-import io.tidemark.protocol.CommittedOffset;
-import io.tidemark.protocol.GroupRequest;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.TransactionalProducer;
+import io.tidemark.client.internal.core.producer.OutgoingRecord;
+import io.tidemark.client.internal.producer.SendQueue;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.GroupRequest;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Transaction<K, V> {
   /** Consecutive records of one topic. */
-  private record Held(RecordSender.Topic topic, List<OutgoingRecord> records) {}
+  private record BufferedRecords(RecordSender.Topic topic, List<OutgoingRecord> records) {}
 
   private final RecordSender<K, V> sender;
   private final RecordSender.OpenTransaction adding = this::add;
@@ -35,13 +35,13 @@ public final class Transaction<K, V> {
   private final Set<RecordSender.Topic> topics = Collections.newSetFromMap(new IdentityHashMap<>());
   private final IdentityHashMap<ConsumerHandle, Map<PartitionId, CommittedOffset>> offsets =
       new IdentityHashMap<>();
-  private final Map<PartitionOffset.Counts, OffsetRun> runs = new HashMap<>();
+  private final Map<PartitionOffset.OffsetCounters, TransactionOffsetRange> runs = new HashMap<>();
   private final AtomicReference<Throwable> failure = new AtomicReference<>();
   private final AtomicLong acknowledged = new AtomicLong();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
   /** The records that wait for the end of the previous transaction; null after it. */
-  private @Nullable List<Held> held = new ArrayList<>();
+  private @Nullable List<BufferedRecords> held = new ArrayList<>();
 
   /** Null unless the transaction has begun. */
   private @Nullable TransactionalProducer identity;
@@ -88,7 +88,7 @@ public final class Transaction<K, V> {
    */
   public synchronized void sendOffset(PartitionOffset offset) {
     requireOpen();
-    runs.computeIfAbsent(offset.counts, it -> new OffsetRun(offset)).add(offset);
+    runs.computeIfAbsent(offset.counts, it -> new TransactionOffsetRange(offset)).add(offset);
     CommittedOffset next = offset.read.next();
     offsets
         .computeIfAbsent(offset.read.consumer(), it -> new HashMap<>())
@@ -130,7 +130,7 @@ public final class Transaction<K, V> {
     requireOpen();
     if (held != null) {
       if (held.isEmpty() || held.get(held.size() - 1).topic() != topic) {
-        held.add(new Held(topic, new ArrayList<>()));
+        held.add(new BufferedRecords(topic, new ArrayList<>()));
       }
       held.get(held.size() - 1).records().add(record);
     } else {
@@ -167,7 +167,7 @@ public final class Transaction<K, V> {
    */
   CompletionStage<Void> write(@Nullable TransactionalProducer begun) {
     synchronized (this) {
-      List<Held> waiting = requireNonNull(held);
+      List<BufferedRecords> waiting = requireNonNull(held);
       identity = begun;
       held = null;
       waiting.forEach(each -> each.records().forEach(record -> pass(each.topic(), record)));
@@ -205,7 +205,7 @@ public final class Transaction<K, V> {
   /** Tells the sources of its offsets how it ended. */
   TransactionResult ended(TransactionResult result) {
     if (result instanceof TransactionResult.Committed) {
-      runs.values().forEach(OffsetRun::committed);
+      runs.values().forEach(TransactionOffsetRange::committed);
     }
     offsets.forEach(
         (consumer, read) -> consumer.transactionEnded(List.copyOf(read.values()), result));

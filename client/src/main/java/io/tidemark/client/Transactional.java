@@ -10,7 +10,7 @@ import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.record.RecordBatchBuilder;
+import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.serialization.SerializationException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -115,7 +115,7 @@ public final class Transactional {
     return Flow.fromMaterializer(
             (materializer, attributes) -> {
               Producer<ByteBuffer, ByteBuffer> producer = Producer.create(own.forBytes());
-              CommitterRun stage = new CommitterRun();
+              CommitterRegistration stage = new CommitterRegistration();
               return Flow.<Envelope<K, V>>create()
                   .map(
                       envelope -> {

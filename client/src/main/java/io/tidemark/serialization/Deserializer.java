@@ -4,6 +4,9 @@ import akka.actor.typed.ActorSystem;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.util.ByteBufferBackedInputStream;
+import io.tidemark.serialization.internal.ActorSystemCodec;
+import io.tidemark.serialization.internal.DefaultJsonMapper;
+import io.tidemark.serialization.internal.ExpectedClassCheck;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +47,7 @@ public interface Deserializer<T> {
 
   /** JSON, read by Jackson. Unknown properties are ignored. */
   static <T> Deserializer<T> json(Class<T> type) {
-    return json(type, Json.MAPPER);
+    return json(type, DefaultJsonMapper.MAPPER);
   }
 
   static <T> Deserializer<T> json(Class<T> type, ObjectMapper mapper) {
@@ -60,8 +63,8 @@ public interface Deserializer<T> {
    *     among its subclasses, so avoid {@code Object}
    */
   static <T> Deserializer<T> ofSystem(ActorSystem<?> system, Class<T> type) {
-    SystemBytes bytes = new SystemBytes(system);
-    ExpectedClass expected = new ExpectedClass(system, type);
+    ActorSystemCodec bytes = new ActorSystemCodec(system);
+    ExpectedClassCheck expected = new ExpectedClassCheck(system, type);
     return (topic, data) -> type.cast(bytes.read(data, expected));
   }
 }

@@ -3,6 +3,8 @@ package io.tidemark.serialization;
 import akka.actor.typed.ActorSystem;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectWriter;
+import io.tidemark.serialization.internal.ActorSystemCodec;
+import io.tidemark.serialization.internal.DefaultJsonMapper;
 import io.tidemark.serialization.internal.JsonMappers;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -47,7 +49,7 @@ public interface Serializer<T> {
    * tidemark-scaladsl}; it fails for them otherwise.
    */
   static <T> Serializer<T> json(Class<T> type) {
-    return json(type, Json.MAPPER);
+    return json(type, DefaultJsonMapper.MAPPER);
   }
 
   static <T> Serializer<T> json(Class<T> type, ObjectMapper mapper) {
@@ -62,7 +64,7 @@ public interface Serializer<T> {
    * and manifest precede the bytes, so that {@link Deserializer#ofSystem} can read them.
    */
   static <T> Serializer<T> ofSystem(ActorSystem<?> system) {
-    SystemBytes bytes = new SystemBytes(system);
+    ActorSystemCodec bytes = new ActorSystemCodec(system);
     return (topic, data) -> bytes.of(data);
   }
 }

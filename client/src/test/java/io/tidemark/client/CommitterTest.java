@@ -12,8 +12,10 @@ import akka.stream.KillSwitches;
 import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
-import io.tidemark.protocol.CommittedOffset;
-import io.tidemark.protocol.PartitionId;
+import io.tidemark.client.internal.consumer.ActiveCommitterCount;
+import io.tidemark.client.internal.consumer.OffsetGapDetector;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.group.CommittedOffset;
 import io.tidemark.serialization.Deserializer;
 import java.time.Duration;
 import java.util.List;
@@ -31,8 +33,8 @@ class CommitterTest {
   private static final String PATIENT =
       "akka.actor.testkit.typed { single-expect-default = 60 s, filter-leeway = 60 s }";
 
-  private final Committers committers = new Committers();
-  private final OffsetOrder order = new OffsetOrder();
+  private final ActiveCommitterCount committers = new ActiveCommitterCount();
+  private final OffsetGapDetector order = new OffsetGapDetector();
   private ActorTestKit kit;
   private TidemarkClient client;
   private TestProbe<ConsumerActor.Command> consumer;
@@ -174,7 +176,7 @@ class CommitterTest {
   @Test
   void committers_have_ended_only_when_there_were_some_and_none_runs() {
     assertFalse(committers.haveEnded());
-    var stages = List.of(new CommitterRun(), new CommitterRun());
+    var stages = List.of(new CommitterRegistration(), new CommitterRegistration());
     stages.forEach(it -> it.received(read(0, 0)));
     stages.forEach(it -> it.received(read(1, 0)));
     stages.get(0).ended();

@@ -7,9 +7,9 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.SinkQueueWithCancel;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.internal.FetchMemory;
-import io.tidemark.protocol.CommittedOffset;
-import io.tidemark.protocol.PartitionId;
+import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.group.CommittedOffset;
 import io.tidemark.serialization.Deserializer;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -28,15 +28,15 @@ class DeserializeStageTest {
     return stage.toCompletableFuture().get(30, TimeUnit.SECONDS);
   }
 
-  private static PartitionFeed feed(ConsumerSettings<?, ?> settings, FetchMemory memory) {
+  private static PartitionFeed feed(ConsumerSettings<?, ?> settings, FetchMemoryLimiter memory) {
     return new PartitionFeed(
         PARTITION,
         ID.topicId(),
-        new Start.Earliest(),
-        new PartitionFeed.Shared(
+        new StartPosition.Earliest(),
+        new PartitionFeed.ConsumerContext(
             new ConsumerHandle(null, new CompletableFuture<>(), settings, null),
             memory,
-            new FirstOffsets(settings),
+            new InitialGroupOffsets(settings),
             true,
             true));
   }
@@ -53,7 +53,7 @@ class DeserializeStageTest {
     ActorTestKit kit = ActorTestKit.create("client", FakeBroker.config(""));
     try {
       var settings = settings(kit);
-      FetchMemory memory = new FetchMemory(1 << 20);
+      FetchMemoryLimiter memory = new FetchMemoryLimiter(1 << 20);
       PartitionFeed feed = feed(settings, memory);
       var run = new PartitionFeed.Run(memory.open());
       var counted =
@@ -79,7 +79,7 @@ class DeserializeStageTest {
     ActorTestKit kit = ActorTestKit.create("client", FakeBroker.config(""));
     try {
       var settings = settings(kit);
-      FetchMemory memory = new FetchMemory(1 << 20);
+      FetchMemoryLimiter memory = new FetchMemoryLimiter(1 << 20);
       PartitionFeed feed = feed(settings, memory);
       FetchedRecords fetched =
           FetchedRecordsTest.fetched(1_000, FetchedRecordsTest.batch(0, 1_000, EPOCH));

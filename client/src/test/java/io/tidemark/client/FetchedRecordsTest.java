@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Compression;
-import io.tidemark.protocol.FetchResponse;
-import io.tidemark.record.RecordBatch;
-import io.tidemark.record.RecordBatchBuilder;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.serialization.Deserializer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.tidemark.client;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatch;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -2,7 +2,7 @@ package io.tidemark.client;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.client.internal.ProducerModel;
+import io.tidemark.client.internal.producer.ProducerModel;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.client.core.ProducerCoreSettings;
+import io.tidemark.client.internal.core.producer.ProducerCoreSettings;
 import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
 import io.tidemark.serialization.Serializer;

@@ -16,10 +16,10 @@ import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.record.Record;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.wire.ProducerClock;
 import io.tidemark.serialization.SerializationException;
 import io.tidemark.serialization.Serializer;
-import io.tidemark.wire.SendTime;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -121,7 +121,7 @@ class ProducerTest {
 
   @Test
   void a_record_without_a_timestamp_gets_the_time_of_its_node() throws Exception {
-    SendTime.get(kit.system()).follow(() -> 42);
+    ProducerClock.get(kit.system()).follow(() -> 42);
 
     get(Producer.create(settings).send(new ProducerRecord<>("orders", "tea")));
 

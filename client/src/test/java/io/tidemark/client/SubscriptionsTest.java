@@ -18,10 +18,10 @@ class SubscriptionsTest {
   @Test
   void a_partition_that_is_named_twice_counts_once() {
     assertEquals(
-        new Subscription.Assignment(Map.of(PARTITION, new Start.Earliest())),
+        new Subscription.Assignment(Map.of(PARTITION, new StartPosition.Earliest())),
         Subscriptions.assignmentFromEarliest(PARTITION, PARTITION));
     assertEquals(
-        new Subscription.Assignment(Map.of(PARTITION, new Start.Latest())),
+        new Subscription.Assignment(Map.of(PARTITION, new StartPosition.Latest())),
         Subscriptions.assignmentFromLatest(PARTITION, PARTITION));
   }
 }

@@ -12,9 +12,9 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.JsonParseException;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.client.internal.RecordParts;
-import io.tidemark.wire.ControlMessage;
-import io.tidemark.wire.ReplicaMessage;
+import io.tidemark.client.internal.KeyValueSerialization;
+import io.tidemark.internal.wire.ControlMessage;
+import io.tidemark.internal.wire.ReplicaMessage;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.nio.ByteBuffer;
@@ -43,15 +43,15 @@ class SerializersTest {
   }
 
   private static <T> T through(Serializer<T> there, Deserializer<T> back, T data) {
-    ByteBuffer bytes = RecordParts.serialize(RecordPart.VALUE, there, "orders", -1, data);
-    return RecordParts.deserialize(RecordPart.VALUE, back, "orders", 0, 0, bytes);
+    ByteBuffer bytes = KeyValueSerialization.serialize(RecordPart.VALUE, there, "orders", -1, data);
+    return KeyValueSerialization.deserialize(RecordPart.VALUE, back, "orders", 0, 0, bytes);
   }
 
   private static <T> SerializationException failureOf(Deserializer<T> deserializer, String bytes) {
     return assertThrows(
         SerializationException.class,
         () ->
-            RecordParts.deserialize(
+            KeyValueSerialization.deserialize(
                 RecordPart.KEY, deserializer, "orders", 3, 17, UTF_8.encode(bytes)));
   }
 
@@ -72,11 +72,12 @@ class SerializersTest {
 
     assertEquals(
         "abc",
-        RecordParts.deserialize(
+        KeyValueSerialization.deserialize(
             RecordPart.KEY, Deserializer.string(), "orders", 0, 0, middle.duplicate()));
     assertArrayEquals(
         new byte[] {'a', 'b', 'c'},
-        RecordParts.deserialize(RecordPart.KEY, Deserializer.bytes(), "orders", 0, 0, middle));
+        KeyValueSerialization.deserialize(
+            RecordPart.KEY, Deserializer.bytes(), "orders", 0, 0, middle));
   }
 
   @Test
@@ -84,14 +85,15 @@ class SerializersTest {
     Order order = new Order("c-7", Instant.parse("2024-05-06T07:08:09Z"), Optional.of("hot"));
 
     ByteBuffer json =
-        RecordParts.serialize(RecordPart.VALUE, Serializer.json(Order.class), "orders", -1, order);
+        KeyValueSerialization.serialize(
+            RecordPart.VALUE, Serializer.json(Order.class), "orders", -1, order);
 
     assertEquals(
         "{\"customer\":\"c-7\",\"at\":\"2024-05-06T07:08:09Z\",\"note\":\"hot\"}",
         UTF_8.decode(json.duplicate()).toString());
     assertEquals(
         order,
-        RecordParts.deserialize(
+        KeyValueSerialization.deserialize(
             RecordPart.VALUE, Deserializer.json(Order.class), "orders", 0, 0, json));
   }
 
@@ -117,14 +119,14 @@ class SerializersTest {
   @Test
   void an_object_of_another_class_and_bytes_of_no_object_are_failures() {
     ByteBuffer wish =
-        RecordParts.serialize(
+        KeyValueSerialization.serialize(
             RecordPart.VALUE, Serializer.ofSystem(KIT.system()), "orders", -1, new Wish("tea"));
     Deserializer<ReplicaMessage> other = Deserializer.ofSystem(KIT.system(), ReplicaMessage.class);
 
     SerializationException failure =
         assertThrows(
             SerializationException.class,
-            () -> RecordParts.deserialize(RecordPart.VALUE, other, "orders", 0, 0, wish));
+            () -> KeyValueSerialization.deserialize(RecordPart.VALUE, other, "orders", 0, 0, wish));
     assertInstanceOf(ClassCastException.class, failure.getCause());
     assertInstanceOf(IllegalArgumentException.class, failureOf(other, "short").getCause());
     assertInstanceOf(IllegalArgumentException.class, failureOf(other, "much too long").getCause());
@@ -156,7 +158,7 @@ class SerializersTest {
         assertThrows(
             SerializationException.class,
             () ->
-                RecordParts.serialize(
+                KeyValueSerialization.serialize(
                     RecordPart.VALUE, Serializer.string(), "orders", -1, "\ud800"));
 
     assertInstanceOf(CharacterCodingException.class, failure.getCause());
@@ -173,7 +175,8 @@ class SerializersTest {
     assertThrows(
         SerializationException.class,
         () ->
-            RecordParts.deserialize(RecordPart.VALUE, Deserializer.string(), "orders", 0, 0, bad));
+            KeyValueSerialization.deserialize(
+                RecordPart.VALUE, Deserializer.string(), "orders", 0, 0, bad));
   }
 
   @Test
@@ -182,11 +185,12 @@ class SerializersTest {
         assertThrows(
             SerializationException.class,
             () ->
-                RecordParts.serialize(
+                KeyValueSerialization.serialize(
                     RecordPart.VALUE, (topic, data) -> null, "orders", -1, "tea"));
 
     assertTrue(failure.getMessage().contains("returned null"), failure.getMessage());
-    assertNull(RecordParts.serialize(RecordPart.VALUE, Serializer.string(), "orders", -1, null));
+    assertNull(
+        KeyValueSerialization.serialize(RecordPart.VALUE, Serializer.string(), "orders", -1, null));
   }
 
   @Retention(RetentionPolicy.RUNTIME)
@@ -244,7 +248,7 @@ class SerializersTest {
         assertThrows(
             SerializationException.class,
             () ->
-                RecordParts.serialize(
+                KeyValueSerialization.serialize(
                     RecordPart.VALUE, Serializer.json(Note.class), "orders", -1, note));
 
     assertTrue(failure.getMessage().contains("DefaultScalaModule"), failure.getMessage());

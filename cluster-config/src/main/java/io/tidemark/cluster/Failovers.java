@@ -1,6 +1,6 @@
 package io.tidemark.cluster;
 
-import io.tidemark.cluster.internal.FailoverLog;
+import io.tidemark.cluster.internal.FailoverHistory;
 import java.time.Duration;
 import java.util.List;
 
@@ -9,9 +9,9 @@ import java.util.List;
  * There are none without the module {@code entities}. Thread-safe.
  */
 public final class Failovers {
-  private final FailoverLog log;
+  private final FailoverHistory log;
 
-  Failovers(FailoverLog log) {
+  Failovers(FailoverHistory log) {
     this.log = log;
   }
 

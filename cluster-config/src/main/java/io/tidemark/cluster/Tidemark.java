@@ -7,10 +7,11 @@ import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
 import com.typesafe.config.Config;
 import io.tidemark.client.TidemarkClient;
-import io.tidemark.cluster.internal.Node;
 import io.tidemark.cluster.internal.TidemarkSettings;
-import io.tidemark.dispatch.ApplicationDispatcher;
-import io.tidemark.supervision.Supervisor;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.cluster.internal.node.NodeFailed;
+import io.tidemark.internal.dispatch.ApplicationDispatcher;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
@@ -47,7 +48,7 @@ public final class Tidemark implements Extension {
   private Tidemark(Node node) {
     this.node = node;
     this.failovers = new Failovers(node.failovers());
-    Supervisor supervisor = Supervisor.get(node.system());
+    FatalFailureMonitor supervisor = FatalFailureMonitor.get(node.system());
     // On a new thread, because the failure may have blocked any dispatcher.
     supervisor.failure().thenAcceptAsync(this::end, task -> supervisor.start("tidemark-end", task));
   }

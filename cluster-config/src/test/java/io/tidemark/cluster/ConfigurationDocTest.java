@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.metadata.TopicConfig;
+import io.tidemark.internal.metadata.TopicConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,11 +2,11 @@ package io.tidemark.entities;
 
 import akka.actor.ActorSystem;
 import akka.actor.ClassicActorSystemProvider;
-import io.tidemark.client.internal.Failures;
+import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.dispatch.ApplicationDispatcher;
-import io.tidemark.dispatch.ElasticPool;
-import io.tidemark.dispatch.InOrder;
+import io.tidemark.internal.dispatch.ApplicationDispatcher;
+import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.dispatch.PerEntitySequencer;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -25,11 +25,11 @@ public final class EntityCalls {
   private static final String ENDED = "its actor system is terminated";
 
   private final ActorSystem system;
-  private final ElasticPool pool;
+  private final ElasticThreadPool pool;
   private final Executor sends;
   private final Executor callbacks;
-  private final EntityQueue queue = new EntityQueue();
-  private final InOrder order = new InOrder();
+  private final EntityRequestQueue queue = new EntityRequestQueue();
+  private final PerEntitySequencer order = new PerEntitySequencer();
   private final long origin = System.nanoTime();
   private boolean isTicking;
   private boolean hasEnded;
@@ -109,7 +109,7 @@ public final class EntityCalls {
     return System.nanoTime() - origin;
   }
 
-  private final class Call<R> extends EntityQueue.Call {
+  private final class Call<R> extends EntityRequestQueue.Call {
     private final CompletableFuture<R> result = new CompletableFuture<>();
     private final Function<Duration, CompletionStage<R>> ask;
     private final long caller = pool.currentTask();
@@ -133,7 +133,7 @@ public final class EntityCalls {
                 if (failure == null) {
                   result.complete(reply);
                 } else {
-                  result.completeExceptionally(Failures.cause(failure));
+                  result.completeExceptionally(FailureCauses.cause(failure));
                 }
               },
               this::deliver);

@@ -1,12 +1,12 @@
 package io.tidemark.entities;
 
 import akka.persistence.query.Offset;
-import io.tidemark.cluster.journal.Journal;
-import io.tidemark.cluster.journal.LogPosition;
-import io.tidemark.cluster.journal.StreamId;
-import io.tidemark.entities.query.Start;
-import io.tidemark.stream.FieldReader;
-import io.tidemark.stream.FieldWriter;
+import io.tidemark.cluster.internal.journal.JournalTopic;
+import io.tidemark.cluster.internal.journal.LogPosition;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.entities.internal.reader.QueryStartPosition;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Collections;
@@ -31,9 +31,9 @@ public final class JournalOffset extends Offset {
   private final Slices slices;
   private final int firstPartition;
 
-  private final Start[] starts;
+  private final QueryStartPosition[] starts;
 
-  private JournalOffset(Slices slices, int firstPartition, Start[] starts) {
+  private JournalOffset(Slices slices, int firstPartition, QueryStartPosition[] starts) {
     this.slices = slices;
     this.firstPartition = firstPartition;
     this.starts = starts;
@@ -42,13 +42,16 @@ public final class JournalOffset extends Offset {
   /**
    * @throws IllegalArgumentException when the offset is of another kind, or lacks a slice
    */
-  static JournalOffset startOf(Offset from, Journal journal, int minSlice, int maxSlice) {
+  static JournalOffset startOf(Offset from, JournalTopic journal, int minSlice, int maxSlice) {
     Slices slices = new Slices(minSlice, maxSlice);
     int first = journal.partitionOf(minSlice);
     int last = journal.partitionOf(maxSlice);
     if (from.equals(Offset.noOffset())) {
       return new JournalOffset(
-          slices, first, Collections.nCopies(last - first + 1, Start.FIRST).toArray(Start[]::new));
+          slices,
+          first,
+          Collections.nCopies(last - first + 1, QueryStartPosition.FIRST)
+              .toArray(QueryStartPosition[]::new));
     }
     if (!(from instanceof JournalOffset it)) {
       throw new IllegalArgumentException(
@@ -64,7 +67,7 @@ public final class JournalOffset extends Offset {
                   + " widen its range; give it a new name")
               .formatted(it, minSlice, maxSlice));
     }
-    Start[] all = it.starts().values().toArray(Start[]::new);
+    QueryStartPosition[] all = it.starts().values().toArray(QueryStartPosition[]::new);
     int begin = first - it.firstPartition;
     int end = last - it.firstPartition + 1;
     return new JournalOffset(slices, first, Arrays.copyOfRange(all, begin, end));
@@ -75,13 +78,14 @@ public final class JournalOffset extends Offset {
   }
 
   /** Each has the journal's ID, also those of partitions without an emitted event. */
-  Map<Integer, Start> starts() {
-    Map<Integer, Start> all = new TreeMap<>();
+  Map<Integer, QueryStartPosition> starts() {
+    Map<Integer, QueryStartPosition> all = new TreeMap<>();
     for (int i = 0; i < starts.length; i++) {
       LogPosition at = starts[i].position();
       all.put(
           firstPartition + i,
-          new Start(new LogPosition(journal(), at.offset(), at.epoch()), starts[i].emitted()));
+          new QueryStartPosition(
+              new LogPosition(journal(), at.offset(), at.epoch()), starts[i].emitted()));
     }
     return all;
   }
@@ -96,22 +100,22 @@ public final class JournalOffset extends Offset {
 
   /** How many elements of the record before a position were emitted already. */
   int emitted(int partition, LogPosition after) {
-    Start start = starts[partition - firstPartition];
+    QueryStartPosition start = starts[partition - firstPartition];
     return start.position().offset() == after.offset() ? start.emitted() : 0;
   }
 
   JournalOffset with(int partition, LogPosition after, int emitted) {
-    Start[] moved = starts.clone();
-    moved[partition - firstPartition] = new Start(after, emitted);
+    QueryStartPosition[] moved = starts.clone();
+    moved[partition - firstPartition] = new QueryStartPosition(after, emitted);
     return new JournalOffset(slices, firstPartition, moved);
   }
 
   /** Returns whether the query has passed the whole record at an offset of a partition. */
-  boolean isAfter(int partition, long offset) {
+  public boolean isAfter(int partition, long offset) {
     if (!has(partition)) {
       return false;
     }
-    Start start = starts[partition - firstPartition];
+    QueryStartPosition start = starts[partition - firstPartition];
     return start.position().offset() > offset + (start.emitted() > 0 ? 1 : 0);
   }
 
@@ -124,7 +128,7 @@ public final class JournalOffset extends Offset {
   byte[] toBytes() {
     ByteBuffer fixed = ByteBuffer.allocate(Integer.BYTES * (1 + starts.length)).putInt(journal());
     FieldWriter out = new FieldWriter().number(firstPartition).number(starts.length);
-    for (Start it : starts) {
+    for (QueryStartPosition it : starts) {
       out.number(it.position().offset()).number(it.emitted());
       fixed.putInt(it.position().epoch());
     }
@@ -133,16 +137,17 @@ public final class JournalOffset extends Offset {
     return (hasAllSlices ? out : out.number(slices.min()).number(slices.max())).toArray();
   }
 
-  static JournalOffset of(ByteBuffer bytes) {
+  public static JournalOffset of(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);
     int first = (int) in.number();
     List<long[]> all = in.list(it -> new long[] {it.number(), it.number()});
     ByteBuffer fixed = in.rest();
     int journal = fixed.getInt();
-    Start[] starts = new Start[all.size()];
+    QueryStartPosition[] starts = new QueryStartPosition[all.size()];
     for (int i = 0; i < starts.length; i++) {
       starts[i] =
-          new Start(new LogPosition(journal, all.get(i)[0], fixed.getInt()), (int) all.get(i)[1]);
+          new QueryStartPosition(
+              new LogPosition(journal, all.get(i)[0], fixed.getInt()), (int) all.get(i)[1]);
     }
     FieldReader range = new FieldReader(fixed.slice());
     Slices slices =

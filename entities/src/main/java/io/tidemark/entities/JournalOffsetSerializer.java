@@ -1,7 +1,7 @@
 package io.tidemark.entities;
 
 import akka.serialization.SerializerWithStringManifest;
-import io.tidemark.record.NewerVersionException;
+import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.nio.ByteBuffer;
 
 /** Lets projections store a {@link JournalOffset}. {@code tidemark-journal.conf} binds it. */
@@ -30,7 +30,7 @@ final class JournalOffsetSerializer extends SerializerWithStringManifest {
   @Override
   public Object fromBinary(byte[] bytes, String manifest) {
     if (!manifest.equals(VERSION)) {
-      throw NewerVersionException.ofKind("journal offset", manifest);
+      throw NewerFormatException.ofKind("journal offset", manifest);
     }
     return JournalOffset.of(ByteBuffer.wrap(bytes));
   }

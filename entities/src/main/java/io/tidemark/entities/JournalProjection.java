@@ -9,16 +9,16 @@ import akka.cluster.typed.SingletonActor;
 import akka.persistence.query.Offset;
 import akka.persistence.query.typed.EventEnvelope;
 import akka.stream.javadsl.Source;
-import io.tidemark.cluster.internal.Node;
-import io.tidemark.cluster.journal.Journal;
-import io.tidemark.cluster.journal.JournalRecord.State;
-import io.tidemark.cluster.journal.Payload;
-import io.tidemark.cluster.journal.StreamId;
+import io.tidemark.cluster.internal.journal.JournalRecord.State;
+import io.tidemark.cluster.internal.journal.JournalTopic;
+import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.JournalException;
-import io.tidemark.entities.journal.Stores;
-import io.tidemark.entities.query.EventHandling;
-import io.tidemark.entities.query.Restarts;
-import io.tidemark.supervision.OnFailure;
+import io.tidemark.entities.internal.handler.EventHandlerRunner;
+import io.tidemark.entities.internal.handler.ReaderRestarter;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Optional;
@@ -41,17 +41,20 @@ public final class JournalProjection {
   private record Saved(long revision, JournalOffset offset) {}
 
   private final ReplicatedJournal journal;
-  private final Stores stores;
+  private final JournalStores stores;
   private final String name;
 
   /** Shows a migration which events the projection needs. */
   private final String tag;
 
-  private final EventHandling<?, Done> handling;
+  private final EventHandlerRunner<?, Done> handling;
 
   private JournalProjection(
-      ReplicatedJournal journal, String name, String entityType, EventHandling<?, Done> handling) {
-    this.tag = Stores.PROJECTION_PREFIX + entityType;
+      ReplicatedJournal journal,
+      String name,
+      String entityType,
+      EventHandlerRunner<?, Done> handling) {
+    this.tag = JournalStores.PROJECTION_PREFIX + entityType;
     this.journal = journal;
     this.stores = journal.stores();
     this.name = name;
@@ -75,7 +78,7 @@ public final class JournalProjection {
       String name,
       String entityType,
       Function<EventEnvelope<E>, CompletionStage<?>> handler) {
-    return start(system, Stores.DEFAULT_BLOCK, name, entityType, handler);
+    return start(system, JournalStores.DEFAULT_BLOCK, name, entityType, handler);
   }
 
   /**
@@ -89,25 +92,26 @@ public final class JournalProjection {
       String entityType,
       Function<EventEnvelope<E>, CompletionStage<?>> handler) {
     ReplicatedJournal journal = ReplicatedJournal.get(system, block);
-    String unique = Restarts.uniqueName(journal.stores(), name);
+    String unique = ReaderRestarter.uniqueName(journal.stores(), name);
     if (!journal.stores().projections().add(name)) {
       // Akka would return the first singleton, so this handler would get no event.
       throw new IllegalStateException(
           "projection '%s' already runs on this node; choose another name".formatted(unique));
     }
-    EventHandling<E, Done> handling =
-        new EventHandling<>(
+    EventHandlerRunner<E, Done> handling =
+        new EventHandlerRunner<>(
             journal.stores(),
             "projection/" + name,
             entityType,
-            Stores.isAfterMigration(block),
+            JournalStores.isAfterMigration(block),
             it -> handler.apply(it).thenApply(done -> Done.getInstance()));
     JournalProjection projection = new JournalProjection(journal, name, entityType, handling);
     Behavior<Object> running =
-        Restarts.inActor(Restarts.forEver("Projection " + unique, projection::run));
+        ReaderRestarter.inActor(ReaderRestarter.forEver("Projection " + unique, projection::run));
     ClusterSingleton.get(system)
         .init(
-            SingletonActor.of(OnFailure.RESTART.supervise(running), ENTITY_TYPE + "-" + unique)
+            SingletonActor.of(
+                    ActorFailurePolicy.RESTART.supervise(running), ENTITY_TYPE + "-" + unique)
                 .withStopMessage("stop"));
     return projection;
   }
@@ -150,7 +154,8 @@ public final class JournalProjection {
   private Source<Saved, NotUsed> runFrom(Saved start) {
     return Source.from(start.offset().starts().entrySet())
         .flatMapMerge(
-            Journal.MAX_PARTITIONS, it -> handling.partition(it.getKey(), it.getValue().position()))
+            JournalTopic.MAX_PARTITIONS,
+            it -> handling.partition(it.getKey(), it.getValue().position()))
         .scan(
             new Progress(start.offset(), false),
             (before, it) ->

@@ -7,19 +7,19 @@ import akka.persistence.Persistence;
 import akka.persistence.query.ReadJournalProvider;
 import akka.persistence.state.DurableStateStoreProvider;
 import com.typesafe.config.Config;
-import io.tidemark.entities.journal.Stores;
+import io.tidemark.entities.internal.journal.JournalStores;
 
 /** Gives Akka the queries and the store of durable states. Applications do not need this class. */
 final class JournalProvider implements ReadJournalProvider, DurableStateStoreProvider {
   private final ActorSystem<?> system;
-  private final Stores stores;
+  private final JournalStores stores;
   private final String pluginId;
 
   /** Made by Akka. */
   public JournalProvider(ExtendedActorSystem system, Config settings, String pluginId) {
     this.system = Adapter.toTyped(system);
     this.pluginId = pluginId;
-    this.stores = Stores.of(this.system, pluginId);
+    this.stores = JournalStores.of(this.system, pluginId);
   }
 
   @Override
@@ -29,16 +29,17 @@ final class JournalProvider implements ReadJournalProvider, DurableStateStorePro
 
   @Override
   public akka.persistence.query.scaladsl.ReadJournal scaladslReadJournal() {
-    return new ScalaQueries(javadslReadJournal(), Persistence.get(system));
+    return new ScalaJournalQueries(javadslReadJournal(), Persistence.get(system));
   }
 
   @Override
   public akka.persistence.state.javadsl.DurableStateStore<Object> javadslDurableStateStore() {
-    return new DurableStates(stores);
+    return new JournalDurableStateStore(stores);
   }
 
   @Override
   public akka.persistence.state.scaladsl.DurableStateStore<Object> scaladslDurableStateStore() {
-    return new ScalaDurableStates(new DurableStates(stores), Persistence.get(system));
+    return new ScalaJournalDurableStateStore(
+        new JournalDurableStateStore(stores), Persistence.get(system));
   }
 }

@@ -21,19 +21,19 @@ import akka.persistence.query.typed.javadsl.EventsBySliceQuery;
 import akka.persistence.query.typed.javadsl.LoadEventQuery;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
-import io.tidemark.cluster.journal.JournalRecord;
-import io.tidemark.cluster.journal.ScanFilter;
-import io.tidemark.cluster.journal.StoredEvent;
-import io.tidemark.cluster.journal.StreamId;
-import io.tidemark.cluster.journal.Term;
-import io.tidemark.dispatch.ApplicationDispatcher;
-import io.tidemark.entities.journal.Envelopes;
-import io.tidemark.entities.journal.Stores;
-import io.tidemark.entities.query.FromSnapshots;
-import io.tidemark.entities.query.JournalSources;
-import io.tidemark.entities.query.PersistenceIds;
-import io.tidemark.entities.query.Reach;
-import io.tidemark.entities.query.SharedReader;
+import io.tidemark.cluster.internal.journal.JournalRecord;
+import io.tidemark.cluster.internal.journal.ScanFilter;
+import io.tidemark.cluster.internal.journal.StoredEvent;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.cluster.internal.journal.Term;
+import io.tidemark.entities.internal.journal.EventEnvelopeFactory;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.query.FromSnapshotsQuery;
+import io.tidemark.entities.internal.query.JournalSources;
+import io.tidemark.entities.internal.query.PersistenceIdSources;
+import io.tidemark.entities.internal.reader.QueryMode;
+import io.tidemark.entities.internal.reader.SharedJournalReader;
+import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import java.time.Instant;
 import java.util.List;
 import java.util.NoSuchElementException;
@@ -81,17 +81,17 @@ public final class JournalQueries
   public static final String AFTER_MIGRATION = "tidemark.entities.query-after-migration";
 
   private final ActorSystem<?> system;
-  private final Stores stores;
+  private final JournalStores stores;
   private final JournalSources sources;
-  private final Envelopes envelopes;
+  private final EventEnvelopeFactory envelopes;
   private final boolean skipsMigrated;
 
-  JournalQueries(Stores stores, String pluginId) {
-    this.skipsMigrated = Stores.isAfterMigration(pluginId);
+  JournalQueries(JournalStores stores, String pluginId) {
+    this.skipsMigrated = JournalStores.isAfterMigration(pluginId);
     this.system = stores.system();
     this.stores = stores;
     this.sources = new JournalSources(stores);
-    this.envelopes = new Envelopes(stores);
+    this.envelopes = new EventEnvelopeFactory(stores);
   }
 
   /** The same as Akka's {@code PersistenceQuery} returns for {@link #IDENTIFIER}. */
@@ -126,15 +126,15 @@ public final class JournalQueries
 
   @Override
   public Source<EventEnvelope, NotUsed> currentEventsByTag(String tag, Offset offset) {
-    return byTag(tag, offset, Reach.CURRENT);
+    return byTag(tag, offset, QueryMode.CURRENT);
   }
 
   @Override
   public Source<EventEnvelope, NotUsed> eventsByTag(String tag, Offset offset) {
-    return byTag(tag, offset, Reach.LIVE);
+    return byTag(tag, offset, QueryMode.LIVE);
   }
 
-  private Source<EventEnvelope, NotUsed> byTag(String tag, Offset offset, Reach reach) {
+  private Source<EventEnvelope, NotUsed> byTag(String tag, Offset offset, QueryMode reach) {
     return select(
             ScanFilter.of(Term.tag(StreamId.Kind.EVENTS, tag)),
             offset,
@@ -149,7 +149,7 @@ public final class JournalQueries
     return select(
         ScanFilter.of(Term.type(StreamId.Kind.EVENTS, entityType)).inSlices(minSlice, maxSlice),
         offset,
-        Reach.CURRENT,
+        QueryMode.CURRENT,
         it -> true);
   }
 
@@ -159,13 +159,13 @@ public final class JournalQueries
     return select(
         ScanFilter.of(Term.type(StreamId.Kind.EVENTS, entityType)).inSlices(minSlice, maxSlice),
         offset,
-        Reach.LIVE,
+        QueryMode.LIVE,
         it -> true);
   }
 
   private <E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> select(
-      ScanFilter filter, Offset offset, Reach reach, Predicate<StoredEvent> matches) {
-    SharedReader reader = SharedReader.of(stores);
+      ScanFilter filter, Offset offset, QueryMode reach, Predicate<StoredEvent> matches) {
+    SharedJournalReader reader = SharedJournalReader.of(stores);
     return new OffsetQuery(stores, filter, offset, reach)
         .source(
             () ->
@@ -219,8 +219,8 @@ public final class JournalQueries
     return skipsMigrated
         ? currentEventsBySlices(entityType, min, max, offset)
         : new OffsetQuery(
-                stores, withSnapshots(entityType).inSlices(min, max), offset, Reach.CURRENT)
-            .source(() -> new FromSnapshots<>(stores, envelopes, transform)::of);
+                stores, withSnapshots(entityType).inSlices(min, max), offset, QueryMode.CURRENT)
+            .source(() -> new FromSnapshotsQuery<>(stores, envelopes, transform)::of);
   }
 
   @Override
@@ -230,8 +230,9 @@ public final class JournalQueries
               String entityType, int min, int max, Offset offset, Function<S, E> transform) {
     return skipsMigrated
         ? eventsBySlices(entityType, min, max, offset)
-        : new OffsetQuery(stores, withSnapshots(entityType).inSlices(min, max), offset, Reach.LIVE)
-            .source(() -> new FromSnapshots<>(stores, envelopes, transform)::of);
+        : new OffsetQuery(
+                stores, withSnapshots(entityType).inSlices(min, max), offset, QueryMode.LIVE)
+            .source(() -> new FromSnapshotsQuery<>(stores, envelopes, transform)::of);
   }
 
   private static ScanFilter withSnapshots(String entityType) {
@@ -283,19 +284,19 @@ public final class JournalQueries
   /** Scans the log, and takes up to 48 bytes of heap for each ID. */
   @Override
   public Source<String, NotUsed> currentPersistenceIds() {
-    return new PersistenceIds(stores, StreamId.Kind.EVENTS).all(Reach.CURRENT);
+    return new PersistenceIdSources(stores, StreamId.Kind.EVENTS).all(QueryMode.CURRENT);
   }
 
   /** In the order of {@link String#compareTo}. Each page scans the log, so take large ones. */
   @Override
   public Source<String, NotUsed> currentPersistenceIds(Optional<String> afterId, long limit) {
-    return new PersistenceIds(stores, StreamId.Kind.EVENTS).page(afterId, limit, id -> true);
+    return new PersistenceIdSources(stores, StreamId.Kind.EVENTS).page(afterId, limit, id -> true);
   }
 
   /** Emits an ID again if its entity writes after a purge. */
   @Override
   public Source<String, NotUsed> persistenceIds() {
-    return new PersistenceIds(stores, StreamId.Kind.EVENTS).all(Reach.LIVE);
+    return new PersistenceIdSources(stores, StreamId.Kind.EVENTS).all(QueryMode.LIVE);
   }
 
   @Override

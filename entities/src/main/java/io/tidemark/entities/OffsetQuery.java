@@ -3,11 +3,11 @@ package io.tidemark.entities;
 import akka.NotUsed;
 import akka.persistence.query.Offset;
 import akka.stream.javadsl.Source;
-import io.tidemark.cluster.journal.ScanFilter;
-import io.tidemark.entities.journal.Stores;
-import io.tidemark.entities.query.Found;
-import io.tidemark.entities.query.Reach;
-import io.tidemark.entities.query.SharedReader;
+import io.tidemark.cluster.internal.journal.ScanFilter;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.reader.QueryMode;
+import io.tidemark.entities.internal.reader.ScanResult;
+import io.tidemark.entities.internal.reader.SharedJournalReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -16,10 +16,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** A query by tag or by slices, whose elements have a {@link JournalOffset}. */
-record OffsetQuery(Stores stores, ScanFilter filter, Offset from, Reach reach) {
+record OffsetQuery(JournalStores stores, ScanFilter filter, Offset from, QueryMode reach) {
   /** The elements of a record, each with the same index in each run. Null ones are left out. */
   interface Elements<T> {
-    CompletionStage<List<Function<Offset, T>>> of(Found found);
+    CompletionStage<List<Function<Offset, T>>> of(ScanResult found);
   }
 
   /**
@@ -29,7 +29,7 @@ record OffsetQuery(Stores stores, ScanFilter filter, Offset from, Reach reach) {
 
     JournalOffset start =
         JournalOffset.startOf(from, stores.journal(), filter.minSlice(), filter.maxSlice());
-    return SharedReader.of(stores)
+    return SharedJournalReader.of(stores)
         .elements(
             filter,
             start.starts(),
@@ -50,7 +50,7 @@ record OffsetQuery(Stores stores, ScanFilter filter, Offset from, Reach reach) {
   }
 
   private static <T> List<T> withOffsets(
-      List<Function<Offset, T>> all, Found found, JournalOffset before) {
+      List<Function<Offset, T>> all, ScanResult found, JournalOffset before) {
     List<T> fresh = new ArrayList<>();
     for (int i = before.emitted(found.partition(), found.after()); i < all.size(); i++) {
       if (all.get(i) != null) {

@@ -16,25 +16,26 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.Transactional;
-import io.tidemark.client.internal.Failures;
-import io.tidemark.cluster.internal.Node;
-import io.tidemark.cluster.journal.JournalCommand.Hold;
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.cluster.internal.journal.JournalCommand.Hold;
+import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
-import io.tidemark.dispatch.ApplicationDispatcher;
-import io.tidemark.entities.journal.Stores;
-import io.tidemark.entities.query.EventHandling;
-import io.tidemark.entities.query.Holds;
-import io.tidemark.entities.query.JournalOutboxLog;
-import io.tidemark.entities.query.MachineOutboxLog;
-import io.tidemark.entities.query.MessageCheck;
-import io.tidemark.entities.query.OutboxLog;
-import io.tidemark.entities.query.Restarts;
+import io.tidemark.entities.internal.handler.EventHandlerRunner;
+import io.tidemark.entities.internal.handler.ReaderRestarter;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.outbox.CompactionLimitUpdater;
+import io.tidemark.entities.internal.outbox.JournalOutboxLog;
+import io.tidemark.entities.internal.outbox.MachineOutboxLog;
+import io.tidemark.entities.internal.outbox.OutboxLog;
+import io.tidemark.entities.internal.outbox.OutboxMessageValidator;
+import io.tidemark.entities.internal.outbox.RunningOutboxes;
+import io.tidemark.internal.dispatch.ApplicationDispatcher;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.wire.ProducerClock;
 import io.tidemark.machine.MachineSet;
-import io.tidemark.machine.internal.StartedType;
+import io.tidemark.machine.internal.StartedMachineType;
 import io.tidemark.serialization.Deserializer;
-import io.tidemark.supervision.Supervisor;
-import io.tidemark.wire.SendTime;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -97,7 +98,7 @@ public final class Outbox {
       String entityType,
       ProducerSettings<K, V> producer,
       Function<EventEnvelope<E>, List<ProducerRecord<K, V>>> messages) {
-    return start(system, Stores.DEFAULT_BLOCK, name, entityType, producer, messages);
+    return start(system, JournalStores.DEFAULT_BLOCK, name, entityType, producer, messages);
   }
 
   /**
@@ -114,7 +115,7 @@ public final class Outbox {
       Function<EventEnvelope<E>, List<ProducerRecord<K, V>>> messages) {
     JournalOutboxLog log = logOf(system, block, name);
     var handling =
-        new EventHandling<E, List<ProducerRecord<ByteBuffer, ByteBuffer>>>(
+        new EventHandlerRunner<E, List<ProducerRecord<ByteBuffer, ByteBuffer>>>(
             log.stores(),
             "outbox/" + name,
             entityType,
@@ -143,10 +144,10 @@ public final class Outbox {
       String name,
       ProducerSettings<K, V> producer,
       BiFunction<String, E, List<ProducerRecord<K, V>>> messages) {
-    MachineOutboxLog log = new MachineOutboxLog(StartedType.of(machines), name);
+    MachineOutboxLog log = new MachineOutboxLog(StartedMachineType.of(machines), name);
     // A snapshot may replace events at once, so the holds precede this node's next commands.
     // The stream repeats them, and reports a failure.
-    new Holds(log).holdAll(0);
+    new CompactionLimitUpdater(log).holdAll(0);
     BiFunction<String, Object, List<ProducerRecord<ByteBuffer, ByteBuffer>>> convert =
         (id, event) -> checked(messages.apply(id, (E) event), producer, log.system());
     return new Outbox(log, it -> log.read(it, convert), log::skip).keepRunning(producer);
@@ -155,20 +156,20 @@ public final class Outbox {
   private static <K, V> List<ProducerRecord<ByteBuffer, ByteBuffer>> checked(
       List<ProducerRecord<K, V>> messages, ProducerSettings<K, V> producer, ActorSystem<?> system) {
     var all = messages.stream().map(producer::serialize).toList();
-    long nowMs = SendTime.get(system).nowMs();
-    all.forEach(it -> MessageCheck.require(it, Node.of(system).broker().image(), nowMs));
+    long nowMs = ProducerClock.get(system).nowMs();
+    all.forEach(it -> OutboxMessageValidator.require(it, Node.of(system).broker().image(), nowMs));
     return all;
   }
 
   private Outbox keepRunning(ProducerSettings<?, ?> producer) {
     RunningOutboxes.get(log.system()).add(log.name(), running);
-    Restarts.forEver("Outbox " + log.name(), () -> run(producer.forBytes()))
+    ReaderRestarter.forEver("Outbox " + log.name(), () -> run(producer.forBytes()))
         .via(running.flow())
         .run(log.system())
         .exceptionally(
             failure -> {
               // Only the failure of the stream's own actor gets past the restarts.
-              Supervisor.get(log.system()).failed("outbox " + log.name(), failure);
+              FatalFailureMonitor.get(log.system()).failed("outbox " + log.name(), failure);
               return Done.getInstance();
             });
     return this;
@@ -198,7 +199,7 @@ public final class Outbox {
    * node.
    */
   public static CompletionStage<Done> remove(ActorSystem<?> system, String name) {
-    return remove(system, Stores.DEFAULT_BLOCK, name);
+    return remove(system, JournalStores.DEFAULT_BLOCK, name);
   }
 
   /** The same for a further journal; see {@link ReplicatedJournal#get(ActorSystem, String)}. */
@@ -211,14 +212,14 @@ public final class Outbox {
 
   /** The same for an outbox of machines. Until then, their topic is not compacted any further. */
   public static CompletionStage<Done> remove(MachineSet<?> machines, String name) {
-    return remove(new MachineOutboxLog(StartedType.of(machines), name));
+    return remove(new MachineOutboxLog(StartedMachineType.of(machines), name));
   }
 
   private static CompletionStage<Done> remove(OutboxLog log) {
     return ApplicationDispatcher.pool(log.system())
         .deliver(
             deleteGroup(log, REMOVE_ATTEMPTS)
-                .thenCompose(deleted -> new Holds(log).holdAll(Hold.RELEASE)));
+                .thenCompose(deleted -> new CompactionLimitUpdater(log).holdAll(Hold.RELEASE)));
   }
 
   private static CompletionStage<Done> deleteGroup(OutboxLog log, int attempts) {
@@ -228,7 +229,7 @@ public final class Outbox {
         .exceptionallyCompose(
             failure -> {
               ErrorCode error =
-                  Failures.cause(failure) instanceof GroupException it
+                  FailureCauses.cause(failure) instanceof GroupException it
                       ? it.error()
                       : ErrorCode.UNKNOWN_SERVER_ERROR;
               if (error == ErrorCode.NON_EMPTY_GROUP && attempts > 1) {
@@ -249,18 +250,18 @@ public final class Outbox {
   }
 
   private static JournalOutboxLog logOf(ActorSystem<?> system, String block, String name) {
-    Stores stores = ReplicatedJournal.get(system, block).stores();
-    return new JournalOutboxLog(stores, Restarts.uniqueName(stores, name));
+    JournalStores stores = ReplicatedJournal.get(system, block).stores();
+    return new JournalOutboxLog(stores, ReaderRestarter.uniqueName(stores, name));
   }
 
   private Source<Long, NotUsed> run(ProducerSettings<ByteBuffer, ByteBuffer> producer) {
-    Holds holds = new Holds(log);
+    CompactionLimitUpdater holds = new CompactionLimitUpdater(log);
     return Source.completionStage(
             holds
                 .holdAll(0)
                 .thenCompose(held -> Node.of(log.system()).whenReleased())
                 .thenCompose(released -> log.client()))
-        .mapError(CompletionException.class, Failures::cause)
+        .mapError(CompletionException.class, FailureCauses::cause)
         .flatMapConcat(client -> holds.follow(publish(client, producer)));
   }
 

@@ -7,21 +7,21 @@ import akka.japi.Pair;
 import akka.persistence.query.Offset;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
-import io.tidemark.cluster.journal.JournalRecord;
-import io.tidemark.cluster.journal.JournalRecord.SnapshotRange;
-import io.tidemark.cluster.journal.Replay;
-import io.tidemark.cluster.journal.SnapshotStore;
-import io.tidemark.cluster.journal.SnapshotStore.Snapshot;
-import io.tidemark.cluster.journal.StoredEvent;
-import io.tidemark.cluster.journal.StreamId;
+import io.tidemark.cluster.internal.journal.JournalRecord;
+import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotRange;
+import io.tidemark.cluster.internal.journal.StoredEvent;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.cluster.internal.journal.store.EventReplay;
+import io.tidemark.cluster.internal.journal.store.SnapshotStore;
+import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
-import io.tidemark.entities.journal.Envelopes;
-import io.tidemark.entities.journal.Payloads;
-import io.tidemark.entities.journal.Stores;
-import io.tidemark.entities.query.JournalSources;
-import io.tidemark.entities.query.SharedReader;
-import io.tidemark.stream.Head;
+import io.tidemark.entities.internal.journal.EventEnvelopeFactory;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.journal.PayloadSerialization;
+import io.tidemark.entities.internal.query.JournalSources;
+import io.tidemark.entities.internal.reader.SharedJournalReader;
+import io.tidemark.internal.stream.StreamHead;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -43,16 +43,16 @@ public final class ReplicatedJournal {
   private static final Duration POLL = Duration.ofMillis(20);
 
   private final ActorSystem<?> system;
-  private final Stores stores;
+  private final JournalStores stores;
 
   private ReplicatedJournal(ActorSystem<?> system, String block) {
     this.system = system;
-    this.stores = Stores.of(system, block);
+    this.stores = JournalStores.of(system, block);
   }
 
   /** Starts the system's node if it does not run yet. Returns at once. */
   public static ReplicatedJournal get(ActorSystem<?> system) {
-    return get(system, Stores.DEFAULT_BLOCK);
+    return get(system, JournalStores.DEFAULT_BLOCK);
   }
 
   /**
@@ -69,7 +69,7 @@ public final class ReplicatedJournal {
     return new ReplicatedJournal(system, block);
   }
 
-  Stores stores() {
+  JournalStores stores() {
     return stores;
   }
 
@@ -93,7 +93,7 @@ public final class ReplicatedJournal {
                                     .purge(
                                         persistenceId,
                                         state.map(JournalRecord.State::tag).orElse("")))
-                        .thenCompose(done -> SharedReader.of(stores).outwaitLeases())));
+                        .thenCompose(done -> SharedJournalReader.of(stores).outwaitLeases())));
   }
 
   /**
@@ -108,7 +108,8 @@ public final class ReplicatedJournal {
    */
   public <E, S> CompletionStage<S> stateAt(
       String persistenceId, Instant moment, S emptyState, BiFunction<S, E, S> eventHandler) {
-    Past<E, S> past = new Past<>(StreamId.Kind.EVENTS.of(persistenceId), moment, eventHandler);
+    PointInTimeFold<E, S> past =
+        new PointInTimeFold<>(StreamId.Kind.EVENTS.of(persistenceId), moment, eventHandler);
     return stores
         .pool()
         .deliver(
@@ -175,24 +176,24 @@ public final class ReplicatedJournal {
   }
 
   /** The fold of an entity's events up to a moment. */
-  private final class Past<E, S> {
+  private final class PointInTimeFold<E, S> {
     private static final int EVENTS_PER_TASK = 16;
 
-    private final Envelopes envelopes = new Envelopes(stores);
+    private final EventEnvelopeFactory envelopes = new EventEnvelopeFactory(stores);
     private final StreamId id;
     private final Instant moment;
     private final BiFunction<S, E, S> handler;
 
-    Past(StreamId id, Instant moment, BiFunction<S, E, S> handler) {
+    PointInTimeFold(StreamId id, Instant moment, BiFunction<S, E, S> handler) {
       this.id = id;
       this.moment = moment;
       this.handler = handler;
     }
 
     @SuppressWarnings("unchecked")
-    CompletionStage<S> of(Stores.Started started, Head head, S empty) {
+    CompletionStage<S> of(JournalStores.Started started, StreamHead head, S empty) {
       String entity = id.persistenceId();
-      Replay all = started.events().replay(entity, head, 1, Long.MAX_VALUE);
+      EventReplay all = started.events().replay(entity, head, 1, Long.MAX_VALUE);
       return JournalSources.of(all)
           .runWith(Sink.headOption(), system)
           .thenCompose(
@@ -203,10 +204,10 @@ public final class ReplicatedJournal {
           .thenComposeAsync(
               found -> {
                 long from = found.map(Snapshot::sequenceNr).orElse(0L) + 1;
-                Replay rest = started.events().replay(entity, head, from, Long.MAX_VALUE);
+                EventReplay rest = started.events().replay(entity, head, from, Long.MAX_VALUE);
                 return fold(
                     found
-                        .map(it -> (S) new Payloads(system).read(entity, it.state()))
+                        .map(it -> (S) new PayloadSerialization(system).read(entity, it.state()))
                         .orElse(empty),
                     JournalSources.withoutGap(id, rest, from));
               },

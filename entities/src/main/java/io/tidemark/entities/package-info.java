@@ -1,8 +1,8 @@
 /**
- * Entities without a database: Akka Persistence on the replicated log, and fast fail-over. Two
- * includes in the configuration switch them on. Start at {@link
- * io.tidemark.entities.JournalQueries}, {@link io.tidemark.entities.ReplicatedJournal} and {@link
- * io.tidemark.entities.EntityFailover}.
+ * Entities without a database: Akka Persistence on the replicated log, and fast failover. An
+ * application enables them by including {@code tidemark-journal.conf} and {@code
+ * entity-failover.conf} in its configuration. Start at {@link io.tidemark.entities.JournalQueries}
+ * and {@link io.tidemark.entities.ReplicatedJournal}.
  */
 @NullMarked
 package io.tidemark.entities;

@@ -19,8 +19,8 @@ import akka.persistence.query.typed.javadsl.DurableStateStoreBySliceQuery;
 import akka.persistence.query.typed.javadsl.EventTimestampQuery;
 import akka.persistence.query.typed.javadsl.LoadEventQuery;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.internal.Failures;
-import io.tidemark.entities.migration.PluginCalls;
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.migration.internal.journal.PersistencePluginClient;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -73,7 +73,7 @@ final class Answers {
   }
 
   private void askEntity(String id) {
-    PluginCalls calls = journal.calls();
+    PersistencePluginClient calls = journal.calls();
     long highest = calls.highest(id);
     long from = random.nextLong(highest + 2);
     long to = from + random.nextLong(highest + 2);
@@ -124,7 +124,7 @@ final class Answers {
                   .loadEnvelope(id, from)
                   .handle(
                       (it, failure) ->
-                          it != null ? describe(it) : Failures.cause(failure).getClass())));
+                          it != null ? describe(it) : FailureCauses.cause(failure).getClass())));
     }
   }
 

@@ -14,10 +14,11 @@ import akka.persistence.state.javadsl.DurableStateUpdateStore;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.entities.JournalMigration.Options;
-import io.tidemark.entities.JournalMigration.Plugins;
-import io.tidemark.entities.JournalMigration.Risk;
-import io.tidemark.entities.migration.PluginCalls;
+import io.tidemark.migration.JournalMigration;
+import io.tidemark.migration.JournalMigration.Options;
+import io.tidemark.migration.JournalMigration.Plugins;
+import io.tidemark.migration.JournalMigration.Risk;
+import io.tidemark.migration.internal.journal.PersistencePluginClient;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -44,8 +45,9 @@ record AnyJournal(Supplier<ActorSystem<?>> node, Plugins plugins, String stateSt
     return Notebook.of(system(), id, plugins.journal(), plugins.snapshotStore());
   }
 
-  PluginCalls calls() {
-    return new PluginCalls(system(), plugins.journal(), plugins.snapshotStore(), stateStore);
+  PersistencePluginClient calls() {
+    return new PersistencePluginClient(
+        system(), plugins.journal(), plugins.snapshotStore(), stateStore);
   }
 
   <T extends ReadJournal> T query(Class<T> type) {

@@ -35,8 +35,8 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
 /** Entities on the nodes of a test, which answer where they run. */
-final class Counters {
-  static final String SETTINGS =
+public final class Counters {
+  public static final String SETTINGS =
       """
       include "entity-failover"
       akka.actor.allow-java-serialization = on
@@ -44,7 +44,7 @@ final class Counters {
       """;
 
   /** For tests without faults: a busy machine must not look like one. */
-  static final String LONG_TIMEOUTS =
+  public static final String LONG_TIMEOUTS =
       """
       tidemark.controller.session-timeout = 20 s
       akka.coordinated-shutdown.phases.cluster-sharding-shutdown-region.timeout = 20 s
@@ -63,7 +63,8 @@ final class Counters {
 
   record Ask(ActorRef<Answer> replyTo) implements Serializable {}
 
-  record Answer(String entity, long node, long nanos, String thread) implements Serializable {}
+  public record Answer(String entity, long node, long nanos, String thread)
+      implements Serializable {}
 
   private Counters() {}
 
@@ -82,11 +83,11 @@ final class Counters {
         });
   }
 
-  static long uidOf(ActorSystem<?> system) {
+  public static long uidOf(ActorSystem<?> system) {
     return Cluster.get(system).selfMember().uniqueAddress().longUid();
   }
 
-  static void host(ActorSystem<?> node) {
+  public static void host(ActorSystem<?> node) {
     ClusterSharding.get(node).init(Entity.of(KEY, context -> counter(context.getEntityId())));
     refOf(node, SINGLETON);
   }
@@ -98,7 +99,7 @@ final class Counters {
   }
 
   /** Asks until there is an answer, or for a minute. */
-  static Answer ask(ActorSystem<?> from, String entity) {
+  public static Answer ask(ActorSystem<?> from, String entity) {
     return polling()
         .alias("an answer of " + entity)
         .ignoreExceptionsInstanceOf(CompletionException.class)
@@ -111,7 +112,7 @@ final class Counters {
             Objects::nonNull);
   }
 
-  static Map<String, Answer> askAll(ActorSystem<?> from) {
+  public static Map<String, Answer> askAll(ActorSystem<?> from) {
     Map<String, Answer> answers = new HashMap<>();
     IntStream.range(0, ENTITIES)
         .mapToObj(i -> "entity-" + i)
@@ -120,7 +121,7 @@ final class Counters {
   }
 
   /** Once another node has answered for an entity, the one that failed never does again. */
-  static void assertReplaced(long failed, long since) {
+  public static void assertReplaced(long failed, long since) {
     Map<String, Long> replaced = new HashMap<>();
     List<Answer> inOrder = new ArrayList<>(ANSWERS);
     inOrder.sort(Comparator.comparingLong(Answer::nanos));
@@ -134,7 +135,7 @@ final class Counters {
   }
 
   /** Entities that start from now on are spread evenly. */
-  static void awaitRegions(ActorSystem<?> from) {
+  public static void awaitRegions(ActorSystem<?> from) {
     var region = akka.cluster.sharding.ClusterSharding.get(from).shardRegion(KEY.name());
     await(
         () ->
@@ -148,7 +149,7 @@ final class Counters {
   }
 
   /** Asks a node's own region all the time, whatever the others think of that node. */
-  static void askStubbornly(ActorSystem<Void> node) {
+  public static void askStubbornly(ActorSystem<Void> node) {
     ActorRef<Answer> ignored = node.ignoreRef();
     node.scheduler()
         .scheduleAtFixedRate(
@@ -162,15 +163,15 @@ final class Counters {
             node.executionContext());
   }
 
-  static List<Failover> failoversOf(ActorSystem<?> node) {
+  public static List<Failover> failoversOf(ActorSystem<?> node) {
     return Tidemark.get(node).failovers().recent();
   }
 
-  static void awaitUp(ActorSystem<?> node) {
+  public static void awaitUp(ActorSystem<?> node) {
     await(() -> Cluster.get(node).selfMember().status() == MemberStatus.up());
   }
 
-  static void await(BooleanSupplier condition) {
+  public static void await(BooleanSupplier condition) {
     polling().until(condition::getAsBoolean);
   }
 

@@ -12,10 +12,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.cluster.journal.Journal;
-import io.tidemark.cluster.journal.StreamId;
+import io.tidemark.cluster.internal.journal.JournalTopic;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.serialization.Serializer;
-import io.tidemark.supervision.BackgroundFailures;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -32,7 +32,7 @@ class FailingEventsTest {
   private static String idIn(String type, int partition) {
     return IntStream.range(0, 100_000)
         .mapToObj(it -> type + "|" + it)
-        .filter(it -> Journal.DEFAULT.partitionOf(StreamId.Kind.EVENTS.of(it)) == partition)
+        .filter(it -> JournalTopic.DEFAULT.partitionOf(StreamId.Kind.EVENTS.of(it)) == partition)
         .findFirst()
         .orElseThrow();
   }

@@ -21,9 +21,9 @@ import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.Acl;
 import io.tidemark.common.Compression;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.machine.Call;
-import io.tidemark.machine.Calls;
 import io.tidemark.machine.Command;
+import io.tidemark.machine.ExternalCall;
+import io.tidemark.machine.ExternalCalls;
 import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
@@ -78,7 +78,7 @@ final class FrozenApplication {
 
   record Begin() implements Command<String, Integer> {}
 
-  record Fetch() implements Call<String> {}
+  record Fetch() implements ExternalCall<String> {}
 
   record Read() implements Query<String, String> {}
 
@@ -105,7 +105,7 @@ final class FrozenApplication {
     texts =
         machines.init(
             type("texts"),
-            Calls.on(
+            ExternalCalls.on(
                 Fetch.class,
                 it -> isWriter ? new CompletableFuture<String>() : completedFuture("fetched")));
     values = ReplicatedMap.of(machines, "values", Values.class);
@@ -224,7 +224,8 @@ final class FrozenApplication {
     assertEquals(List.of("first", "second"), awaitMessages(kit, "of-machines", 2));
 
     awaitText(
-        Machines.get(node).init(type("late"), Calls.on(Fetch.class, it -> completedFuture(""))),
+        Machines.get(node)
+            .init(type("late"), ExternalCalls.on(Fetch.class, it -> completedFuture(""))),
         "receiver",
         "finished");
     awaitText(texts, "unsent", "answered");

@@ -20,6 +20,7 @@ import akka.dispatch.Envelope;
 import akka.persistence.journal.WriteEventAdapter;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.entities.internal.failover.ReplicatorMessageQueue;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
 import java.util.List;
@@ -162,9 +163,9 @@ class IncludedSettingsTest {
     ActorRef replicator =
         result(system.actorSelection("/system/sharding/replicator").resolveOne(minute));
     ActorCell cell = (ActorCell) ((ActorRefWithCell) replicator).underlying();
-    assertEquals(ReplicatorQueue.class, cell.mailbox().messageQueue().getClass());
+    assertEquals(ReplicatorMessageQueue.class, cell.mailbox().messageQueue().getClass());
 
-    ReplicatorQueue queue = new ReplicatorQueue(system);
+    ReplicatorMessageQueue queue = new ReplicatorMessageQueue(system);
     Function<String, Long> timeoutMs =
         key -> {
           var get = new Replicator.Get<>(FlagKey.create(key), new Replicator.ReadAll(minute));

@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
-import io.tidemark.cluster.journal.Journal;
-import io.tidemark.cluster.journal.StreamId;
+import io.tidemark.cluster.internal.journal.JournalTopic;
+import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -77,7 +77,7 @@ class JournalFailoverTest {
   }
 
   private static int awaitLeaderOtherThanNode1() {
-    for (int partition = 0; partition < Journal.MAX_PARTITIONS; partition++) {
+    for (int partition = 0; partition < JournalTopic.MAX_PARTITIONS; partition++) {
       kit.client()
           .admin()
           .electPreferredLeader("__journal", partition)
@@ -85,9 +85,9 @@ class JournalFailoverTest {
           .handle((done, failure) -> 0)
           .join();
     }
-    int partition = ThreadLocalRandom.current().nextInt(Journal.MAX_PARTITIONS);
-    return IntStream.range(0, Journal.MAX_PARTITIONS)
-        .map(it -> kit.leader("__journal", (partition + it) % Journal.MAX_PARTITIONS))
+    int partition = ThreadLocalRandom.current().nextInt(JournalTopic.MAX_PARTITIONS);
+    return IntStream.range(0, JournalTopic.MAX_PARTITIONS)
+        .map(it -> kit.leader("__journal", (partition + it) % JournalTopic.MAX_PARTITIONS))
         .filter(it -> it != 1)
         .findFirst()
         .orElseThrow();
@@ -167,7 +167,7 @@ class JournalFailoverTest {
     List<String> ids =
         IntStream.iterate(0, it -> it + 1)
             .mapToObj(it -> "stalled" + it)
-            .filter(it -> Journal.DEFAULT.partitionOf(StreamId.Kind.EVENTS.of(it)) == 0)
+            .filter(it -> JournalTopic.DEFAULT.partitionOf(StreamId.Kind.EVENTS.of(it)) == 0)
             .limit(120)
             .toList();
     Notebook stalled = notebook(ids.get(0)).write(1);

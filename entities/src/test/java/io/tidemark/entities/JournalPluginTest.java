@@ -18,8 +18,8 @@ import akka.persistence.query.PersistenceQuery;
 import akka.persistence.state.DurableStateStoreRegistry;
 import akka.persistence.state.javadsl.DurableStateUpdateStore;
 import akka.serialization.AsyncSerializerWithStringManifestCS;
-import io.tidemark.cluster.internal.Node;
-import io.tidemark.cluster.journal.Journal;
+import io.tidemark.cluster.internal.journal.JournalTopic;
+import io.tidemark.cluster.internal.node.Node;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -128,7 +128,7 @@ class JournalPluginTest {
         written,
         all(tenantQueries().currentEventsByTag("shop", Offset.noOffset()).map(it -> it.event())));
     assertSays(
-        failureOf(Node.of(system).journals().of(new Journal(TOPIC, 2)).head(0, "")),
+        failureOf(Node.of(system).journals().of(new JournalTopic(TOPIC, 2)).head(0, "")),
         "partitions = 2",
         "has 1");
   }

@@ -32,9 +32,9 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.cluster.journal.Journal;
-import io.tidemark.cluster.journal.LogPosition;
-import io.tidemark.entities.journal.Stores;
+import io.tidemark.cluster.internal.journal.JournalTopic;
+import io.tidemark.cluster.internal.journal.LogPosition;
+import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.nio.ByteBuffer;
@@ -145,7 +145,7 @@ class JournalQueriesTest {
 
   @Test
   void a_stored_offset_refuses_further_slices_of_its_own_partition() {
-    byte[] bytes = JournalOffset.startOf(Offset.noOffset(), Journal.DEFAULT, 16, 31).toBytes();
+    byte[] bytes = JournalOffset.startOf(Offset.noOffset(), JournalTopic.DEFAULT, 16, 31).toBytes();
     Offset stored = JournalOffset.of(ByteBuffer.wrap(bytes));
 
     assertEquals(List.of(), all(queries.currentEventsBySlices("None", 16, 31, stored)));
@@ -265,7 +265,7 @@ class JournalQueriesTest {
         JournalProjection.start(system, "idle", "Never", CompletableFuture::completedFuture);
     Notebook.of("Passed|1").write("a");
     result(
-        Stores.of(system)
+        JournalStores.of(system)
             .call(
                 it ->
                     it.events()
@@ -281,7 +281,7 @@ class JournalQueriesTest {
 
   @Test
   void an_offset_of_huge_and_restored_logs_fits_the_column_of_a_projection() {
-    JournalOffset offset = JournalOffset.startOf(Offset.noOffset(), Journal.DEFAULT, 0, 1023);
+    JournalOffset offset = JournalOffset.startOf(Offset.noOffset(), JournalTopic.DEFAULT, 0, 1023);
     for (int i = 0; i < 16; i++) {
       offset =
           offset.with(i, new LogPosition(-7, 1L << 40, Integer.MAX_VALUE), i < 3 ? 1_000_000 : 50);
@@ -375,7 +375,7 @@ class JournalQueriesTest {
   @Test
   void scala_gets_sorted_pages_of_ids_and_plain_failures() {
     List.of("Paged|c", "Paged|a", "Paged|d", "Paged|b").forEach(it -> Notebook.of(it).write("a"));
-    ScalaQueries inScala = new ScalaQueries(queries, Persistence.get(system));
+    ScalaJournalQueries inScala = new ScalaJournalQueries(queries, Persistence.get(system));
 
     assertEquals(
         List.of("Paged|b", "Paged|c"),

@@ -5,18 +5,18 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.stream.javadsl.Source;
-import io.tidemark.cluster.internal.Node;
-import io.tidemark.cluster.journal.EventStore;
-import io.tidemark.cluster.journal.Journal;
-import io.tidemark.cluster.journal.JournalRecord;
-import io.tidemark.cluster.journal.JournalStatus;
-import io.tidemark.cluster.journal.Payload;
-import io.tidemark.cluster.journal.SnapshotStore;
-import io.tidemark.cluster.journal.StoredEvent;
-import io.tidemark.cluster.journal.StreamId;
-import io.tidemark.journal.CheckpointFile;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.replica.actor.PartitionReplica;
+import io.tidemark.cluster.internal.journal.JournalRecord;
+import io.tidemark.cluster.internal.journal.JournalReplicaStatus;
+import io.tidemark.cluster.internal.journal.JournalTopic;
+import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.StoredEvent;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.cluster.internal.journal.store.EventStore;
+import io.tidemark.cluster.internal.journal.store.SnapshotStore;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.internal.journal.IndexCheckpointFile;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.actor.PartitionReplica;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -38,9 +38,9 @@ class JournalRestartTest {
     return store.append("E|" + entity, 0, List.of(store.entryOf("E|" + entity, List.of(event))));
   }
 
-  private static long sum(Node node, ToLongFunction<JournalStatus> part) {
+  private static long sum(Node node, ToLongFunction<JournalReplicaStatus> part) {
     return node.standbys().status().stream()
-        .mapToLong(it -> part.applyAsLong((JournalStatus) it.state()))
+        .mapToLong(it -> part.applyAsLong((JournalReplicaStatus) it.state()))
         .sum();
   }
 
@@ -64,9 +64,9 @@ class JournalRestartTest {
           before
               .journal()
               .partitions()
-              .get(Journal.DEFAULT.partitionOf(StreamId.Kind.EVENTS.of("E|1")));
-      CheckpointFile file =
-          CheckpointFile.of(before.storage(), PartitionReplica.persistenceId(partition, 1));
+              .get(JournalTopic.DEFAULT.partitionOf(StreamId.Kind.EVENTS.of("E|1")));
+      IndexCheckpointFile file =
+          IndexCheckpointFile.of(before.storage(), PartitionReplica.persistenceId(partition, 1));
       await().atMost(Duration.ofSeconds(60)).until(() -> file.read().isPresent());
 
       kit.kill(1);
@@ -75,11 +75,11 @@ class JournalRestartTest {
       Node after = Node.of(kit.node(1));
       await()
           .atMost(Duration.ofMinutes(5))
-          .until(() -> sum(after, JournalStatus::streams) == ENTITIES + 1);
+          .until(() -> sum(after, JournalReplicaStatus::streams) == ENTITIES + 1);
       var loaded =
           result(new SnapshotStore(after.journal()).load("E|1", JournalRecord.SnapshotRange.ALL));
 
-      long bytes = sum(after, JournalStatus::indexBytes);
+      long bytes = sum(after, JournalReplicaStatus::indexBytes);
       System.out.printf(
           "%s entities: %s bytes of index, restart in %s ms%n",
           ENTITIES, bytes, (System.nanoTime() - killedAt) / 1_000_000);

@@ -5,6 +5,7 @@ import static io.tidemark.entities.SharedNode.result;
 
 import akka.persistence.SnapshotMetadata;
 import akka.persistence.journal.Tagged;
+import io.tidemark.migration.JournalMigration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -8,10 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.persistence.journal.Tagged;
-import io.tidemark.entities.JournalMigration.Options;
-import io.tidemark.entities.JournalMigration.Plugins;
-import io.tidemark.entities.JournalMigration.Progress;
-import io.tidemark.entities.JournalMigration.Risk;
+import io.tidemark.migration.JournalMigration;
+import io.tidemark.migration.JournalMigration.Options;
+import io.tidemark.migration.JournalMigration.Plugins;
+import io.tidemark.migration.JournalMigration.Progress;
+import io.tidemark.migration.JournalMigration.Risk;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.IOException;
 import java.util.ArrayList;

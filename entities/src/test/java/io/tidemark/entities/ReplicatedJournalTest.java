@@ -20,8 +20,8 @@ import akka.persistence.typed.javadsl.Effect;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import akka.persistence.typed.javadsl.RetentionCriteria;
-import io.tidemark.cluster.journal.Journal;
-import io.tidemark.cluster.journal.StreamId;
+import io.tidemark.cluster.internal.journal.JournalTopic;
+import io.tidemark.cluster.internal.journal.StreamId;
 import java.io.NotSerializableException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -107,8 +107,8 @@ class ReplicatedJournalTest {
     Notebook again = Notebook.of("purged");
     assertEquals(List.of(), again.recovered());
     again.write("new");
-    int partition = Journal.DEFAULT.partitionOf(StreamId.Kind.EVENTS.of("purged"));
-    var reader = result(SharedNode.kit.client().reader(Journal.DEFAULT.topic(), partition));
+    int partition = JournalTopic.DEFAULT.partitionOf(StreamId.Kind.EVENTS.of("purged"));
+    var reader = result(SharedNode.kit.client().reader(JournalTopic.DEFAULT.topic(), partition));
     await()
         .atMost(Duration.ofSeconds(60))
         .until(

@@ -61,11 +61,11 @@ final class SharedNode implements BeforeAllCallback {
       akka.actor.serialization-bindings."io.tidemark.entities.JournalPluginTest$Secret" = waiting
       tenant.partitions = 1
       tenant.journal {
-        class = "io.tidemark.entities.journal.JournalPlugin"
+        class = "io.tidemark.entities.internal.journal.JournalPlugin"
         event-adapters.calling = "io.tidemark.entities.JournalPluginTest$Calling"
         event-adapter-bindings."java.util.function.Supplier" = calling
       }
-      tenant.snapshot-store.class = "io.tidemark.entities.journal.SnapshotPlugin"
+      tenant.snapshot-store.class = "io.tidemark.entities.internal.journal.SnapshotPlugin"
       tenant.state-store.class = "io.tidemark.entities.JournalProvider"
       tenant.query.class = "io.tidemark.entities.JournalProvider"
       """;

@@ -20,7 +20,8 @@ import akka.cluster.ddata.typed.javadsl.DistributedData;
 import akka.cluster.typed.Cluster;
 import akka.stream.Materializer;
 import io.tidemark.cluster.Failover;
-import io.tidemark.cluster.internal.Node;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.entities.internal.failover.EntityLeaseGate;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
 import java.util.List;
@@ -110,7 +111,7 @@ class SickNodeTest {
       ActorSystem<Void> node = kit.node(1);
       host(node);
       ask(node, "first");
-      EntityGate gate = EntityGate.of(node.classicSystem());
+      EntityLeaseGate gate = EntityLeaseGate.of(node.classicSystem());
       CompletableFuture<Boolean> wasOpen = new CompletableFuture<>();
       CoordinatedShutdown.get(node)
           .addTask(
@@ -188,7 +189,7 @@ class SickNodeTest {
   }
 
   private static boolean hasLease(ActorSystem<?> node) {
-    return EntityGate.of(node.classicSystem()).isOpen();
+    return EntityLeaseGate.of(node.classicSystem()).isOpen();
   }
 
   private static int unreachableFrom(ActorSystem<?> node) {

@@ -14,7 +14,7 @@ import scala.jdk.javaapi.FutureConverters;
 
 /** A journal without events, which says so when the test lets it. */
 public final class SlowJournal extends AsyncWriteJournal {
-  static final CountDownLatch MAY_ANSWER = new CountDownLatch(1);
+  public static final CountDownLatch MAY_ANSWER = new CountDownLatch(1);
 
   @Override
   public Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(Iterable<AtomicWrite> writes) {

@@ -9,7 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.ActorRef;
 import akka.actor.typed.ActorSystem;
-import io.tidemark.cluster.internal.Node;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.entities.internal.failover.EntityLeaseGate;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.Serializable;
 import java.util.List;
@@ -58,7 +59,7 @@ class SlowSerializerTest {
         long before = metadataOffset(kit.node(1));
         for (ActorSystem<Void> node : nodes) {
           await(() -> metadataOffset(node) >= before + RENEWALS);
-          await(EntityGate.of(node.classicSystem())::isOpen);
+          await(EntityLeaseGate.of(node.classicSystem())::isOpen);
         }
         // Two links to one node may share an inbound lane.
         assertTrue(SERIALIZERS.getQueueLength() >= LINKS + nodes.size());

@@ -10,7 +10,7 @@ import akka.persistence.query.DurableStateChange;
 import akka.persistence.query.Offset;
 import akka.persistence.query.UpdatedDurableState;
 import akka.stream.javadsl.Sink;
-import io.tidemark.entities.journal.Stores;
+import io.tidemark.entities.internal.journal.JournalStores;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +19,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 @ExtendWith(SharedNode.class)
 class StateQueriesTest {
-  private final DurableStates states = new DurableStates(Stores.of(system));
+  private final JournalDurableStateStore states =
+      new JournalDurableStateStore(JournalStores.of(system));
 
   private static String textOf(DurableStateChange<Object> change) {
     return change instanceof UpdatedDurableState<Object> it

@@ -1,8 +1,8 @@
 package io.tidemark.machine;
 
-import io.tidemark.machine.codec.Types;
-import io.tidemark.machine.core.CallRecords;
-import io.tidemark.machine.core.MachineCall;
+import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
+import io.tidemark.machine.internal.core.model.ExternalCallRecords;
+import io.tidemark.machine.internal.core.model.MachineCall;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -26,7 +26,7 @@ public final class Effect<E, S, R> {
   record Send(ReceiverType<?> type, String id, Command<?, ?> command) implements Action {}
 
   /** Without a call, it cancels. */
-  record Outside(String key, @Nullable Call<?> call) implements Action {}
+  record ExternalCallAction(String key, @Nullable ExternalCall<?> call) implements Action {}
 
   /** A timer to start, or without a command, to cancel. It has a delay or a time. */
   record Timer(String key, @Nullable Command<?, ?> command, long delayMs, long atMs)
@@ -37,7 +37,7 @@ public final class Effect<E, S, R> {
   }
 
   /** The events and actions that one run of a handler has put into any builder. */
-  static final class Tally {
+  static final class CreatedParts {
     final List<Object> parts = new ArrayList<>();
 
     /** An unused alternative fails too, because it looks like a forgotten {@code return}. */
@@ -54,14 +54,14 @@ public final class Effect<E, S, R> {
 
     private static String nameOf(Object part) {
       if (part instanceof Send it) {
-        return "message " + Types.classOf(it.command()).getSimpleName();
-      } else if (part instanceof Outside it) {
+        return "message " + TypeIntrospection.classOf(it.command()).getSimpleName();
+      } else if (part instanceof ExternalCallAction it) {
         return (it.call() == null ? "cancellation of " : "") + "call '%.50s'".formatted(it.key());
       } else if (part instanceof Timer it) {
         return (it.command() == null ? "cancellation of " : "")
             + "timer '%.50s'".formatted(it.key());
       }
-      return "event " + Types.classOf(part).getSimpleName();
+      return "event " + TypeIntrospection.classOf(part).getSimpleName();
     }
   }
 
@@ -88,9 +88,9 @@ public final class Effect<E, S, R> {
 
     private final List<E> events;
     private final List<Action> actions;
-    private final Tally tally;
+    private final CreatedParts tally;
 
-    Builder(List<E> events, List<Action> actions, Tally tally) {
+    Builder(List<E> events, List<Action> actions, CreatedParts tally) {
       this.tally = tally;
       this.events = events;
       this.actions = actions;
@@ -99,7 +99,7 @@ public final class Effect<E, S, R> {
     /**
      * Sends this machine a command after a delay, once, whichever nodes fail. The timer never fires
      * early, whatever the wall clocks show. Its delay continues across leaders and restarts, but
-     * not while all replicas are down. If the command fails, the timer is {@linkplain ParkedTimers
+     * not while all replicas are down. If the command fails, the timer is {@linkplain ParkedWork
      * parked}.
      *
      * @param key replaces this machine's timer with the same key
@@ -151,9 +151,9 @@ public final class Effect<E, S, R> {
     }
 
     /**
-     * Runs the call's {@linkplain Calls function} after the commit, at least once. One result
-     * counts, and goes to {@link MachineType#onResult its handler}, if this type has one. Calls
-     * have no order.
+     * Runs the call's {@linkplain ExternalCalls function} after the commit, at least once. One
+     * result counts, and goes to {@link MachineType#onResult its handler}, if this type has one.
+     * Calls have no order.
      *
      * <p>A call that is too large, cannot be serialized or has no function fails this effect, and
      * nothing is written.
@@ -161,15 +161,16 @@ public final class Effect<E, S, R> {
      * @param key 1 to 900 characters. It ends this machine's call with the same key, as {@link
      *     #cancelCall} does. Two calls of one effect need two keys. Timers have keys of their own
      */
-    public Builder<E, S> call(String key, Call<?> call) {
+    public Builder<E, S> call(String key, ExternalCall<?> call) {
       Objects.requireNonNull(call, "call");
       if (actions.stream()
-          .anyMatch(it -> it instanceof Outside o && o.call != null && o.key.equals(key))) {
+          .anyMatch(
+              it -> it instanceof ExternalCallAction o && o.call != null && o.key.equals(key))) {
         throw new IllegalArgumentException(
             "this effect has two calls with the key '%.50s', so the first would never run; give each its own key"
                 .formatted(key));
       }
-      return with(new Outside(CallRecords.checked(key), call));
+      return with(new ExternalCallAction(ExternalCallRecords.checked(key), call));
     }
 
     /**
@@ -177,7 +178,7 @@ public final class Effect<E, S, R> {
      * not even a parked one. But an attempt may have reached the outside, or may still reach it.
      */
     public Builder<E, S> cancelCall(String key) {
-      return with(new Outside(CallRecords.checked(key), null));
+      return with(new ExternalCallAction(ExternalCallRecords.checked(key), null));
     }
 
     private Builder<E, S> with(Action action) {

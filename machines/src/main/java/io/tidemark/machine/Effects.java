@@ -1,6 +1,6 @@
 package io.tidemark.machine;
 
-import io.tidemark.machine.core.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineLogic;
 import java.time.Instant;
 import java.util.List;
 
@@ -11,7 +11,7 @@ import java.util.List;
  * @param <S> type of the state
  */
 public final class Effects<E, S> {
-  final Effect.Tally tally = new Effect.Tally();
+  final Effect.CreatedParts tally = new Effect.CreatedParts();
   private final MachineLogic.Context context;
 
   Effects(MachineLogic.Context context) {

@@ -6,9 +6,9 @@ import akka.japi.Pair;
 import akka.pattern.StatusReply;
 import akka.stream.javadsl.Flow;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.core.SessionCall.Delivery;
-import io.tidemark.machine.core.MachineCall;
-import io.tidemark.protocol.SessionRequest.Kind;
+import io.tidemark.client.internal.core.session.SessionOperation.Delivery;
+import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.machine.internal.core.model.MachineCall;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -31,11 +31,11 @@ import java.util.concurrent.atomic.AtomicReference;
  * @param <S> type of the state
  */
 public final class MachineRef<S> {
-  private final MachineCalls calls;
+  private final MachineRequestSender calls;
   private final String id;
   private final Duration timeout;
 
-  MachineRef(MachineCalls calls, String id, Duration timeout) {
+  MachineRef(MachineRequestSender calls, String id, Duration timeout) {
     this.calls = calls;
     this.id = id;
     this.timeout = timeout;
@@ -94,7 +94,7 @@ public final class MachineRef<S> {
    * @param <R> type of the reply
    */
   public <R> void tell(Command<? super S, R> command, ActorRef<StatusReply<R>> replyTo) {
-    CompletableFuture<MachineCalls.Reply<R>> result = new CompletableFuture<>();
+    CompletableFuture<MachineRequestSender.Reply<R>> result = new CompletableFuture<>();
     // Before the call begins, so that the replies keep their order.
     result.whenComplete(
         (reply, failure) ->
@@ -103,7 +103,7 @@ public final class MachineRef<S> {
                     ? StatusReply.success(reply.value())
                     : StatusReply.error(failure == null ? calls.nullReply(id) : failure)));
     calls.start(
-        new MachineCalls.Call(Kind.COMMANDS, id, "", command, 0, timeout),
+        new MachineRequestSender.OutgoingRequest(Kind.COMMANDS, id, "", command, 0, timeout),
         Delivery.ORDERED,
         result);
   }
@@ -153,7 +153,7 @@ public final class MachineRef<S> {
    * @param <R> type of the answer, which must not be null
    */
   public <R> Source<R, NotUsed> watch(Query<? super S, R> query) {
-    return Source.<Long, Optional<MachineCalls.Reply<R>>>unfoldAsync(
+    return Source.<Long, Optional<MachineRequestSender.Reply<R>>>unfoldAsync(
             0L,
             position ->
                 calls
@@ -162,7 +162,8 @@ public final class MachineRef<S> {
                         it ->
                             Optional.of(
                                 Pair.create(
-                                    it.map(MachineCalls.Reply::position).orElse(position), it))))
+                                    it.map(MachineRequestSender.Reply::position).orElse(position),
+                                    it))))
         .mapConcat(it -> it.stream().toList())
         .statefulMapConcat(
             () -> {
@@ -175,10 +176,10 @@ public final class MachineRef<S> {
   }
 
   private <R> CompletionStage<R> call(Kind kind, String key, Object message, long position) {
-    CompletableFuture<MachineCalls.Reply<R>> result = new CompletableFuture<>();
-    CompletableFuture<R> value = result.thenApply(MachineCalls.Reply::value);
+    CompletableFuture<MachineRequestSender.Reply<R>> result = new CompletableFuture<>();
+    CompletableFuture<R> value = result.thenApply(MachineRequestSender.Reply::value);
     calls.start(
-        new MachineCalls.Call(kind, id, key, message, position, timeout),
+        new MachineRequestSender.OutgoingRequest(kind, id, key, message, position, timeout),
         Delivery.POOLED,
         result,
         value);

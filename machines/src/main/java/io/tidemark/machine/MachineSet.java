@@ -3,16 +3,16 @@ package io.tidemark.machine;
 import akka.NotUsed;
 import akka.actor.typed.ActorSystem;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.core.GapHeader;
-import io.tidemark.client.internal.SessionClient;
-import io.tidemark.cluster.internal.Declaration;
+import io.tidemark.client.internal.core.consumer.CompactionGapHeader;
+import io.tidemark.client.internal.session.SessionClient;
+import io.tidemark.cluster.internal.hosting.TopicDeclaration;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
-import io.tidemark.machine.core.MachineCall;
-import io.tidemark.machine.core.MachineRecords;
-import io.tidemark.machine.internal.RuntimeCalls;
-import io.tidemark.machine.internal.StartedType;
-import io.tidemark.machine.internal.TypeLogic;
+import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.RuntimeRequestSender;
+import io.tidemark.machine.internal.StartedMachineType;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineRecords;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -27,28 +27,28 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MachineSet<S> {
   static {
-    StartedType.setReader(set -> ((MachineSet<?>) set).type);
+    StartedMachineType.setReader(set -> ((MachineSet<?>) set).type);
   }
 
-  private final StartedType type;
-  private final TypeLogic<?> logic;
-  private final MachineCalls calls;
+  private final StartedMachineType type;
+  private final MachineTypeLogic<?> logic;
+  private final MachineRequestSender calls;
   private final Duration timeout;
 
   MachineSet(
       ActorSystem<?> system,
-      TypeLogic<?> logic,
+      MachineTypeLogic<?> logic,
       SessionClient client,
-      @Nullable Declaration declared,
+      @Nullable TopicDeclaration declared,
       Duration timeout) {
     this.type =
-        new StartedType(
+        new StartedMachineType(
             system,
             logic,
             declared,
-            new RuntimeCalls(client::call, timeout, MachineException::new));
+            new RuntimeRequestSender(client::call, timeout, MachineException::new));
     this.logic = logic;
-    this.calls = new MachineCalls(logic, client, declared);
+    this.calls = new MachineRequestSender(logic, client, declared);
     this.timeout = timeout;
   }
 
@@ -89,7 +89,7 @@ public final class MachineSet<S> {
           "machine type '%s' has no list '%s', only %s; declare it with withList"
               .formatted(logic.name(), name, new TreeSet<>(logic.lists().keySet())));
     }
-    return new ListReader(type, name, bound("prefix", prefix), bound("machine ID", afterId))
+    return new MachineListReader(type, name, bound("prefix", prefix), bound("machine ID", afterId))
         .source();
   }
 
@@ -108,7 +108,7 @@ public final class MachineSet<S> {
    *     retention}, and only Tidemark's own consumers and readers notice it
    */
   public Optional<Object> eventOf(@Nullable ByteBuffer value, List<Header> headers) {
-    String gap = GapHeader.textIn(headers);
+    String gap = CompactionGapHeader.textIn(headers);
     if (gap != null) {
       throw new MachineException(
           ErrorCode.OFFSET_OUT_OF_RANGE,

@@ -1,11 +1,11 @@
 package io.tidemark.machine;
 
-import io.tidemark.controller.NewPartitions;
-import io.tidemark.machine.core.MachineCall;
-import io.tidemark.machine.core.MachineSettings;
-import io.tidemark.machine.internal.MachineTypes;
-import io.tidemark.machine.internal.PayloadCodec;
-import io.tidemark.protocol.TopicName;
+import io.tidemark.internal.controller.topic.NewPartitions;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.machine.internal.CodecContext;
+import io.tidemark.machine.internal.MachineTypeAccess;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineSettings;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.BiFunction;
@@ -39,8 +39,8 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   private static final int MAX_NAME_LENGTH = 200;
 
   static {
-    MachineTypes.setReader(
-        (type, calls, codec) -> ((MachineType<?, ?>) type).start((Calls) calls, codec));
+    MachineTypeAccess.setReader(
+        (type, calls, codec) -> ((MachineType<?, ?>) type).start((ExternalCalls) calls, codec));
   }
 
   /** The settings of the type's topic. */
@@ -48,12 +48,16 @@ public final class MachineType<E, S> extends ReceiverType<S> {
 
   private final String name;
   private final S empty;
-  private final Handlers<E, S> handlers;
+  private final HandlerRegistry<E, S> handlers;
   private final MachineSettings settings;
   private final Storage storage;
 
   private MachineType(
-      String name, S empty, Handlers<E, S> handlers, MachineSettings settings, Storage storage) {
+      String name,
+      S empty,
+      HandlerRegistry<E, S> handlers,
+      MachineSettings settings,
+      Storage storage) {
     this.name = name;
     this.empty = empty;
     this.handlers = handlers;
@@ -78,7 +82,7 @@ public final class MachineType<E, S> extends ReceiverType<S> {
     return new MachineType<>(
         name,
         Objects.requireNonNull(empty, "empty"),
-        Handlers.none(),
+        HandlerRegistry.none(),
         MachineSettings.DEFAULT,
         new Storage(3, Duration.ZERO));
   }
@@ -203,7 +207,7 @@ public final class MachineType<E, S> extends ReceiverType<S> {
    * Declares changes of the classes or of the empty state, and raises the {@link #withVersion
    * version} to the migration's. Declare the oldest migration first.
    */
-  public MachineType<E, S> withMigration(Migration migration) {
+  public MachineType<E, S> withMigration(SchemaChange migration) {
     return with(handlers.with(migration))
         .withVersion(Math.max(settings.version(), migration.version));
   }
@@ -231,21 +235,21 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   }
 
   @Override
-  TypedLogic<E, S> logic(PayloadCodec codec) {
+  MachineTypeAdapter<E, S> logic(CodecContext codec) {
     return logic(null, codec);
   }
 
-  TypedLogic<E, S> logic(@Nullable Calls calls, PayloadCodec codec) {
-    return new TypedLogic<>(name, empty, handlers, settings, calls, codec);
+  MachineTypeAdapter<E, S> logic(@Nullable ExternalCalls calls, CodecContext codec) {
+    return new MachineTypeAdapter<>(name, empty, handlers, settings, calls, codec);
   }
 
-  private TypedLogic<E, S> start(@Nullable Calls calls, PayloadCodec codec) {
-    TypedLogic<E, S> logic = logic(calls, codec);
+  private MachineTypeAdapter<E, S> start(@Nullable ExternalCalls calls, CodecContext codec) {
+    MachineTypeAdapter<E, S> logic = logic(calls, codec);
     codec.started().put(name, logic);
     return logic;
   }
 
-  private MachineType<E, S> with(Handlers<E, S> others) {
+  private MachineType<E, S> with(HandlerRegistry<E, S> others) {
     return new MachineType<>(name, empty, others, settings, storage);
   }
 

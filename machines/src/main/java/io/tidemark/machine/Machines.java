@@ -4,24 +4,24 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
 import io.tidemark.client.TidemarkClient;
-import io.tidemark.client.internal.ClusterNodes;
-import io.tidemark.client.internal.SessionClient;
+import io.tidemark.client.internal.session.SessionClient;
+import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.cluster.internal.Declaration;
-import io.tidemark.cluster.internal.Node;
-import io.tidemark.cluster.internal.Standbys;
-import io.tidemark.dispatch.ApplicationDispatcher;
-import io.tidemark.dispatch.ElasticPool;
-import io.tidemark.machine.core.CallAttempts;
-import io.tidemark.machine.core.MachineHost;
-import io.tidemark.machine.core.TimerGuard;
-import io.tidemark.machine.internal.CallThreads;
-import io.tidemark.machine.internal.PayloadCodec;
-import io.tidemark.machine.internal.RunningTimers;
-import io.tidemark.machine.internal.TypeLogic;
-import io.tidemark.metadata.TopicConfig;
-import io.tidemark.protocol.Retention;
-import io.tidemark.protocol.TopicName;
+import io.tidemark.cluster.internal.hosting.StandbyHost;
+import io.tidemark.cluster.internal.hosting.TopicDeclaration;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.internal.dispatch.ApplicationDispatcher;
+import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.metadata.Retention;
+import io.tidemark.machine.internal.CodecContext;
+import io.tidemark.machine.internal.ExternalCallExecutor;
+import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.RunningTimersFile;
+import io.tidemark.machine.internal.core.MachineHost;
+import io.tidemark.machine.internal.core.timers.ExternalCallAttempts;
+import io.tidemark.machine.internal.core.timers.TimerCrashGuard;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -56,36 +56,38 @@ public final class Machines implements Extension {
 
     @Override
     public Machines createExtension(ActorSystem<?> system) {
-      Standbys standbys = Node.of(system).standbys();
+      StandbyHost standbys = Node.of(system).standbys();
       return new Machines(system, standbys, standbys::client);
     }
   }
 
-  private record Started(MachineType<?, ?> type, Calls calls, MachineSet<?> set) {}
+  private record Started(MachineType<?, ?> type, ExternalCalls calls, MachineSet<?> set) {}
 
   private final ActorSystem<?> system;
-  private final @Nullable Standbys standbys;
+  private final @Nullable StandbyHost standbys;
   private final Function<String, SessionClient> clients;
-  private final PayloadCodec codec;
-  private final TimerGuard guard;
-  private final ElasticPool pool;
+  private final CodecContext codec;
+  private final TimerCrashGuard guard;
+  private final ElasticThreadPool pool;
   private final Duration timeout;
   private final Map<String, Started> started = new HashMap<>();
 
   private Machines(
-      ActorSystem<?> system, @Nullable Standbys standbys, Function<String, SessionClient> clients) {
+      ActorSystem<?> system,
+      @Nullable StandbyHost standbys,
+      Function<String, SessionClient> clients) {
     this.system = system;
     this.standbys = standbys;
     this.clients = clients;
     this.guard =
         standbys == null
-            ? TimerGuard.NONE
-            : new RunningTimers(
+            ? TimerCrashGuard.NONE
+            : new RunningTimersFile(
                 system.settings().config(),
                 Node.of(system).storage().directory().path(),
                 LoggerFactory.getLogger(Machines.class)::warn);
     this.pool = ApplicationDispatcher.pool(system);
-    this.codec = new PayloadCodec(system);
+    this.codec = new CodecContext(system);
     this.timeout = system.settings().config().getDuration("tidemark.client.api-timeout");
   }
 
@@ -126,7 +128,7 @@ public final class Machines implements Extension {
    *     also for {@link MachineType#withPartitions changed partitions}
    */
   public <S> MachineSet<S> init(MachineType<?, S> type) {
-    return init(type, Calls.none());
+    return init(type, ExternalCalls.none());
   }
 
   /**
@@ -136,7 +138,7 @@ public final class Machines implements Extension {
    * @throws IllegalArgumentException also when the type was started here with other functions
    */
   @SuppressWarnings("unchecked") // The set is that of this very type.
-  public synchronized <S> MachineSet<S> init(MachineType<?, S> type, Calls calls) {
+  public synchronized <S> MachineSet<S> init(MachineType<?, S> type, ExternalCalls calls) {
     Objects.requireNonNull(calls, "calls");
     Started known =
         started.computeIfAbsent(type.name(), name -> new Started(type, calls, start(type, calls)));
@@ -145,7 +147,7 @@ public final class Machines implements Extension {
           "another machine type with the name '%s' was started here; keep the type in a constant"
               .formatted(type.name()));
     }
-    if (!calls.equals(Calls.none()) && !calls.equals(known.calls())) {
+    if (!calls.equals(ExternalCalls.none()) && !calls.equals(known.calls())) {
       throw new IllegalArgumentException(
           "machine type '%s' was started here without these Calls; pass them only to the first init"
               .formatted(type.name()));
@@ -158,17 +160,17 @@ public final class Machines implements Extension {
    *
    * @param type the type's name
    */
-  public ParkedTimers parkedTimers(String type) {
-    return new ParkedTimers(type, clients.apply(TopicName.MACHINES + type)::call, timeout);
+  public ParkedWork parkedTimers(String type) {
+    return new ParkedWork(type, clients.apply(TopicName.MACHINES + type)::call, timeout);
   }
 
-  private <S> MachineSet<S> start(MachineType<?, S> type, Calls calls) {
-    TypeLogic<S> logic = type.logic(calls, codec);
+  private <S> MachineSet<S> start(MachineType<?, S> type, ExternalCalls calls) {
+    MachineTypeLogic<S> logic = type.logic(calls, codec);
     if (standbys == null) {
       return new MachineSet<>(system, logic, clients.apply(type.topic()), null, timeout);
     }
-    Declaration declared =
-        new Declaration(
+    TopicDeclaration declared =
+        new TopicDeclaration(
             type.topic(),
             type.storage().partitions(),
             Map.of(
@@ -180,7 +182,8 @@ public final class Machines implements Extension {
                 logic.settings().version(),
                 type.storage().eventRetention().toMillis(),
                 logic.settings().idempotencyMs()));
-    CallAttempts attempts = new CallAttempts(logic, guard, new CallThreads(pool));
+    ExternalCallAttempts attempts =
+        new ExternalCallAttempts(logic, guard, new ExternalCallExecutor(pool));
     standbys.host(
         declared,
         ApplicationDispatcher.ID,

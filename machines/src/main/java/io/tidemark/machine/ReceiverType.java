@@ -1,7 +1,7 @@
 package io.tidemark.machine;
 
-import io.tidemark.machine.internal.PayloadCodec;
-import io.tidemark.machine.internal.TypeLogic;
+import io.tidemark.machine.internal.CodecContext;
+import io.tidemark.machine.internal.MachineTypeLogic;
 
 /**
  * A {@link MachineType} as the target of {@link Effect.Builder#send}. Its state decides which
@@ -15,5 +15,5 @@ public abstract sealed class ReceiverType<S> permits MachineType {
   /** The name of the machine type. */
   public abstract String name();
 
-  abstract TypeLogic<S> logic(PayloadCodec codec);
+  abstract MachineTypeLogic<S> logic(CodecContext codec);
 }

@@ -1,7 +1,7 @@
 package io.tidemark.machine;
 
 /**
- * A {@link Command} or a {@link Call}, whose result a machine can get with {@link
+ * A {@link Command} or a {@link ExternalCall}, whose result a machine can get with {@link
  * MachineType#onResult}. Implement one of those two.
  *
  * @param <R> type of the result

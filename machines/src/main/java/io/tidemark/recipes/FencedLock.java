@@ -1,7 +1,9 @@
 package io.tidemark.recipes;
 
 import akka.Done;
-import io.tidemark.dispatch.ElasticPool;
+import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.recipes.internal.LockClaimStage;
+import io.tidemark.recipes.internal.LockMachine;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -18,7 +20,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 public final class FencedLock {
   private final String name;
-  private final ElasticPool pool;
+  private final ElasticThreadPool pool;
   private final long origin = System.nanoTime();
 
   // The claim's actor completes these, so the application gets them only through the pool.
@@ -38,7 +40,7 @@ public final class FencedLock {
   /** A wait for the grant has timed out, and the caller has not used the claim since. */
   final AtomicBoolean isAbandoned = new AtomicBoolean();
 
-  FencedLock(String name, ElasticPool pool) {
+  FencedLock(String name, ElasticThreadPool pool) {
     this.pool = pool;
     this.name = name;
   }
@@ -101,7 +103,7 @@ public final class FencedLock {
 
   /** Returns the stage for a caller, with whose wait the claim ends. */
   <T> CompletionStage<T> awaited(CompletionStage<T> result) {
-    return ClaimStage.of(new ClaimStage.Claim(name, isAbandoned, this::release), result);
+    return LockClaimStage.of(new LockClaimStage.Claim(name, isAbandoned, this::release), result);
   }
 
   long now() {

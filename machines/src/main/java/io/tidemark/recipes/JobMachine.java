@@ -4,7 +4,7 @@ import io.tidemark.machine.Command;
 import io.tidemark.machine.Effect;
 import io.tidemark.machine.Effects;
 import io.tidemark.machine.MachineType;
-import io.tidemark.machine.core.MachineHost;
+import io.tidemark.machine.internal.core.MachineHost;
 import java.time.Duration;
 import java.time.Instant;
 

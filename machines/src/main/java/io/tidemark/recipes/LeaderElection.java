@@ -11,8 +11,9 @@ import akka.actor.typed.PostStop;
 import akka.actor.typed.Terminated;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
-import io.tidemark.supervision.BackgroundFailures;
-import io.tidemark.supervision.OnFailure;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.recipes.internal.FatalErrorInterceptor;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
@@ -76,7 +77,7 @@ public final class LeaderElection {
     election.resigned.thenRun(atShutdown::cancel);
     locks
         .spawner
-        .spawn(OnFailure.FAIL_NODE.supervise(Behaviors.setup(election::candidate)))
+        .spawn(ActorFailurePolicy.FAIL_NODE.supervise(Behaviors.setup(election::candidate)))
         .exceptionally(
             failure -> {
               election.resigned.complete(Done.done());
@@ -138,9 +139,9 @@ public final class LeaderElection {
     LOG.info("This node leads election '{}' with token {}", name, lock.token());
     ActorRef<Object> child =
         context.spawnAnonymous(
-            OnFailure.OWNER_DECIDES.supervise(
+            ActorFailurePolicy.OWNER_DECIDES.supervise(
                 Behaviors.intercept(
-                    ErrorsAsFailures::new,
+                    FatalErrorInterceptor::new,
                     Behaviors.setup(own -> leader.apply(lock).unsafeCast()))));
     context.watch(child);
     return running(context, lock, child, false);

@@ -8,14 +8,16 @@ import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.internal.Spawner;
-import io.tidemark.cluster.internal.Node;
-import io.tidemark.dispatch.ApplicationDispatcher;
-import io.tidemark.dispatch.ElasticPool;
+import io.tidemark.client.internal.ActorSpawner;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.internal.dispatch.ApplicationDispatcher;
+import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.machine.MachineRef;
 import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.Machines;
-import io.tidemark.supervision.OnFailure;
+import io.tidemark.recipes.internal.LockMachine;
+import io.tidemark.recipes.internal.LockWaiters;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -45,14 +47,14 @@ public final class Locks implements Extension {
 
   final ActorSystem<?> system;
   final Machines machines;
-  final Spawner spawner;
-  final ElasticPool pool;
+  final ActorSpawner spawner;
+  final ElasticThreadPool pool;
   private final MachineSet<LockMachine.Queue> locks;
-  private final OpenClaims callers;
+  private final OpenLockClaims callers;
   private final LockWaiters waiters;
 
   /** Of elections, jobs and leases. They stop their work first, and Akka stops singletons late. */
-  final OpenClaims owners;
+  final OpenLockClaims owners;
 
   /** The started jobs, by name. */
   final Map<String, Object> jobs = new ConcurrentHashMap<>();
@@ -67,13 +69,13 @@ public final class Locks implements Extension {
     this.machines = machines;
     this.locks = machines.init(LockMachine.TYPE);
     this.spawner =
-        new Spawner(
+        new ActorSpawner(
             system,
             "tidemark-locks-" + UUID.randomUUID(),
             DispatcherSelector.fromConfig("tidemark.control-dispatcher"));
     this.waiters = new LockWaiters(system);
-    this.callers = new OpenClaims(system, CoordinatedShutdown.PhaseServiceStop());
-    this.owners = new OpenClaims(system, CoordinatedShutdown.PhaseClusterExitingDone());
+    this.callers = new OpenLockClaims(system, CoordinatedShutdown.PhaseServiceStop());
+    this.owners = new OpenLockClaims(system, CoordinatedShutdown.PhaseClusterExitingDone());
   }
 
   /** The locks of a node. Call it on each node at its start, because the nodes run the locks. */
@@ -175,7 +177,7 @@ public final class Locks implements Extension {
 
   /** Each claim has a new ID. So a restarted node never takes over the lock of its last process. */
   FencedLock claim(
-      String name, Duration timeToLive, Duration renewal, boolean waits, OpenClaims open) {
+      String name, Duration timeToLive, Duration renewal, boolean waits, OpenLockClaims open) {
     check(name, timeToLive);
     MachineRef<LockMachine.Queue> machine = locks.refFor(name);
     String id = system.address() + " " + UUID.randomUUID();
@@ -184,8 +186,9 @@ public final class Locks implements Extension {
     open.add(lock);
     spawner
         .spawn(
-            OnFailure.OWNER_DECIDES.supervise(
-                ClaimActor.create(new ClaimActor.Setup(machine, acquire, renewal, lock, waiters))))
+            ActorFailurePolicy.OWNER_DECIDES.supervise(
+                LockClaimActor.create(
+                    new LockClaimActor.Setup(machine, acquire, renewal, lock, waiters))))
         .whenComplete(
             (actor, failure) -> {
               if (failure != null) {

@@ -5,9 +5,10 @@ import akka.stream.javadsl.Source;
 import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
-import io.tidemark.machine.Migration;
-import io.tidemark.machine.StrictJson;
-import io.tidemark.recipes.MapMachine.Stored;
+import io.tidemark.machine.SchemaChange;
+import io.tidemark.recipes.internal.MapMachine;
+import io.tidemark.recipes.internal.MapMachine.Stored;
+import io.tidemark.recipes.internal.StrictJsonSerializer;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import java.nio.ByteBuffer;
@@ -48,15 +49,15 @@ public final class ReplicatedMap<V> {
   }
 
   /**
-   * Starts a map with three partitions, and with values in {@link StrictJson}. Call it on each
-   * node.
+   * Starts a map with three partitions, and with values in {@link StrictJsonSerializer}. Call it on
+   * each node.
    *
    * @param name the map's topic is {@code __machines.map.NAME}
    * @param migrations the changes of the values' classes, oldest first
    */
   public static <V> ReplicatedMap<V> of(
-      Machines machines, String name, Class<V> values, Migration... migrations) {
-    StrictJson<V> json = StrictJson.of(values, migrations);
+      Machines machines, String name, Class<V> values, SchemaChange... migrations) {
+    StrictJsonSerializer<V> json = StrictJsonSerializer.of(values, migrations);
     return of(machines, name, PARTITIONS, json, json);
   }
 

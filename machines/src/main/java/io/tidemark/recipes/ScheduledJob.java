@@ -7,13 +7,13 @@ import akka.Done;
 import akka.actor.Cancellable;
 import akka.actor.CoordinatedShutdown;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.machine.MachineException;
 import io.tidemark.machine.MachineRef;
-import io.tidemark.machine.ParkedTimers;
+import io.tidemark.machine.ParkedWork;
 import io.tidemark.recipes.JobMachine.Look;
 import io.tidemark.recipes.JobMachine.Plan;
 import io.tidemark.recipes.JobMachine.Seen;
-import io.tidemark.supervision.BackgroundFailures;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * The first one runs the job and records that in a machine; the others find that record.
  *
  * <p>A run that fails is repeated after a second, then less often, and at least once a minute.
- * Meanwhile it shows as the {@linkplain ParkedTimers parked timer} {@code run} of the type {@code
+ * Meanwhile it shows as the {@linkplain ParkedWork parked timer} {@code run} of the type {@code
  * tidemark.jobs}; discard that to skip the run. A run is also repeated if its node dies or loses
  * the lock before it has recorded the run. After a long run or an outage, one run makes up for all
  * missed ones. The time that most nodes agree on decides when a run is due.
@@ -57,7 +57,7 @@ public final class ScheduledJob {
   private final Executor executor;
 
   private final MachineRef<Plan> machine;
-  private final ParkedTimers parked;
+  private final ParkedWork parked;
 
   private volatile Cancellable atShutdown = Cancellable.alreadyCancelled();
 

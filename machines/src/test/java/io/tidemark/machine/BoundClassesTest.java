@@ -16,9 +16,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.machine.core.Payload;
-import io.tidemark.machine.internal.PayloadCodec;
-import io.tidemark.machine.internal.TypeLogic;
+import io.tidemark.machine.internal.CodecContext;
+import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.serialization.internal.JsonMappers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -169,11 +169,11 @@ class BoundClassesTest {
     SYSTEM.terminate();
   }
 
-  private static TypeLogic<Object> logic(Object empty) {
+  private static MachineTypeLogic<Object> logic(Object empty) {
     return MachineType.of("bound", empty)
         .onQuery(Find.class, (state, it) -> 1L)
         .onQuery(Search.class, (state, it) -> 2L)
-        .logic(new PayloadCodec(SYSTEM));
+        .logic(new CodecContext(SYSTEM));
   }
 
   @Test
@@ -189,7 +189,7 @@ class BoundClassesTest {
 
   @Test
   void a_lost_zone_or_order_is_refused() {
-    TypeLogic<Object> logic = logic(new Meeting(null, Set.of("a", "b")));
+    MachineTypeLogic<Object> logic = logic(new Meeting(null, Set.of("a", "b")));
 
     assertRefused(
         () -> logic.snapshot(new Meeting(Instant.EPOCH.atZone(ZoneId.of("Asia/Tokyo")), null)),
@@ -204,8 +204,8 @@ class BoundClassesTest {
 
   @Test
   void a_field_that_the_serializer_ignores_or_invents_is_refused() {
-    TypeLogic<Object> one = logic(new One.Account(0));
-    TypeLogic<Object> two = logic(new Two.Account(0, 0));
+    MachineTypeLogic<Object> one = logic(new One.Account(0));
+    MachineTypeLogic<Object> two = logic(new Two.Account(0, 0));
     Payload old = one.snapshot(new One.Account(5));
 
     assertUnreadable(
@@ -223,8 +223,8 @@ class BoundClassesTest {
 
   /** Sends it as a state and as a call. In real releases, both classes have the same name. */
   private static Stream<Supplier<Object>> pass(ByJackson value, ByJackson readersEmpty) {
-    TypeLogic<Object> writer = withQuery(value);
-    TypeLogic<Object> reader = withQuery(readersEmpty);
+    MachineTypeLogic<Object> writer = withQuery(value);
+    MachineTypeLogic<Object> reader = withQuery(readersEmpty);
     UnaryOperator<Payload> moved =
         it ->
             new Payload(
@@ -235,10 +235,10 @@ class BoundClassesTest {
         () -> reader.decodeCall(moved.apply(writer.encodeCall(value))));
   }
 
-  private static TypeLogic<Object> withQuery(ByJackson empty) {
+  private static MachineTypeLogic<Object> withQuery(ByJackson empty) {
     return MachineType.<Object, Object>of("bound", empty)
         .onQuery(empty.getClass(), (state, it) -> 1L)
-        .logic(new PayloadCodec(SYSTEM));
+        .logic(new CodecContext(SYSTEM));
   }
 
   @Test
@@ -260,8 +260,8 @@ class BoundClassesTest {
     MachineType<?, Folder> type =
         MachineType.of("bound", new Folder(List.of()))
             .withMigration(
-                Migration.toVersion(2).convert(Report.class, Report.class, it -> it, it -> it));
+                SchemaChange.toVersion(2).convert(Report.class, Report.class, it -> it, it -> it));
 
-    assertRefused(() -> type.logic(new PayloadCodec(SYSTEM)), "Folder", "conversion of Report");
+    assertRefused(() -> type.logic(new CodecContext(SYSTEM)), "Folder", "conversion of Report");
   }
 }

@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.machine.core.MachineCall;
-import io.tidemark.machine.core.MachineLogic;
-import io.tidemark.machine.core.Payload;
-import io.tidemark.machine.internal.MachineTypes;
-import io.tidemark.machine.internal.PayloadCodec;
-import io.tidemark.machine.internal.TypeLogic;
-import io.tidemark.protocol.Parts;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.machine.internal.CodecContext;
+import io.tidemark.machine.internal.MachineTypeAccess;
+import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.Payload;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
@@ -58,18 +58,19 @@ class MachineTypeTest {
           .onCommand(Free.class, (held, free, effect) -> effect.reply(Optional.of(SEAT)))
           .onEvent(Event.class, (held, event) -> event instanceof Held ? held + 1 : 0);
 
-  private static <S> TypeLogic<S> logicOf(MachineType<?, S> type) {
-    return MachineTypes.logicOf(type, new PayloadCodec(MachineTypeTest.class.getClassLoader()));
+  private static <S> MachineTypeLogic<S> logicOf(MachineType<?, S> type) {
+    return MachineTypeAccess.logicOf(
+        type, new CodecContext(MachineTypeTest.class.getClassLoader()));
   }
 
   private static Object replyTo(Command<Object, ?> command) {
-    TypeLogic<Integer> logic = logicOf(SEATS);
+    MachineTypeLogic<Integer> logic = logicOf(SEATS);
     return logic.decodeReply(
         command, logic.decide(0, logic.encodeCall(command), CONTEXT).reply().apply(0));
   }
 
   private static <S> S restored(S state) {
-    TypeLogic<S> logic = logicOf(MachineType.of("any", state));
+    MachineTypeLogic<S> logic = logicOf(MachineType.of("any", state));
     return logic.restore(logic.snapshot(state));
   }
 
@@ -87,7 +88,7 @@ class MachineTypeTest {
 
   @Test
   void an_event_is_plain_json_with_its_simple_name_and_a_sealed_handler_gets_it() {
-    TypeLogic<Integer> logic = logicOf(SEATS);
+    MachineTypeLogic<Integer> logic = logicOf(SEATS);
 
     Payload event = logic.decide(0, logic.encodeCall(new Hold(SEAT)), CONTEXT).events().get(0);
 
@@ -115,12 +116,14 @@ class MachineTypeTest {
 
   @Test
   void a_client_cannot_choose_the_class_or_the_serializer_of_a_command() {
-    TypeLogic<Integer> logic = logicOf(SEATS);
+    MachineTypeLogic<Integer> logic = logicOf(SEATS);
 
     assertRejected(
-        "no handler", () -> logic.decide(0, new Payload("java.lang.Long", Parts.NONE), CONTEXT));
+        "no handler",
+        () -> logic.decide(0, new Payload("java.lang.Long", LengthPrefixedList.NONE), CONTEXT));
     assertRejected(
-        "serializer 1", () -> logic.decide(0, new Payload("Hold#1:", Parts.NONE), CONTEXT));
+        "serializer 1",
+        () -> logic.decide(0, new Payload("Hold#1:", LengthPrefixedList.NONE), CONTEXT));
   }
 
   @Test

@@ -7,7 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonValue;
-import io.tidemark.machine.core.Payload;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.recipes.internal.StrictJsonSerializer;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -76,12 +77,12 @@ class MigrationsTest {
 
     record Wallet(Map<Tier, Entry> last) {}
 
-    Migration[] MIGRATIONS = {
-      Migration.toVersion(2)
+    SchemaChange[] MIGRATIONS = {
+      SchemaChange.toVersion(2)
           .renameField(Booked.class, "amount", "sum")
           .addField(Booked.class, "points", 0L)
           .renameClass("Paid", Booked.class),
-      Migration.toVersion(3)
+      SchemaChange.toVersion(3)
           .renameField(Booked.class, "sum", "cents")
           .renameField(Booked.class, "points", "bonus")
           .removeField(Booked.class, "notes", Map.class, Map.of())
@@ -112,8 +113,9 @@ class MigrationsTest {
 
   @Test
   void the_values_of_a_map_migrate_in_the_same_way() {
-    StrictJson<One.Account> one = StrictJson.of(One.Account.class);
-    StrictJson<Three.Wallet> three = StrictJson.of(Three.Wallet.class, Three.MIGRATIONS);
+    StrictJsonSerializer<One.Account> one = StrictJsonSerializer.of(One.Account.class);
+    StrictJsonSerializer<Three.Wallet> three =
+        StrictJsonSerializer.of(Three.Wallet.class, Three.MIGRATIONS);
 
     assertEquals(wallet(0), three.deserialize("t", one.serialize("t", account(Map.of()))));
     assertEquals(account(Map.of()), one.deserialize("t", three.serialize("t", wallet(0))));
@@ -124,8 +126,8 @@ class MigrationsTest {
 
   record Cents(long cents) {}
 
-  private static final Migration TO_CENTS =
-      Migration.toVersion(3)
+  private static final SchemaChange TO_CENTS =
+      SchemaChange.toVersion(3)
           .convert(
               Sum.class,
               Cents.class,
@@ -138,7 +140,7 @@ class MigrationsTest {
     Release<Object> cents =
         Release.withState(
             new Cents(0),
-            Migration.toVersion(2)
+            SchemaChange.toVersion(2)
                 .renameClass("Long", Cents.class)
                 .convert(Long.class, Sum.class, Sum::new, Sum::value),
             TO_CENTS);
@@ -166,16 +168,16 @@ class MigrationsTest {
 
   record No() implements Verdict {}
 
-  private static Migration swap(Class<?> type, String one, String other) {
-    return Migration.toVersion(2)
+  private static SchemaChange swap(Class<?> type, String one, String other) {
+    return SchemaChange.toVersion(2)
         .renameField(type, one, "x")
         .renameField(type, other, one)
         .renameField(type, "x", other);
   }
 
-  static Stream<List<Migration>> silent() {
-    Migration two = Migration.toVersion(2);
-    Migration four = Migration.toVersion(4);
+  static Stream<List<SchemaChange>> silent() {
+    SchemaChange two = SchemaChange.toVersion(2);
+    SchemaChange four = SchemaChange.toVersion(4);
     return Stream.of(
         List.of(
             two.convert(
@@ -209,13 +211,14 @@ class MigrationsTest {
 
   @ParameterizedTest
   @MethodSource("silent")
-  void steps_whose_deletion_would_change_values_are_refused(List<Migration> all) {
-    assertRefused(() -> Release.withState(new Yes(), all.toArray(Migration[]::new)), "a new name");
+  void steps_whose_deletion_would_change_values_are_refused(List<SchemaChange> all) {
+    assertRefused(
+        () -> Release.withState(new Yes(), all.toArray(SchemaChange[]::new)), "a new name");
   }
 
   @Test
   void a_name_can_return_with_its_meaning_or_with_another_type() {
-    Migration two = Migration.toVersion(2);
+    SchemaChange two = SchemaChange.toVersion(2);
 
     Release.withState(
         0L, two.renameField(Transfer.class, "to", "x").renameField(Transfer.class, "x", "to"));
@@ -228,7 +231,7 @@ class MigrationsTest {
     UnaryOperator<Sum> flip = it -> Math.abs(it.value()) == 4711 ? new Sum(-it.value()) : it;
     Release<Object> two =
         Release.withState(
-            new Sum(0), Migration.toVersion(2).convert(Sum.class, Sum.class, flip, flip));
+            new Sum(0), SchemaChange.toVersion(2).convert(Sum.class, Sum.class, flip, flip));
     Release<Object> cleaned = Release.withState(new Sum(0));
 
     assertEquals(new Sum(5), cleaned.read(two.write(new Sum(5))));
@@ -241,7 +244,7 @@ class MigrationsTest {
     Release<Object> two =
         Release.withState(
             new Sum(0),
-            Migration.toVersion(2)
+            SchemaChange.toVersion(2)
                 .renameClass("Integer", Sum.class)
                 .convert(Integer.class, Sum.class, it -> new Sum(it), it -> (int) it.value()));
 
@@ -261,7 +264,7 @@ class MigrationsTest {
     Release<Object> one = Release.withState(List.of());
     Release<Object> two =
         Release.withState(
-            List.of(), Migration.toVersion(2).renameClass(One.Tier.class.getName(), Tier.class));
+            List.of(), SchemaChange.toVersion(2).renameClass(One.Tier.class.getName(), Tier.class));
 
     assertEquals(List.of(Tier.GOLD), two.read(one.write(List.of(One.Tier.GOLD))));
     assertEquals(List.of(One.Tier.GOLD), one.read(two.write(List.of(Tier.GOLD))));
@@ -269,8 +272,8 @@ class MigrationsTest {
 
   @Test
   void a_migration_that_does_not_fit_is_refused_at_the_start() {
-    Migration two = Migration.toVersion(2);
-    Migration three = Migration.toVersion(3).renameField(Sum.class, "a", "value");
+    SchemaChange two = SchemaChange.toVersion(2);
+    SchemaChange three = SchemaChange.toVersion(3).renameField(Sum.class, "a", "value");
 
     assertRefused(
         () -> Release.withState(0L, two.addField(Sum.class, "typo", 0L)), "'typo' of Sum");
@@ -290,14 +293,14 @@ class MigrationsTest {
 
   @Test
   void a_conversion_that_would_be_skipped_is_refused_at_the_start() {
-    Migration sums = Migration.toVersion(2).convert(Sum.class, Sum.class, it -> it, it -> it);
-    Migration entries =
-        Migration.toVersion(2).convert(One.Entry.class, One.Entry.class, it -> it, it -> it);
+    SchemaChange sums = SchemaChange.toVersion(2).convert(Sum.class, Sum.class, it -> it, it -> it);
+    SchemaChange entries =
+        SchemaChange.toVersion(2).convert(One.Entry.class, One.Entry.class, it -> it, it -> it);
 
-    assertRefused(() -> StrictJson.of(Bill.class, sums), "Bill", "conversion of Sum");
-    assertRefused(() -> StrictJson.of(One.Entry.class, entries), "Paid", "convert each");
-    StrictJson.of(Bill.class, sums.convert(Bill.class, Bill.class, it -> it, it -> it));
-    StrictJson.of(One.Account.class, entries);
+    assertRefused(() -> StrictJsonSerializer.of(Bill.class, sums), "Bill", "conversion of Sum");
+    assertRefused(() -> StrictJsonSerializer.of(One.Entry.class, entries), "Paid", "convert each");
+    StrictJsonSerializer.of(Bill.class, sums.convert(Bill.class, Bill.class, it -> it, it -> it));
+    StrictJsonSerializer.of(One.Account.class, entries);
   }
 
   interface Flagged {
@@ -309,12 +312,12 @@ class MigrationsTest {
     Release<Object> two =
         Release.withState(
             new Flagged.Sum(0, false),
-            Migration.toVersion(2).addField(Flagged.Sum.class, "valid", false));
+            SchemaChange.toVersion(2).addField(Flagged.Sum.class, "valid", false));
     Release<Object> three =
         Release.withState(
             new Sum(0),
-            Migration.toVersion(2).addField(Sum.class, "valid", false),
-            Migration.toVersion(3).removeField(Sum.class, "valid", boolean.class, true));
+            SchemaChange.toVersion(2).addField(Sum.class, "valid", false),
+            SchemaChange.toVersion(3).removeField(Sum.class, "valid", boolean.class, true));
 
     assertEquals(new Flagged.Sum(5, true), two.read(three.write(new Sum(5))));
     assertEquals(new Sum(5), three.read(two.write(new Flagged.Sum(5, false))));
@@ -331,7 +334,8 @@ class MigrationsTest {
   void a_changed_type_that_would_keep_only_a_part_of_a_text_is_refused(String text, Class<?> type) {
     assertUnreadable(
         () ->
-            StrictJson.of(type).deserialize("t", StrictJson.of(String.class).serialize("t", text)),
+            StrictJsonSerializer.of(type)
+                .deserialize("t", StrictJsonSerializer.of(String.class).serialize("t", text)),
         "convert");
   }
 }

@@ -4,23 +4,23 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.machine.core.Payload;
-import io.tidemark.machine.core.UnreadableException;
-import io.tidemark.machine.internal.PayloadCodec;
-import io.tidemark.machine.internal.TypeLogic;
+import io.tidemark.machine.internal.CodecContext;
+import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.UnreadablePayloadException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.function.Executable;
 
 /** One release of a type, without a node. */
-record Release<S>(TypeLogic<S> logic) {
+record Release<S>(MachineTypeLogic<S> logic) {
   static <S> Release<S> of(MachineType<?, S> type) {
-    return new Release<>(type.logic(new PayloadCodec(Release.class.getClassLoader())));
+    return new Release<>(type.logic(new CodecContext(Release.class.getClassLoader())));
   }
 
   /** A release whose states have the class of this one. */
-  static Release<Object> withState(Object state, Migration... migrations) {
+  static Release<Object> withState(Object state, SchemaChange... migrations) {
     MachineType<Object, Object> type = MachineType.of("test", state);
-    for (Migration each : migrations) {
+    for (SchemaChange each : migrations) {
       type = type.withMigration(each);
     }
     return of(type);
@@ -47,7 +47,7 @@ record Release<S>(TypeLogic<S> logic) {
   }
 
   static void assertUnreadable(Executable code, String... parts) {
-    assertNames(assertThrows(UnreadableException.class, code), parts);
+    assertNames(assertThrows(UnreadablePayloadException.class, code), parts);
   }
 
   private static void assertNames(Exception failure, String... parts) {

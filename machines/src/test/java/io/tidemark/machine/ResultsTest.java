@@ -4,11 +4,11 @@ import static io.tidemark.machine.Release.assertUnreadable;
 import static io.tidemark.machine.Release.payload;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.machine.core.Payload;
-import io.tidemark.machine.core.Result;
-import io.tidemark.machine.internal.MachineTypes;
-import io.tidemark.machine.internal.PayloadCodec;
-import io.tidemark.machine.internal.TypeLogic;
+import io.tidemark.machine.internal.CodecContext;
+import io.tidemark.machine.internal.MachineTypeAccess;
+import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.Result;
 import org.junit.jupiter.api.Test;
 
 class ResultsTest {
@@ -17,20 +17,20 @@ class ResultsTest {
   private static final MachineType<Object, Long> WALLET =
       MachineType.of("wallet", 0L)
           .onCommand(Debit.class, (sum, it, e) -> e.reply(sum))
-          .withMigration(Migration.toVersion(2).renameField(Debit.class, "amount", "cents"));
+          .withMigration(SchemaChange.toVersion(2).renameField(Debit.class, "amount", "cents"));
   private static final MachineType<Object, String> ORDER =
       MachineType.of("order", "").onResult(Debit.class, (order, sent, left, e) -> e.none());
 
   @Test
   void a_result_is_read_only_with_the_migrations_of_the_type_that_has_replied() {
-    PayloadCodec node = new PayloadCodec(getClass().getClassLoader());
-    TypeLogic<String> order = MachineTypes.logicOf(ORDER, node);
+    CodecContext node = new CodecContext(getClass().getClassLoader());
+    MachineTypeLogic<String> order = MachineTypeAccess.logicOf(ORDER, node);
     Payload stored =
         new Result(0, "wallet", payload("Debit", "{\"amount\":5}"), payload("", "7")).toCommand();
     assertUnreadable(() -> order.decodeCall(stored), "'wallet'", "Machines.init");
 
-    MachineTypes.logicOf(WALLET, node);
+    MachineTypeAccess.logicOf(WALLET, node);
 
-    assertEquals(new TypeLogic.Answered(new Debit(5), 7L), order.decodeCall(stored));
+    assertEquals(new MachineTypeLogic.RequestWithReply(new Debit(5), 7L), order.decodeCall(stored));
   }
 }

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.machine.core.Payload;
-import io.tidemark.machine.internal.PayloadCodec;
-import io.tidemark.machine.internal.TypeLogic;
+import io.tidemark.machine.internal.CodecContext;
+import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.core.model.Payload;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -22,15 +22,15 @@ class SameCommandTest {
 
   record Withdraw(long cents, String note) implements Command<Long, Long> {}
 
-  private final TypeLogic<Long> logic =
+  private final MachineTypeLogic<Long> logic =
       logicOf(
           MachineType.of("shop", 0L)
               .onCommand(Ship.class, (state, it, effect) -> effect.reply(state))
               .onCommand(Debit.class, (state, it, effect) -> effect.reply(state))
               .onCommand(Credit.class, (state, it, effect) -> effect.reply(state)));
 
-  private static TypeLogic<Long> logicOf(MachineType<?, Long> type) {
-    return type.logic(new PayloadCodec(SameCommandTest.class.getClassLoader()));
+  private static MachineTypeLogic<Long> logicOf(MachineType<?, Long> type) {
+    return type.logic(new CodecContext(SameCommandTest.class.getClassLoader()));
   }
 
   private Payload ship(String items, String stops) {
@@ -58,12 +58,12 @@ class SameCommandTest {
 
   @Test
   void a_later_release_may_repeat_a_command_whose_class_it_has_changed() {
-    TypeLogic<Long> later =
+    MachineTypeLogic<Long> later =
         logicOf(
             MachineType.of("shop", 0L)
                 .onCommand(Withdraw.class, (state, it, effect) -> effect.reply(state))
                 .withMigration(
-                    Migration.toVersion(2)
+                    SchemaChange.toVersion(2)
                         .renameClass("Debit", Withdraw.class)
                         .renameField(Withdraw.class, "amount", "cents")
                         .addField(Withdraw.class, "note", "")));

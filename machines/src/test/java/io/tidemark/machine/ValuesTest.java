@@ -10,10 +10,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import akka.Done;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonValue;
-import io.tidemark.machine.codec.Values;
-import io.tidemark.machine.core.Payload;
-import io.tidemark.machine.internal.TypeLogic;
-import io.tidemark.machine.reflect.Fingerprint;
+import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.codec.schema.StructuralEquality;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.reflect.StateFingerprint;
 import java.math.BigDecimal;
 import java.time.ZonedDateTime;
 import java.util.Collection;
@@ -222,7 +222,7 @@ class ValuesTest {
 
   @Test
   void a_caller_cannot_name_a_class_in_a_field_of_type_object() {
-    TypeLogic<Long> logic =
+    MachineTypeLogic<Long> logic =
         Release.of(
                 MachineType.of("shop", 0L)
                     .onCommand(Holder.class, (state, it, effect) -> effect.reply(Done.done())))
@@ -236,11 +236,12 @@ class ValuesTest {
 
   @Test
   void states_differ_by_an_order_only_if_they_keep_one() {
-    assertFalse(Values.same(OrderedPSet.from(List.of(1, 2)), OrderedPSet.from(List.of(2, 1))));
+    assertFalse(
+        StructuralEquality.same(OrderedPSet.from(List.of(1, 2)), OrderedPSet.from(List.of(2, 1))));
     assertTrue(
-        Values.same(
+        StructuralEquality.same(
             HashTreePSet.from(List.of("Aa", "BB")), HashTreePSet.from(List.of("BB", "Aa"))));
-    assertFalse(Values.same(Map.of("Aa", 1, "BB", 2), Map.of("Aa", 2, "BB", 1)));
+    assertFalse(StructuralEquality.same(Map.of("Aa", 1, "BB", 2), Map.of("Aa", 2, "BB", 1)));
   }
 
   record Team(Collection<String> names) {}
@@ -250,6 +251,7 @@ class ValuesTest {
     Team team = new Team(new TreeMap<>(Map.of(1, "a", 2, "b")).values());
     Release<Object> release = Release.withState(team);
 
-    assertEquals(Fingerprint.of(team, 1), Fingerprint.of(release.read(release.write(team)), 1));
+    assertEquals(
+        StateFingerprint.of(team, 1), StateFingerprint.of(release.read(release.write(team)), 1));
   }
 }

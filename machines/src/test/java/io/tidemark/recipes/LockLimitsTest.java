@@ -3,17 +3,18 @@ package io.tidemark.recipes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.tidemark.machine.core.MachineCall;
-import io.tidemark.machine.core.MachineHost;
-import io.tidemark.machine.internal.MachineTypes;
-import io.tidemark.machine.internal.PayloadCodec;
-import io.tidemark.machine.internal.TypeLogic;
-import io.tidemark.memory.Limit;
-import io.tidemark.memory.MemoryBudget;
-import io.tidemark.memory.MemoryUse;
-import io.tidemark.protocol.Hosting;
-import io.tidemark.standby.StateHost;
-import io.tidemark.standby.StateLog;
+import io.tidemark.internal.memory.CapacityLimit;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.machine.internal.CodecContext;
+import io.tidemark.machine.internal.MachineTypeAccess;
+import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.core.MachineHost;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.recipes.internal.LockMachine;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.UUID;
@@ -21,14 +22,14 @@ import org.junit.jupiter.api.Test;
 
 class LockLimitsTest {
   private final MemoryBudget memory = new MemoryBudget(16 << 20);
-  private final TypeLogic<?> logic =
-      MachineTypes.logicOf(LockMachine.TYPE, new PayloadCodec(getClass().getClassLoader()));
+  private final MachineTypeLogic<?> logic =
+      MachineTypeAccess.logicOf(LockMachine.TYPE, new CodecContext(getClass().getClassLoader()));
   private final MachineHost<?> leader =
-      new MachineHost<>(logic, runtime(StateHost.class), new UUID(1, 1));
+      new MachineHost<>(logic, runtime(ReplicatedStateContext.class), new UUID(1, 1));
   private long end;
 
   LockLimitsTest() {
-    leader.lead(runtime(StateLog.class));
+    leader.lead(runtime(ReplicatedStateLog.class));
   }
 
   private <T> T runtime(Class<T> type) {
@@ -41,7 +42,7 @@ class LockLimitsTest {
                   case "hosting" -> Hosting.NONE;
                   case "version" -> 1;
                   case "peers" -> List.of();
-                  case "memory" -> memory.open((MemoryUse) args[0], "locks");
+                  case "memory" -> memory.open((MemoryCategory) args[0], "locks");
                   case "isCaughtUp" -> true;
                   case "holdsWork", "isBusy" -> false;
                   case "maxBytes" -> 1 << 20;
@@ -65,16 +66,16 @@ class LockLimitsTest {
     }
     run("busy", "", new LockMachine.Release("c0"));
     run("quiet", "", new LockMachine.Acquire("c", 1_000, true));
-    assertEquals(0.2, memory.usedRatio(Limit.LOCK_CLAIMS));
+    assertEquals(0.2, memory.usedRatio(CapacityLimit.LOCK_CLAIMS));
 
     leader.stepDown();
-    assertEquals(0, memory.usedRatio(Limit.LOCK_CLAIMS));
+    assertEquals(0, memory.usedRatio(CapacityLimit.LOCK_CLAIMS));
   }
 
   @Test
   void without_memory_only_a_deletion_gets_a_new_idempotency_key() {
     run("a", "", new LockMachine.Acquire("c", 1_000, true));
-    memory.open(MemoryUse.KEYS, "others").set(memory.total());
+    memory.open(MemoryCategory.KEYS, "others").set(memory.total());
     long before = end;
 
     run("a", "first", new LockMachine.Release("unknown"));

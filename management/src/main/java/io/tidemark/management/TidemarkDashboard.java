@@ -8,12 +8,12 @@ import akka.http.javadsl.server.Route;
 import akka.management.javadsl.ManagementRouteProvider;
 import akka.management.javadsl.ManagementRouteProviderSettings;
 import com.typesafe.config.Config;
-import io.tidemark.management.http.DashboardRoutes;
-import io.tidemark.management.http.DashboardRoutes.Rights;
-import io.tidemark.management.http.Login;
-import io.tidemark.management.watch.ClusterWatch;
-import io.tidemark.security.Caller;
-import io.tidemark.settings.SettingsReader;
+import io.tidemark.internal.security.Caller;
+import io.tidemark.internal.settings.SettingsReader;
+import io.tidemark.management.internal.http.DashboardLogin;
+import io.tidemark.management.internal.http.DashboardRoutes;
+import io.tidemark.management.internal.http.DashboardRoutes.Permissions;
+import io.tidemark.management.internal.monitor.ClusterMonitor;
 import java.util.regex.Pattern;
 
 /**
@@ -30,7 +30,7 @@ public final class TidemarkDashboard implements ManagementRouteProvider {
   /** Starts to watch the cluster. Create one on each node, so that each reports its state. */
   public TidemarkDashboard(ActorSystem<?> system) {
     this.system = system;
-    ClusterWatch.get(system);
+    ClusterMonitor.get(system);
   }
 
   /** For Akka Management. */
@@ -43,10 +43,10 @@ public final class TidemarkDashboard implements ManagementRouteProvider {
    * @param readOnly whether to refuse all changes, whatever the ACLs allow
    */
   public Route routes(String principal, boolean readOnly) {
-    return routes(principal, readOnly ? Rights.READ : Rights.CHANGE).all();
+    return routes(principal, readOnly ? Permissions.READ : Permissions.CHANGE).all();
   }
 
-  private DashboardRoutes routes(String principal, Rights rights) {
+  private DashboardRoutes routes(String principal, Permissions rights) {
     return new DashboardRoutes(
         system, new Caller(Caller.Kind.CLIENT, principal, "the dashboard"), rights);
   }
@@ -66,8 +66,8 @@ public final class TidemarkDashboard implements ManagementRouteProvider {
   Route routes(Config config, boolean readOnly) {
     String named = config.getString(PRINCIPAL);
     String principal = named.isEmpty() ? "ANONYMOUS" : named;
-    Rights rights = readOnly ? Rights.READ : Rights.CHANGE;
-    Login login = new Login(new SettingsReader(config));
+    Permissions rights = readOnly ? Permissions.READ : Permissions.CHANGE;
+    DashboardLogin login = new DashboardLogin(new SettingsReader(config));
     if (login.isOn()) {
       return routes(principal, rights).behind(login);
     }
@@ -81,11 +81,11 @@ public final class TidemarkDashboard implements ManagementRouteProvider {
         DashboardRoutes.refuseAll(
             "Without a login, the dashboard is only served on a loopback address, and without TLS"
                 + " or a secret. To serve it here, set "
-                + Login.PASSWORD);
+                + DashboardLogin.PASSWORD);
     if (named.isEmpty() && (!isLocal || isSecured)) {
       return refusal;
     }
-    Route routes = routes(principal, named.isEmpty() ? rights : Rights.OVERVIEW).all();
+    Route routes = routes(principal, named.isEmpty() ? rights : Permissions.OVERVIEW).all();
     // A foreign web site can point its own name at the loopback address.
     return Directives.extractHost(host -> !isLocal || isLoopback(host) ? routes : refusal);
   }

@@ -5,7 +5,7 @@ import akka.event.NoLogging;
 import akka.http.javadsl.Http;
 import akka.management.javadsl.AkkaManagement;
 import com.typesafe.config.Config;
-import io.tidemark.channel.Proxies;
+import io.tidemark.internal.channel.LimitingProxies;
 import java.net.InetSocketAddress;
 import java.util.concurrent.CompletionStage;
 
@@ -39,7 +39,8 @@ public final class TidemarkManagement {
         .logTo(NoLogging.getInstance())
         .bind(AkkaManagement.get(system.classicSystem()).getRoutes())
         .thenApply(
-            server -> Proxies.forHttp(system, address, HTTP + "port", server.localAddress()));
+            server ->
+                LimitingProxies.forHttp(system, address, HTTP + "port", server.localAddress()));
   }
 
   private static String bound(Config config, String setting) {

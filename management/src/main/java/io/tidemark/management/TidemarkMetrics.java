@@ -6,15 +6,23 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.cluster.internal.FailoverLog;
-import io.tidemark.cluster.internal.Node;
+import io.tidemark.cluster.internal.FailoverHistory;
+import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.PartitionState;
-import io.tidemark.management.status.ClusterHealth;
-import io.tidemark.management.status.History;
-import io.tidemark.management.watch.ClusterWatch;
-import io.tidemark.memory.MemoryBudget;
-import io.tidemark.memory.NodeMemory;
-import io.tidemark.version.Build;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryBudgetExtension;
+import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.management.internal.metrics.CompactionMeters;
+import io.tidemark.management.internal.metrics.JournalMeters;
+import io.tidemark.management.internal.metrics.LagMeters;
+import io.tidemark.management.internal.metrics.MachineMeters;
+import io.tidemark.management.internal.metrics.ProblemMeters;
+import io.tidemark.management.internal.metrics.RequestMeters;
+import io.tidemark.management.internal.metrics.ResourceLimitMeters;
+import io.tidemark.management.internal.metrics.StorageMeters;
+import io.tidemark.management.internal.monitor.ClusterMonitor;
+import io.tidemark.management.internal.status.ClusterHealth;
+import io.tidemark.management.internal.status.ClusterHistory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
@@ -29,13 +37,13 @@ import java.util.stream.Stream;
  */
 public final class TidemarkMetrics implements MeterBinder {
   private final Node node;
-  private final ClusterWatch watch;
+  private final ClusterMonitor watch;
   private final MemoryBudget memory;
 
   public TidemarkMetrics(Tidemark node) {
     this.node = Node.of(node.system());
-    this.memory = NodeMemory.of(node.system());
-    this.watch = ClusterWatch.get(node.system());
+    this.memory = MemoryBudgetExtension.of(node.system());
+    this.watch = ClusterMonitor.get(node.system());
   }
 
   @Override
@@ -49,9 +57,9 @@ public final class TidemarkMetrics implements MeterBinder {
     watch.onSnapshot(new CompactionMeters(registry)::update);
     watch.onSnapshot(new JournalMeters(registry, node)::update);
     watch.onSnapshot(new MachineMeters(registry)::update);
-    LimitMeters limits = new LimitMeters(registry, node, memory);
+    ResourceLimitMeters limits = new ResourceLimitMeters(registry, node, memory);
     watch.onSnapshot(snapshot -> limits.update());
-    new RequestMetrics(node).bindTo(registry);
+    new RequestMeters(node).bindTo(registry);
     new StorageMeters(node.storage()).bindTo(registry);
   }
 
@@ -61,9 +69,9 @@ public final class TidemarkMetrics implements MeterBinder {
         "feature.level",
         "The cluster's feature level",
         it -> it.broker().image().versions().level().number());
-    Gauge.builder("tidemark.feature.level.supported", Build.CURRENT, Build::maxLevel)
+    Gauge.builder("tidemark.feature.level.supported", BuildVersion.CURRENT, BuildVersion::maxLevel)
         .description("The highest feature level of this node's version")
-        .tag("version", Build.CURRENT.version())
+        .tag("version", BuildVersion.CURRENT.version())
         .register(registry);
     gauge(
         registry,
@@ -169,19 +177,20 @@ public final class TidemarkMetrics implements MeterBinder {
         registry,
         "leader.elections",
         "Leader elections",
-        History.Kind.ELECTED,
-        History.Kind.ELECTED_UNCLEANLY);
+        ClusterHistory.Kind.ELECTED,
+        ClusterHistory.Kind.ELECTED_UNCLEANLY);
     event(
         registry,
         "leader.elections.unclean",
         "Elections of leaders that may lack acknowledged records",
-        History.Kind.ELECTED_UNCLEANLY);
-    event(registry, "isr.shrinks", "Replicas that left the ISR", History.Kind.ISR_SHRANK);
-    event(registry, "isr.expands", "Replicas that joined the ISR", History.Kind.ISR_EXPANDED);
+        ClusterHistory.Kind.ELECTED_UNCLEANLY);
+    event(registry, "isr.shrinks", "Replicas that left the ISR", ClusterHistory.Kind.ISR_SHRANK);
+    event(
+        registry, "isr.expands", "Replicas that joined the ISR", ClusterHistory.Kind.ISR_EXPANDED);
   }
 
   private void event(
-      MeterRegistry registry, String name, String description, History.Kind... kinds) {
+      MeterRegistry registry, String name, String description, ClusterHistory.Kind... kinds) {
     FunctionCounter.builder(
             "tidemark." + name, watch, it -> Stream.of(kinds).mapToLong(it::count).sum())
         .description(description)
@@ -193,13 +202,14 @@ public final class TidemarkMetrics implements MeterBinder {
     FunctionTimer.builder(
             "tidemark.entities.failovers",
             node.failovers(),
-            FailoverLog::count,
+            FailoverHistory::count,
             it -> it.totalDowntime().toNanos(),
             TimeUnit.NANOSECONDS)
         .description("Fail-overs of entities, and how long the entities were away")
         .register(registry);
-    lastFailover(registry, "broker", "The node that was fenced", FailoverLog.Entry::brokerId);
-    lastFailover(registry, "controller", "The node that decided", FailoverLog.Entry::controllerId);
+    lastFailover(registry, "broker", "The node that was fenced", FailoverHistory.Entry::brokerId);
+    lastFailover(
+        registry, "controller", "The node that decided", FailoverHistory.Entry::controllerId);
     lastFailover(
         registry,
         "away.seconds",
@@ -211,7 +221,7 @@ public final class TidemarkMetrics implements MeterBinder {
       MeterRegistry registry,
       String name,
       String description,
-      ToDoubleFunction<FailoverLog.Entry> value) {
+      ToDoubleFunction<FailoverHistory.Entry> value) {
     gauge(
         registry,
         "entities.last.failover." + name,

@@ -11,6 +11,7 @@ import io.tidemark.client.ConsumerRecord;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.RecordMetadata;
+import io.tidemark.management.internal.TraceHeaders;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;

@@ -21,18 +21,18 @@ import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.cluster.internal.FailoverLog;
+import io.tidemark.cluster.internal.FailoverHistory;
 import io.tidemark.cluster.internal.FreePorts;
-import io.tidemark.cluster.internal.Node;
-import io.tidemark.cluster.journal.EventStore;
-import io.tidemark.cluster.journal.Payload;
-import io.tidemark.cluster.journal.StoredEvent;
+import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.StoredEvent;
+import io.tidemark.cluster.internal.journal.store.EventStore;
+import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.Acl;
 import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.TidemarkTestKit;
-import io.tidemark.version.Build;
 import java.net.Socket;
 import java.time.Duration;
 import java.time.Instant;
@@ -112,10 +112,10 @@ class DashboardApiTest {
   @Test
   void the_status_has_the_versions_and_only_an_administrator_may_raise_the_level()
       throws Exception {
-    int level = Build.CURRENT.maxLevel();
+    int level = BuildVersion.CURRENT.maxLevel();
     bob.await("status", it -> it.get("featureLevel").asInt() == level);
 
-    assertEquals(Build.CURRENT.version(), bob.get("status").at("/nodes/0/version").asText());
+    assertEquals(BuildVersion.CURRENT.version(), bob.get("status").at("/nodes/0/version").asText());
     assertEquals(403, bob.send("PUT", "level").statusCode());
     assertEquals("{\"level\":%s}".formatted(level), ada.send("PUT", "level").body());
   }
@@ -322,7 +322,7 @@ class DashboardApiTest {
 
     Node.of(node.system())
         .failovers()
-        .add(new FailoverLog.Entry(Instant.now(), 3, "n3:1", false, 1, Duration.ofMillis(750)));
+        .add(new FailoverHistory.Entry(Instant.now(), 3, "n3:1", false, 1, Duration.ofMillis(750)));
 
     ada.await("status", it -> it.at("/failovers/0/downtimeMs").asInt() == 750);
     assertTrue(registry.scrape().contains("tidemark_entities_failovers_seconds_sum 0.75"));

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import akka.http.javadsl.server.Route;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.supervision.BackgroundFailures;
+import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.IOException;
 import java.net.Socket;

@@ -13,13 +13,13 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
 import io.tidemark.serialization.Serializer;
-import io.tidemark.supervision.BackgroundFailures;
 import io.tidemark.testkit.TidemarkTestKit;
-import io.tidemark.version.Build;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -111,11 +111,12 @@ class ManagementTest {
         await(it -> it.get("tidemark_partitions") == 6 && it.get("tidemark_leaders") == 6);
     assertEquals(1, healthy.get("tidemark_controller_active"));
     assertEquals(3, healthy.get("tidemark_brokers"));
-    double levels = 3 * Build.CURRENT.maxLevel();
+    double levels = 3 * BuildVersion.CURRENT.maxLevel();
     assertEquals(
         levels,
         healthy.get(
-            "tidemark_feature_level_supported{version=\"%s\"}".formatted(Build.CURRENT.version())));
+            "tidemark_feature_level_supported{version=\"%s\"}"
+                .formatted(BuildVersion.CURRENT.version())));
     await(it -> it.get("tidemark_feature_level") == levels);
     assertEquals(3, healthy.get("tidemark_ready"));
     assertEquals(18, healthy.get("tidemark_replicas"));

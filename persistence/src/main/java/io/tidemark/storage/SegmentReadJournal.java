@@ -11,12 +11,12 @@ import akka.persistence.query.javadsl.PersistenceIdsQuery;
 import akka.persistence.query.javadsl.ReadJournal;
 import akka.stream.javadsl.Source;
 import com.typesafe.config.Config;
-import io.tidemark.journal.EventCodec;
-import io.tidemark.journal.EventSource;
-import io.tidemark.journal.PluginSettings;
-import io.tidemark.journal.SegmentJournal;
-import io.tidemark.journal.Storage;
-import io.tidemark.journal.log.SegmentLogs;
+import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.journal.PluginSettings;
+import io.tidemark.internal.journal.log.SegmentLogRegistry;
+import io.tidemark.internal.journal.plugin.EventsByPersistenceIdSource;
+import io.tidemark.internal.journal.plugin.JournalEventCodec;
+import io.tidemark.internal.journal.plugin.SegmentJournal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -60,15 +60,15 @@ public final class SegmentReadJournal implements ReadJournalProvider {
           EventsByPersistenceIdQuery,
           CurrentPersistenceIdsQuery,
           PersistenceIdsQuery {
-    private final SegmentLogs logs;
-    private final EventCodec codec;
+    private final SegmentLogRegistry logs;
+    private final JournalEventCodec codec;
     private final Executor blocking;
     private final Duration refreshInterval;
 
     private Java(ExtendedActorSystem system, Duration refreshInterval) {
-      Storage storage = Storage.get(system);
+      LocalStorage storage = LocalStorage.get(system);
       this.logs = storage.logs();
-      this.codec = new EventCodec(system, storage.buffers());
+      this.codec = new JournalEventCodec(system, storage.buffers());
       this.blocking = system.dispatchers().lookup(SegmentJournal.BLOCKING);
       this.refreshInterval = refreshInterval;
     }
@@ -89,7 +89,8 @@ public final class SegmentReadJournal implements ReadJournalProvider {
     private Source<EventEnvelope, NotUsed> events(
         String persistenceId, long from, long to, boolean live) {
       return Source.fromGraph(
-          new EventSource(logs.log(persistenceId), codec, blocking, Math.max(1, from), to, live));
+          new EventsByPersistenceIdSource(
+              logs.log(persistenceId), codec, blocking, Math.max(1, from), to, live));
     }
 
     @Override

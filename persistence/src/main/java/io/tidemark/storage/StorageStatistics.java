@@ -1,6 +1,6 @@
 package io.tidemark.storage;
 
-import io.tidemark.journal.metrics.StorageCounters;
+import io.tidemark.internal.journal.metrics.StorageCounters;
 
 /**
  * The storage's statistics at one moment. A commit that happens meanwhile may be counted partly.

@@ -2,13 +2,13 @@ package io.tidemark.storage;
 
 import akka.actor.ClassicActorSystemProvider;
 import io.tidemark.common.StorageException;
-import io.tidemark.journal.Storage;
+import io.tidemark.internal.journal.LocalStorage;
 
 /** The local storage of an actor system, which its replicas and its persistent actors share. */
 public final class TidemarkStorage {
-  private final Storage storage;
+  private final LocalStorage storage;
 
-  private TidemarkStorage(Storage storage) {
+  private TidemarkStorage(LocalStorage storage) {
     this.storage = storage;
   }
 
@@ -18,7 +18,7 @@ public final class TidemarkStorage {
    * @throws StorageException when the directory cannot be used; the message says what to do
    */
   public static TidemarkStorage get(ClassicActorSystemProvider system) {
-    return new TidemarkStorage(Storage.get(system));
+    return new TidemarkStorage(LocalStorage.get(system));
   }
 
   /** Statistics since the storage was opened. Reading them every second is cheap. */

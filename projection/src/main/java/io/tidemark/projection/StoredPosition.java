@@ -1,6 +1,6 @@
 package io.tidemark.projection;
 
-import io.tidemark.client.Start;
+import io.tidemark.client.StartPosition;
 import io.tidemark.client.TopicPartition;
 import java.util.UUID;
 import java.util.regex.Matcher;
@@ -47,8 +47,8 @@ record StoredPosition(long offset, int leaderEpoch, @Nullable UUID topicId) {
         parts.group(3) == null ? null : UUID.fromString(parts.group(3)));
   }
 
-  Start next() {
-    return new Start.At(offset + 1, leaderEpoch, topicId);
+  StartPosition next() {
+    return new StartPosition.At(offset + 1, leaderEpoch, topicId);
   }
 
   @Override

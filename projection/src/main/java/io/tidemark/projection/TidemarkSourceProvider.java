@@ -8,7 +8,7 @@ import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerRecord;
 import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.ConsumerSettings.OffsetReset;
-import io.tidemark.client.Start;
+import io.tidemark.client.StartPosition;
 import io.tidemark.client.Subscription;
 import io.tidemark.client.TopicPartition;
 import java.util.Map;
@@ -96,13 +96,13 @@ public final class TidemarkSourceProvider<K, V>
                     .mapMaterializedValue(control -> NotUsed.getInstance()));
   }
 
-  private Start start(Optional<MergeableOffset<String>> stored) {
+  private StartPosition start(Optional<MergeableOffset<String>> stored) {
     return stored
         .map(offsets -> offsets.entries().get(partition.toString()))
         .filter(Option::isDefined)
         .map(Option::get)
-        .<Start>map(text -> StoredPosition.parse(partition, text).next())
-        .orElseGet(Start.Earliest::new);
+        .<StartPosition>map(text -> StoredPosition.parse(partition, text).next())
+        .orElseGet(StartPosition.Earliest::new);
   }
 
   @Override

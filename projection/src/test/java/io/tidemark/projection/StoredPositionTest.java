@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.client.Start;
+import io.tidemark.client.StartPosition;
 import io.tidemark.client.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,7 +24,7 @@ class StoredPositionTest {
   void reading_resumes_after_the_stored_position(String stored, long next, int lastEpoch) {
     StoredPosition position = StoredPosition.parse(PARTITION, stored);
 
-    assertEquals(new Start.At(next, lastEpoch), position.next());
+    assertEquals(new StartPosition.At(next, lastEpoch), position.next());
     assertEquals(stored, position.toString());
   }
 

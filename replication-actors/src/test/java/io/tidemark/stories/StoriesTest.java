@@ -3,10 +3,10 @@ package io.tidemark.stories;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.tidemark.controller.ControllerStory;
-import io.tidemark.coordinator.group.GroupStory;
-import io.tidemark.quorum.QuorumStory;
-import io.tidemark.replica.PartitionStory;
+import io.tidemark.internal.controller.ControllerStory;
+import io.tidemark.internal.coordinator.group.GroupStory;
+import io.tidemark.internal.quorum.QuorumStory;
+import io.tidemark.internal.replica.PartitionStory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -44,7 +44,7 @@ final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
   def withIdempotencyRetention(retention: FiniteDuration): MachineType[E, S] =
     new MachineType(asJava.withIdempotencyRetention(retention))
   def withVersion(version: Int): MachineType[E, S] = new MachineType(asJava.withVersion(version))
-  def withMigration(migration: Migration): MachineType[E, S] = new MachineType(asJava.withMigration(migration.asJava))
+  def withMigration(migration: SchemaChange): MachineType[E, S] = new MachineType(asJava.withMigration(migration.asJava))
 
   /** A step of its own, so that the caller names only the command, and the compiler finds the reply. */
   final class OnCommand[C] private[MachineType] {

@@ -16,11 +16,11 @@ import scala.jdk.OptionConverters._
 final class Machines private (val asJava: machine.Machines) {
 
   /** Starts a type on this node. Call it on each node at each start. */
-  def init[S](machineType: MachineType[_, S], calls: Calls = Calls.none): MachineSet[S] =
+  def init[S](machineType: MachineType[_, S], calls: ExternalCalls = ExternalCalls.none): MachineSet[S] =
     new MachineSet(asJava.init(machineType.asJava, calls.asJava))
 
   /** Lists, retries and discards the failing timers of the type with this name. */
-  def parkedTimers(machineType: String): ParkedTimers = new ParkedTimers(asJava.parkedTimers(machineType))
+  def parkedTimers(machineType: String): ParkedWork = new ParkedWork(asJava.parkedTimers(machineType))
 }
 
 object Machines {
@@ -34,8 +34,8 @@ object Machines {
 }
 
 /** The timers of one type whose commands have failed. `retry` and `discard` return false without such a timer. */
-final class ParkedTimers private[scaladsl] (val asJava: machine.ParkedTimers) {
-  def list(): Future[Seq[machine.ParkedTimer]] = asJava.list().futureOf(_.asScala.toSeq)
+final class ParkedWork private[scaladsl] (val asJava: machine.ParkedWork) {
+  def list(): Future[Seq[machine.ParkedWorkItem]] = asJava.list().futureOf(_.asScala.toSeq)
   def retry(machineId: String, key: String): Future[Boolean] = asJava.retry(machineId, key).futureOf(_.booleanValue)
   def discard(machineId: String, key: String): Future[Boolean] = asJava.discard(machineId, key).futureOf(_.booleanValue)
 

@@ -29,7 +29,7 @@ final class ReplicatedMap[V] private (val asJava: recipes.ReplicatedMap[V]) {
 object ReplicatedMap {
 
   /** Starts a map with values in JSON. Call it on each node. */
-  def apply[V: ClassTag](machines: Machines, name: String, migrations: Migration*): ReplicatedMap[V] =
+  def apply[V: ClassTag](machines: Machines, name: String, migrations: SchemaChange*): ReplicatedMap[V] =
     new ReplicatedMap(recipes.ReplicatedMap.of(machines.asJava, name, plainClass[V], migrations.map(_.asJava): _*))
 
   def apply[V](

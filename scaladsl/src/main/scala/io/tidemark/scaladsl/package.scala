@@ -22,7 +22,7 @@ package object scaladsl {
 
   type Command[S, R] = machine.Command[S, R]
   type Query[S, R] = machine.Query[S, R]
-  type Call[R] = machine.Call[R]
+  type ExternalCall[R] = machine.ExternalCall[R]
   type EffectBuilder[E, S] = machine.Effect.Builder[E, S]
   type Effect[E, S, R] = machine.Effect[E, S, R]
   type Effects[E, S] = machine.Effects[E, S]

@@ -1,7 +1,7 @@
 package io.tidemark.scaladsl
 
-import io.tidemark.machine.codec.Values
-import io.tidemark.machine.internal.{MachineTypes, PayloadCodec}
+import io.tidemark.machine.internal.codec.schema.StructuralEquality
+import io.tidemark.machine.internal.{MachineTypeAccess, CodecContext}
 import io.tidemark.testkit.MachineTestKit
 import java.nio.charset.StandardCharsets.UTF_8
 import org.junit.jupiter.api.Assertions.*
@@ -38,7 +38,7 @@ class Scala3Test:
     .onCommand[Take]((_, take, effect) => effect.persist(take.step).thenReply(_ => Option(1L)))
     .onEvent[Step]((till, step) => till.copy(steps = step :: till.steps))
 
-  private def logicOf(of: MachineType[Step, Till]) = MachineTypes.logicOf[Till](of.asJava, PayloadCodec(getClass.getClassLoader))
+  private def logicOf(of: MachineType[Step, Till]) = MachineTypeAccess.logicOf[Till](of.asJava, CodecContext(getClass.getClassLoader))
 
   @Test def a_state_is_stored_with_the_names_of_its_constants_and_plain_numbers(): Unit =
     val stored = logicOf(tills).snapshot(till)
@@ -49,14 +49,14 @@ class Scala3Test:
       UTF_8.decode(stored.bytes.duplicate).toString)
 
   @Test def a_reply_has_the_type_that_a_trait_passes_on(): Unit =
-    val reply = io.tidemark.machine.codec.Types.replyOf(classOf[Take], classOf[Command[?, ?]])
+    val reply = io.tidemark.machine.internal.codec.schema.TypeIntrospection.replyOf(classOf[Take], classOf[Command[?, ?]])
 
     assertEquals("scala.Option<java.lang.Long>", reply.toCanonical)
 
-  @Test def two_constants_are_different_values(): Unit = assertFalse(Values.same(Step.Opened, Step.Closed))
+  @Test def two_constants_are_different_values(): Unit = assertFalse(StructuralEquality.same(Step.Opened, Step.Closed))
 
   @Test def a_constant_can_be_renamed(): Unit =
-    val renamed = logicOf(tills.withMigration(Migration.toVersion(2).renameField[Step]("Shut", "Closed")))
+    val renamed = logicOf(tills.withMigration(SchemaChange.toVersion(2).renameField[Step]("Shut", "Closed")))
     val stored = renamed.snapshot(till)
 
     assertEquals(till, renamed.restore(stored))

@@ -1,8 +1,8 @@
 package io.tidemark.scaladsl
 
-import io.tidemark.machine.core.UnreadableException
-import io.tidemark.machine.internal.{MachineTypes, PayloadCodec, TypeLogic}
-import io.tidemark.machine.reflect.Fingerprint
+import io.tidemark.machine.internal.core.model.UnreadablePayloadException
+import io.tidemark.machine.internal.{MachineTypeAccess, CodecContext, MachineTypeLogic}
+import io.tidemark.machine.internal.reflect.StateFingerprint
 import org.junit.jupiter.api.Assertions._
 import org.junit.jupiter.api.Test
 import scala.collection.immutable._
@@ -47,8 +47,8 @@ object MachineValuesTest {
 class MachineValuesTest {
   import MachineValuesTest._
 
-  private def logicOf(of: MachineType[Any, Any]): TypeLogic[Any] =
-    MachineTypes.logicOf[Any](of.asJava, new PayloadCodec(getClass.getClassLoader))
+  private def logicOf(of: MachineType[Any, Any]): MachineTypeLogic[Any] =
+    MachineTypeAccess.logicOf[Any](of.asJava, new CodecContext(getClass.getClassLoader))
 
   private def typeOf(empty: Any) = MachineType[Any, Any]("test", empty)
 
@@ -61,7 +61,7 @@ class MachineValuesTest {
     val both = List[Verdict](Approved(1), Denied(1))
     val all = both.flatMap(last => both.map(it => Docket(last, Map("a" -> Some(it)))))
 
-    assertEquals(4, all.map(Fingerprint.of(_, 1L)).distinct.size)
+    assertEquals(4, all.map(StateFingerprint.of(_, 1L)).distinct.size)
   }
 
   @Test def a_state_comes_back_with_its_classes_and_orders(): Unit = {
@@ -111,7 +111,7 @@ class MachineValuesTest {
   }
 
   @Test def a_migration_works_in_both_directions_and_a_default_value_is_none(): Unit = {
-    val renamed = Migration
+    val renamed = SchemaChange
       .toVersion(2)
       .renameClass[Wallet]("Account")
       .renameField[Wallet]("amount", "cents")
@@ -122,7 +122,7 @@ class MachineValuesTest {
 
     assertEquals(Wallet(5), two.restore(stored))
     assertEquals(Account(5, None), one.restore(two.snapshot(Wallet(5))))
-    assertThrows(classOf[UnreadableException], () => { one.restore(two.snapshot(Wallet(5, Some(1)))); () })
-    assertThrows(classOf[UnreadableException], () => { logicOf(typeOf(Wallet(0)).withMigration(renamed)).restore(stored); () })
+    assertThrows(classOf[UnreadablePayloadException], () => { one.restore(two.snapshot(Wallet(5, Some(1)))); () })
+    assertThrows(classOf[UnreadablePayloadException], () => { logicOf(typeOf(Wallet(0)).withMigration(renamed)).restore(stored); () })
   }
 }

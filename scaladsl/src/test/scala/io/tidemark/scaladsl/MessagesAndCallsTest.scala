@@ -14,8 +14,8 @@ import scala.util.Using
 object MessagesAndCallsTest {
   final case class Give(to: String, card: String) extends Command[Long, Done]
   final case class Credit(cents: Long) extends Command[Long, Long]
-  final case class Charge(to: String, card: String) extends Call[Option[Long]]
-  case object Thank extends Call[Done]
+  final case class Charge(to: String, card: String) extends ExternalCall[Option[Long]]
+  case object Thank extends ExternalCall[Done]
   final case class Added(cents: Long)
 
   /** The receiver gets the charged amount, and the giver a hundredth of it. */
@@ -29,7 +29,7 @@ object MessagesAndCallsTest {
     .onEvent[Added] { (sum, added) => sum + added.cents }
     .withList("rich")(_ >= 100)
 
-  val Bank: Calls = Calls
+  val Bank: ExternalCalls = ExternalCalls
     .on[Charge](it => Future.successful(Option.when(it.card == "good")(500L)))
     .on[Thank.type](_ => Future.successful(Done), maxRunning = 1)
 }

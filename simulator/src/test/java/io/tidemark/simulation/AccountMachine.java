@@ -2,11 +2,14 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.machine.core.MachineLogic;
-import io.tidemark.machine.core.MachineSettings;
-import io.tidemark.machine.core.Payload;
-import io.tidemark.machine.core.UnreadableException;
-import io.tidemark.simulation.Posting.Verb;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineSettings;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.UnreadablePayloadException;
+import io.tidemark.simulation.model.AccountPosting;
+import io.tidemark.simulation.model.AccountPosting.Verb;
+import io.tidemark.simulation.model.CommandRecordingMachine;
+import io.tidemark.simulation.model.PlantedHandlerException;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -14,14 +17,14 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 /**
- * The machine that sends messages and makes calls. Each step writes its {@link Posting} as an
- * event. The state is a balance. Transfers move one unit, so it often returns to 0, which deletes
- * it.
+ * The machine that sends messages and makes calls. Each step writes its {@link AccountPosting} as
+ * an event. The state is a balance. Transfers move one unit, so it often returns to 0, which
+ * deletes it.
  */
-record AccountMachine(String name, MachineSettings settings, Node node)
+public record AccountMachine(String name, MachineSettings settings, SimulatedNode node)
     implements MachineLogic<Long> {
   static final List<String> TYPES = List.of("cash", "savings");
-  static final List<String> IDS = List.of("c0", "c1", "c2", "s0", "s1");
+  public static final List<String> IDS = List.of("c0", "c1", "c2", "s0", "s1");
 
   static String typeOf(String id) {
     return TYPES.get(id.startsWith("c") ? 0 : 1);
@@ -46,10 +49,10 @@ record AccountMachine(String name, MachineSettings settings, Node node)
   }
 
   @Override
-  public Posting decodeCall(Payload call) {
-    Posting it = Posting.of(call);
+  public AccountPosting decodeCall(Payload call) {
+    AccountPosting it = AccountPosting.of(call);
     if (it.bug().verb() == it.verb() && settings.version() < it.bug().version()) {
-      throw new UnreadableException("only a newer version can read " + it);
+      throw new UnreadablePayloadException("only a newer version can read " + it);
     }
     return it;
   }
@@ -57,7 +60,7 @@ record AccountMachine(String name, MachineSettings settings, Node node)
   @Override
   public Decision<Long> decide(Long state, Payload command, Context context) {
     node.sim.machines.work += node.sim.machines.handlerNanos;
-    Posting it = decodeCall(command);
+    AccountPosting it = decodeCall(command);
     if (it.bug().verb() == it.verb() && node.sim.now < it.bug().untilMs() * MS) {
       node.sim.coverage.count("poison-" + it.verb());
       throw new PlantedHandlerException("the handler fails for a while");
@@ -67,7 +70,7 @@ record AccountMachine(String name, MachineSettings settings, Node node)
         List.of(it.payload()), timersOf(it), messagesOf(it), callsOf(it), after -> reply);
   }
 
-  private static List<Message> messagesOf(Posting it) {
+  private static List<Message> messagesOf(AccountPosting it) {
     return switch (it.verb()) {
       case GIVE, LOAN -> send(it.atOther(Verb.GIFT));
       case PAY -> send(it.atOther(Verb.CREDIT));
@@ -76,12 +79,12 @@ record AccountMachine(String name, MachineSettings settings, Node node)
     };
   }
 
-  private static List<Message> send(Posting it) {
+  private static List<Message> send(AccountPosting it) {
     return List.of(
         new Message(typeOf(it.account()), it.account(), it.payload(), it.verb() != Verb.GIFT));
   }
 
-  private static List<Timer> timersOf(Posting it) {
+  private static List<Timer> timersOf(AccountPosting it) {
     if (it.verb() == Verb.CHARGE && it.deadlineMs() > 0) {
       return List.of(new Timer(it.other(), it.then(Verb.ANNUL).payload(), it.deadlineMs(), -1));
     }
@@ -91,11 +94,11 @@ record AccountMachine(String name, MachineSettings settings, Node node)
     };
   }
 
-  private static List<OutsideCall> callsOf(Posting it) {
+  private static List<ExternalCallAction> callsOf(AccountPosting it) {
     return switch (it.verb()) {
       case CHARGE, ANNUL ->
-          List.of(new OutsideCall(it.other(), it.payload(), it.verb() == Verb.CHARGE));
-      case CANCEL -> List.of(new OutsideCall(it.other(), null, false));
+          List.of(new ExternalCallAction(it.other(), it.payload(), it.verb() == Verb.CHARGE));
+      case CANCEL -> List.of(new ExternalCallAction(it.other(), null, false));
       default -> List.of();
     };
   }
@@ -106,8 +109,8 @@ record AccountMachine(String name, MachineSettings settings, Node node)
   }
 
   @Override
-  public Runnable attempt(OutsideCall call, BiConsumer<Payload, Throwable> outcome) {
-    Posting it = Posting.of(call.request());
+  public Runnable attempt(ExternalCallAction call, BiConsumer<Payload, Throwable> outcome) {
+    AccountPosting it = AccountPosting.of(call.request());
     node.sim.transfers.attempt(node, it, node.sim.rules.outcomeOf(node, it, outcome));
     return () -> {};
   }
@@ -124,12 +127,12 @@ record AccountMachine(String name, MachineSettings settings, Node node)
 
   @Override
   public Payload snapshot(Long state) {
-    return TagMachine.payload(state.toString());
+    return CommandRecordingMachine.payload(state.toString());
   }
 
   @Override
   public Long restore(Payload snapshot) {
-    return Long.valueOf(TagMachine.text(snapshot));
+    return Long.valueOf(CommandRecordingMachine.text(snapshot));
   }
 
   @Override

@@ -1,11 +1,15 @@
 package io.tidemark.simulation;
 
-import io.tidemark.controller.ControllerSettings;
-import io.tidemark.controller.HealingSettings;
-import io.tidemark.metadata.TopicConfig;
-import io.tidemark.protocol.TopicName;
-import io.tidemark.quorum.QuorumSettings;
-import io.tidemark.replication.ReplicaSettings;
+import io.tidemark.internal.controller.ControllerSettings;
+import io.tidemark.internal.controller.healing.HealingSettings;
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.quorum.model.QuorumSettings;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.plan.SimulationFeature;
+import io.tidemark.simulation.plan.SimulationProfile;
+import io.tidemark.simulation.plan.WorkloadAndFaultMix;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +28,7 @@ import java.util.stream.IntStream;
  * @param throttleBytes what replicas out of sync may take of a node, in bytes a second; 0 for all
  * @param catchUps how many of a node's replicas that are behind fetch at once
  */
-record ClusterTopology(
+public record ClusterTopology(
     int nodes,
     int voters,
     boolean eachCommit,
@@ -80,21 +84,21 @@ record ClusterTopology(
     }
   }
 
-  static ClusterTopology of(Mix mix, SeededRandom random) {
-    if (mix.has(Trait.LINKS)) {
+  static ClusterTopology of(WorkloadAndFaultMix mix, SeededRandom random) {
+    if (mix.has(SimulationFeature.LINKS)) {
       return withoutTopics(random.oneOf(List.of(1, 3, 3, 3, 4, 5, 5, 5, 5)), random);
     }
 
-    if (mix.has(Trait.DISKS)) {
+    if (mix.has(SimulationFeature.DISKS)) {
       return withDefaults(
           3 + random.below(4) / 3, random.oneOf(List.of(1, 4)), 2 + random.below(5) / 4);
     }
     int nodes = 3 + random.below(3) / 2 + random.below(4) / 3;
-    nodes = mix.has(Trait.SCRIPTED) ? 3 : nodes;
+    nodes = mix.has(SimulationFeature.SCRIPTED) ? 3 : nodes;
     int voters = nodes == 5 && random.happens(0.3) ? 5 : 3;
-    boolean heals = mix.has(Trait.OPERATIONS);
+    boolean heals = mix.has(SimulationFeature.OPERATIONS);
     List<TopicSpec> topics = topics(mix, heals ? 3 : nodes, random);
-    if (mix.has(Trait.ENDLESS)) {
+    if (mix.has(SimulationFeature.ENDLESS)) {
       return withDefaults(nodes, 1, 2).with(topics);
     }
     boolean oneBatchAFetch = random.happens(0.4);
@@ -105,11 +109,11 @@ record ClusterTopology(
             ? 500
             : 1 << 20;
     return new ClusterTopology(
-        heals ? OperationFaults.NODES : nodes,
+        heals ? NodeLifecycleFaults.NODES : nodes,
         heals ? 3 : voters,
         random.happens(0.5),
         topics,
-        mix.has(Trait.ODD) && random.happens(0.2) ? 2_000 : 0,
+        mix.has(SimulationFeature.ODD) && random.happens(0.2) ? 2_000 : 0,
         random.happens(0.5) ? 1 : 8,
         new ReplicaSettings(
             fetchBytes,
@@ -144,14 +148,14 @@ record ClusterTopology(
                     Duration.ofMillis(300),
                     Duration.ofMillis(100),
                     Duration.ZERO),
-            mix.has(Trait.UPGRADES) && random.happens(0.3)
+            mix.has(SimulationFeature.UPGRADES) && random.happens(0.3)
                 ? Duration.ofMillis(500)
                 : ControllerSettings.NEVER));
   }
 
   /** The quorum's fetches are large, so that a member can keep up with the records of leases. */
   private static ClusterTopology withoutTopics(int nodes, SeededRandom random) {
-    ClusterTopology usual = of(Profile.LEASES.mix(random), random);
+    ClusterTopology usual = of(SimulationProfile.LEASES.mix(random), random);
     return new ClusterTopology(
         nodes,
         nodes == 5 && random.happens(0.2) ? 5 : Math.min(3, nodes),
@@ -180,21 +184,21 @@ record ClusterTopology(
         ControllerSettings.DEFAULT);
   }
 
-  private static List<TopicSpec> topics(Mix mix, int nodes, SeededRandom random) {
+  private static List<TopicSpec> topics(WorkloadAndFaultMix mix, int nodes, SeededRandom random) {
     List<TopicSpec> topics = new ArrayList<>();
-    if (mix.has(Trait.TRANSACTIONS)) {
-      topics.add(topic(TransactionWatch.TOPIC, mix, nodes, random));
+    if (mix.has(SimulationFeature.TRANSACTIONS)) {
+      topics.add(topic(TransactionChecker.TOPIC, mix, nodes, random));
     }
-    if (mix.has(Trait.MACHINES)) {
-      topics.add(withStandbys(MachineWatch.TOPIC, mix, random));
+    if (mix.has(SimulationFeature.MACHINES)) {
+      topics.add(withStandbys(MachineChecker.TOPIC, mix, random));
     }
-    if (mix.has(Trait.TRANSFERS)) {
-      TransferWatch.TOPICS.forEach(it -> topics.add(withStandbys(it, mix, random)));
+    if (mix.has(SimulationFeature.TRANSFERS)) {
+      TransferChecker.TOPICS.forEach(it -> topics.add(withStandbys(it, mix, random)));
     }
-    if (mix.has(Trait.JOURNAL)) {
+    if (mix.has(SimulationFeature.JOURNAL)) {
       topics.add(withStandbys(TopicName.JOURNAL, mix, random));
     }
-    if (mix.has(Trait.RECORDS)) {
+    if (mix.has(SimulationFeature.RECORDS)) {
       for (int i = topics.isEmpty() ? random.below(2) : 0; i >= 0; i--) {
         topics.add(topic(RECORDS + i, mix, nodes, random));
       }
@@ -202,32 +206,35 @@ record ClusterTopology(
     return topics;
   }
 
-  private static TopicSpec withStandbys(String name, Mix mix, SeededRandom random) {
-    int partitions = mix.has(Trait.SCRIPTED) || random.happens(0.7) ? 1 : 2;
+  private static TopicSpec withStandbys(String name, WorkloadAndFaultMix mix, SeededRandom random) {
+    int partitions = mix.has(SimulationFeature.SCRIPTED) || random.happens(0.7) ? 1 : 2;
     return new TopicSpec(
         name, partitions, 3, 2, false, "unlimited", Map.of(TopicConfig.DELETE_RETENTION, "0"));
   }
 
-  private static TopicSpec topic(String name, Mix mix, int nodes, SeededRandom random) {
-    if (mix.has(Trait.SCRIPTED)) {
+  private static TopicSpec topic(
+      String name, WorkloadAndFaultMix mix, int nodes, SeededRandom random) {
+    if (mix.has(SimulationFeature.SCRIPTED)) {
       return new TopicSpec(name, 3, 3, 2, false, "unlimited");
     }
     int replicas = random.happens(0.15) ? 2 : Math.min(nodes, 3 + random.below(5) / 4);
     boolean unclean =
-        mix.has(Trait.UNCLEAN)
-            || mix.has(Trait.ODD) && random.happens(mix.has(Trait.COMPACTION) ? 0.4 : 0.25);
+        mix.has(SimulationFeature.UNCLEAN)
+            || mix.has(SimulationFeature.ODD)
+                && random.happens(mix.has(SimulationFeature.COMPACTION) ? 0.4 : 0.25);
     int minInsync = unclean && random.happens(0.7) ? 1 : 1 + random.below(Math.min(3, replicas));
-    String retention = mix.has(Trait.ODD) && random.happens(0.2) ? "700 ms" : "unlimited";
+    String retention =
+        mix.has(SimulationFeature.ODD) && random.happens(0.2) ? "700 ms" : "unlimited";
     return new TopicSpec(
         name,
-        name.equals(TransactionWatch.TOPIC) ? 2 : 1 + random.below(2),
+        name.equals(TransactionChecker.TOPIC) ? 2 : 1 + random.below(2),
         replicas,
         minInsync,
         unclean,
         retention,
-        mix.has(Trait.ARCHIVE) && random.happens(0.55)
+        mix.has(SimulationFeature.ARCHIVE) && random.happens(0.55)
             ? tiering(random)
-            : mix.has(Trait.COMPACTION) ? compaction(random) : Map.of());
+            : mix.has(SimulationFeature.COMPACTION) ? compaction(random) : Map.of());
   }
 
   private static Map<String, String> tiering(SeededRandom random) {
@@ -269,7 +276,7 @@ record ClusterTopology(
     return topics.stream().anyMatch(topic -> !topic.retentionTime().equals("unlimited"));
   }
 
-  static String address(int id) {
+  public static String address(int id) {
     return "host" + id + ":1";
   }
 

@@ -1,22 +1,23 @@
 package io.tidemark.simulation;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.log.LogEvent.LogRestarted;
-import io.tidemark.log.LogEvent.LogTruncated;
-import io.tidemark.protocol.ControllerResponse;
-import io.tidemark.protocol.DeleteRecordsResponse;
-import io.tidemark.protocol.FetchRequest;
-import io.tidemark.protocol.FetchResponse;
-import io.tidemark.protocol.ListOffsetsResponse;
-import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
-import io.tidemark.protocol.ProduceResponse;
-import io.tidemark.protocol.QuorumMessage.VoteResponse;
-import io.tidemark.quorum.QuorumEffect;
-import io.tidemark.replica.ReplicaInput;
-import io.tidemark.replica.ReplicaInput.Answered;
-import io.tidemark.replication.ReplicaEffect;
-import io.tidemark.replication.ReplicaEffect.Persist;
-import io.tidemark.replication.ReplicaEffect.Send;
+import io.tidemark.internal.log.LogEvent.LogRestarted;
+import io.tidemark.internal.log.LogEvent.LogTruncated;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
+import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replica.model.ReplicaInput.Answered;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaEffect.Persist;
+import io.tidemark.internal.replication.ReplicaEffect.Send;
+import io.tidemark.simulation.engine.CoverageCounters;
 
 /** Counts which branches of the protocol were taken, by what the cores say and want. */
 final class CoverageRecorder {
@@ -29,7 +30,7 @@ final class CoverageRecorder {
   private static final String[] CONTROLLER = names("controller-");
   private static final String[] VOTE = names("vote-");
 
-  private final Coverage coverage;
+  private final CoverageCounters coverage;
 
   CoverageRecorder(Simulation sim) {
     coverage = sim.coverage;
@@ -43,7 +44,7 @@ final class CoverageRecorder {
     return names;
   }
 
-  void replica(ReplicaShell replica, ReplicaInput input, ReplicaEffect effect) {
+  void replica(SimulatedReplica replica, ReplicaInput input, ReplicaEffect effect) {
     if (effect instanceof Persist persist) {
       if (persist.event() instanceof LogTruncated cut) {
         coverage.count(truncation(replica, input, cut));
@@ -60,7 +61,7 @@ final class CoverageRecorder {
     }
   }
 
-  private static String truncation(ReplicaShell replica, ReplicaInput input, LogTruncated cut) {
+  private static String truncation(SimulatedReplica replica, ReplicaInput input, LogTruncated cut) {
     if (cut.endOffset() == replica.log.state().endOffset()) {
       return "truncation-of-epochs-only";
     }

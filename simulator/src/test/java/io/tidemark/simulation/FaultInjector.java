@@ -3,20 +3,23 @@ package io.tidemark.simulation;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.PartitionState;
-import io.tidemark.protocol.ControllerRequest.AlterPartitionReassignment;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.quorum.QuorumInput;
-import io.tidemark.simulation.Fault.Kind;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartitionReassignment;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.engine.VirtualTimeScheduler;
+import io.tidemark.simulation.plan.PlannedFault.Kind;
+import io.tidemark.simulation.plan.SimulationFeature;
 import java.util.ArrayList;
 import java.util.List;
 
 /** One fault as it strikes: whom, how hard and for how long is decided by its salt. */
 final class FaultInjector {
   private final Simulation sim;
-  private final Faults faults;
+  private final FaultScheduler faults;
   private final SeededRandom salt;
 
-  FaultInjector(Simulation sim, Faults faults, SeededRandom salt) {
+  FaultInjector(Simulation sim, FaultScheduler faults, SeededRandom salt) {
     this.sim = sim;
     this.faults = faults;
     this.salt = salt;
@@ -29,7 +32,7 @@ final class FaultInjector {
       case CRASH_AFTER_VOTE -> faults.armAfterVote(salt);
       case CRASH_AFTER_COMMIT -> faults.armAfterCommit(salt);
       case LOSE_POWER_EVERYWHERE -> {
-        for (Node node : sim.nodes()) {
+        for (SimulatedNode node : sim.nodes()) {
           if (node.isUp()) {
             crash(node, true);
           }
@@ -79,14 +82,14 @@ final class FaultInjector {
       }
       case CREATE_TOPIC -> sim.clients.create(faults.newTopic(salt));
       default -> {
-        Node target = target(kind);
+        SimulatedNode target = target(kind);
         return target != null && injectFault(kind, target);
       }
     }
     return true;
   }
 
-  private boolean injectFault(Kind kind, Node node) {
+  private boolean injectFault(Kind kind, SimulatedNode node) {
     switch (kind) {
       case CRASH, CRASH_LEADER -> crash(node, false);
       case LOSE_POWER -> crash(node, true);
@@ -127,14 +130,14 @@ final class FaultInjector {
         node.broker().leave();
         node.after(
             500 * MS + salt.below(2_000 * MS),
-            Scheduler.Kind.FAULT,
+            VirtualTimeScheduler.Kind.FAULT,
             "it waits no longer to leave",
             () -> faults.left(node));
       }
       case ISOLATE, ISOLATE_LEADER, ISOLATE_CONTROLLER -> isolate(node);
       case DEPOSE_LEADER -> faults.depose(node, 400 * MS + duration());
       case FALSE_SUSPICION -> {
-        Node by = any();
+        SimulatedNode by = any();
         if (!by.isUp() || by == node) {
           return false;
         }
@@ -154,9 +157,9 @@ final class FaultInjector {
   }
 
   /** Damages batches of most replicas at once, or one log beyond mending. */
-  private void damageLog(Node node, PartitionId partition) {
+  private void damageLog(SimulatedNode node, PartitionId partition) {
     if (salt.happens(0.5)) {
-      for (Node each : sim.nodes()) {
+      for (SimulatedNode each : sim.nodes()) {
         SimulatedLog log = each.log(partition);
         if (log != null && !log.batches().isEmpty() && salt.happens(0.8)) {
           log.damage(salt.oneOf(log.batches()));
@@ -165,7 +168,7 @@ final class FaultInjector {
       return;
     }
     node.damage(partition);
-    ReplicaShell replica = node.broker().replica(partition);
+    SimulatedReplica replica = node.broker().replica(partition);
     if (replica == null || replica.isStopped() || salt.happens(0.4)) {
       crash(node, false);
     } else if (salt.happens(0.5)) {
@@ -176,8 +179,8 @@ final class FaultInjector {
   }
 
   /** Null when there is none at the moment. */
-  private Node target(Kind kind) {
-    Node node =
+  private SimulatedNode target(Kind kind) {
+    SimulatedNode node =
         switch (kind) {
           case CRASH_LEADER, ISOLATE_LEADER, DEPOSE_LEADER -> leader();
           case PAUSE -> salt.happens(0.6) ? leader() : any();
@@ -190,18 +193,21 @@ final class FaultInjector {
 
   /** A follower falls out of sync, and is back when its leader crashes. */
   private boolean lagBeforeCrash() {
-    Node leader = leader();
+    SimulatedNode leader = leader();
     if (leader == null || !leader.isUp()) {
       return false;
     }
-    Node follower = any();
+    SimulatedNode follower = any();
     if (follower == leader || !follower.isUp()) {
       return false;
     }
     long nanos = (sim.shape.replication().lagTimeMaxMs() * 3 / 2 + 50) * MS;
     sim.network.isolate(follower.id, nanos);
     leader.after(
-        nanos - salt.below(3 * MS), Scheduler.Kind.FAULT, "crash", () -> crash(leader, false));
+        nanos - salt.below(3 * MS),
+        VirtualTimeScheduler.Kind.FAULT,
+        "crash",
+        () -> crash(leader, false));
     return true;
   }
 
@@ -213,7 +219,7 @@ final class FaultInjector {
     }
     List<Integer> replicas = null;
     if (salt.happens(0.8)) {
-      List<Node> all = new ArrayList<>(sim.nodes());
+      List<SimulatedNode> all = new ArrayList<>(sim.nodes());
       replicas = new ArrayList<>();
       for (int i = 1 + salt.below(3); i > 0; i--) {
         replicas.add(all.remove(salt.below(all.size())).id);
@@ -226,11 +232,11 @@ final class FaultInjector {
     return true;
   }
 
-  private Node any() {
+  private SimulatedNode any() {
     return salt.oneOf(sim.nodes());
   }
 
-  private Node leader() {
+  private SimulatedNode leader() {
     List<PartitionId> ids = List.copyOf(sim.invariants.partitions().keySet());
     if (ids.isEmpty()) {
       return null;
@@ -239,8 +245,8 @@ final class FaultInjector {
     return state == null || state.leader() < 0 ? null : sim.node(state.leader());
   }
 
-  private Node controller() {
-    for (Node node : sim.nodes()) {
+  private SimulatedNode controller() {
+    for (SimulatedNode node : sim.nodes()) {
       if (node.isUp() && node.quorum().isActive()) {
         return node;
       }
@@ -249,7 +255,7 @@ final class FaultInjector {
   }
 
   private long duration() {
-    double brief = sim.mix.has(Trait.SILENCE) ? 0.3 : 0.7;
+    double brief = sim.mix.has(SimulationFeature.SILENCE) ? 0.3 : 0.7;
     return 20 * MS + salt.below(salt.happens(brief) ? 300 * MS : 2_000 * MS);
   }
 
@@ -257,18 +263,18 @@ final class FaultInjector {
     return 5 * MS + salt.below(salt.happens(0.7) ? 150 * MS : 1_500 * MS);
   }
 
-  private void crash(Node node, boolean power) {
+  private void crash(SimulatedNode node, boolean power) {
     faults.crash(node, power, salt);
     faults.restartAfter(node, downtime());
   }
 
-  private void cut(Node one, Node other, long nanos) {
+  private void cut(SimulatedNode one, SimulatedNode other, long nanos) {
     sim.network.cut(one.id, other.id, nanos);
     sim.network.cut(other.id, one.id, nanos);
   }
 
   /** From the other nodes; from the clients, too, or not. */
-  private void isolate(Node node) {
+  private void isolate(SimulatedNode node) {
     long nanos = duration();
     sim.network.isolate(node.id, nanos);
     if (salt.happens(0.3)) {

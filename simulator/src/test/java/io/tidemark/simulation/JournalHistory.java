@@ -3,15 +3,16 @@ package io.tidemark.simulation;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidemark.cluster.journal.JournalRecord;
-import io.tidemark.cluster.journal.JournalRecord.SnapshotPart;
-import io.tidemark.cluster.journal.JournalRecord.SnapshotRange;
-import io.tidemark.cluster.journal.Payload;
-import io.tidemark.cluster.journal.StoredEvent;
-import io.tidemark.cluster.journal.StreamId;
-import io.tidemark.record.Record;
-import io.tidemark.record.RecordBatch;
-import io.tidemark.stream.Head;
+import io.tidemark.cluster.internal.journal.JournalRecord;
+import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotPart;
+import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotRange;
+import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.StoredEvent;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.simulation.engine.InvariantViolation;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -27,16 +28,16 @@ import java.util.TreeSet;
  * What the committed log of a partition says about each stream. It follows no link and no
  * keep-from, and it checks that each number is stored once (invariant 60).
  */
-final class JournalHistory {
+public final class JournalHistory {
   /**
    * A stream after one of its records.
    *
    * @param from offset of that record
    * @param items its undeleted events or snapshots by sequence number, or its state
    */
-  record Version(long from, Head head, SortedMap<Long, String> items) {}
+  public record Version(long from, StreamHead head, SortedMap<Long, String> items) {}
 
-  private static final Version NONE = new Version(-1, Head.NONE, new TreeMap<>());
+  private static final Version NONE = new Version(-1, StreamHead.NONE, new TreeMap<>());
 
   private final LogOracle oracle;
   private final Map<String, List<Version>> versions = new HashMap<>();
@@ -65,7 +66,7 @@ final class JournalHistory {
   }
 
   /** Null if no committed event, snapshot or state has this text. */
-  Long offsetOf(String text) {
+  public Long offsetOf(String text) {
     return offsetsByText.get(text);
   }
 
@@ -74,7 +75,7 @@ final class JournalHistory {
     return versions.values().stream()
         .filter(all -> all.stream().anyMatch(it -> it.from() == write))
         .flatMap(List::stream)
-        .anyMatch(it -> it.head() == Head.NONE && write < it.from() && it.from() < below);
+        .anyMatch(it -> it.head() == StreamHead.NONE && write < it.from() && it.from() < below);
   }
 
   /** The offsets of the atomic writes in a range. */
@@ -82,7 +83,7 @@ final class JournalHistory {
     return writes.subSet(Math.min(from, until), until);
   }
 
-  Version last(StreamId id) {
+  public Version last(StreamId id) {
     List<Version> all = versions.getOrDefault(id.key(), List.of(NONE));
     return all.get(all.size() - 1);
   }
@@ -104,10 +105,10 @@ final class JournalHistory {
     }
     Version before = last(id);
     SortedMap<Long, String> items = new TreeMap<>();
-    Head head = Head.NONE;
+    StreamHead head = StreamHead.NONE;
     if (record.value() != null) {
       items.putAll(before.items());
-      head = new Head(apply(id, record, before.head().number(), items), record.offset());
+      head = new StreamHead(apply(id, record, before.head().number(), items), record.offset());
     }
     versions
         .computeIfAbsent(id.key(), key -> new ArrayList<>(List.of(NONE)))
@@ -166,7 +167,7 @@ final class JournalHistory {
       String text,
       Map<Long, String> items) {
     if (number != expected || !text.isEmpty() && offsetsByText.put(text, record.offset()) != null) {
-      throw new Violation(
+      throw new InvariantViolation(
           "60",
           "%s has '%s' as number %s at offset %s: it is repeated, or %s was next"
               .formatted(id.key(), text, number, record.offset(), expected));

@@ -1,13 +1,18 @@
 package io.tidemark.simulation;
 
-import static io.tidemark.simulation.SessionShell.STABLE;
+import static io.tidemark.simulation.SimulatedLeaseHolder.STABLE;
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.entities.lease.Membership;
-import io.tidemark.entities.lease.OtherMember;
-import io.tidemark.metadata.Broker;
-import io.tidemark.protocol.ControllerRequest.RegisterBroker;
-import io.tidemark.protocol.ControllerRequest.RevokeLease;
+import io.tidemark.entities.internal.lease.ClusterMembershipView;
+import io.tidemark.entities.internal.lease.OtherMember;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RevokeLease;
+import io.tidemark.simulation.engine.CoverageCounters;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.engine.VirtualTimeScheduler;
+import io.tidemark.simulation.plan.SimulationFeature;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -16,9 +21,9 @@ import java.util.function.BooleanSupplier;
  * The faults of the profile {@code links}. They come one at a time, so it is known which nodes are
  * sick. Invariant 16b: no other node ends, and one broken link ends only one of its two nodes.
  */
-final class LinkFaults {
+public final class LinkFaults {
   /** What happens. */
-  enum Episode {
+  public enum Episode {
     BROKEN_LINK,
     BROKEN_LINKS_OF_ONE_NODE,
     ISOLATION,
@@ -38,7 +43,7 @@ final class LinkFaults {
   private final Simulation sim;
   private SeededRandom random;
   private Episode episode;
-  private List<Node> sick = List.of();
+  private List<SimulatedNode> sick = List.of();
   private int mayEnd;
 
   LinkFaults(Simulation sim) {
@@ -53,13 +58,13 @@ final class LinkFaults {
     }
   }
 
-  void strike(Episode next, SeededRandom salt) {
+  public void strike(Episode next, SeededRandom salt) {
     random = salt;
     await("all nodes run entities", this::isWhole);
     pass(STABLE + random.below(STABLE / 3));
     episode = next;
-    sim.coverage.count("episode-" + Coverage.title(next));
-    sim.scheduler.add(sim.now, Scheduler.Kind.FAULT, 0, next, () -> {});
+    sim.coverage.count("episode-" + CoverageCounters.title(next));
+    sim.scheduler.add(sim.now, VirtualTimeScheduler.Kind.FAULT, 0, next, () -> {});
     switch (next) {
       case BROKEN_LINK -> breakLink();
       case BROKEN_LINKS_OF_ONE_NODE -> breakLinksOfOne();
@@ -77,7 +82,7 @@ final class LinkFaults {
     await(
         "all nodes run entities",
         () -> {
-          sim.nodes().stream().filter(it -> !it.isUp()).forEach(Node::start);
+          sim.nodes().stream().filter(it -> !it.isUp()).forEach(SimulatedNode::start);
           return isWhole();
         });
     mayEnd = 0;
@@ -85,24 +90,25 @@ final class LinkFaults {
 
   /** Whether its episodes are the only faults of this run. */
   boolean isJudging() {
-    return sim.mix.has(Trait.LINKS);
+    return sim.mix.has(SimulationFeature.LINKS);
   }
 
   /** The node stays down until the episode is over. */
-  void ends(Node node) {
+  void ends(SimulatedNode node) {
     if (!sick.contains(node) || mayEnd-- <= 0) {
-      throw new Violation("16b", "%s is healthy, and ends after %s".formatted(node, episode));
+      throw new InvariantViolation(
+          "16b", "%s is healthy, and ends after %s".formatted(node, episode));
     }
     sim.faults.crash(node, false, random);
   }
 
-  private void expect(int ends, List<Node> among) {
+  private void expect(int ends, List<SimulatedNode> among) {
     mayEnd = ends;
     sick = among;
   }
 
   private void breakLink() {
-    List<Node> two = some(2, sim.nodes());
+    List<SimulatedNode> two = some(2, sim.nodes());
     expect(1, two);
     sim.network.cut(two.get(0).id, two.get(1).id, FOR_EVER);
     if (random.happens(0.5)) {
@@ -113,8 +119,8 @@ final class LinkFaults {
 
   /** It still reaches the controller. */
   private void breakLinksOfOne() {
-    List<Node> others = new ArrayList<>(followers());
-    Node node = others.remove(random.below(others.size()));
+    List<SimulatedNode> others = new ArrayList<>(followers());
+    SimulatedNode node = others.remove(random.below(others.size()));
     expect(1, others.size() == 1 ? followers() : List.of(node));
     others.forEach(other -> cut(node, other, FOR_EVER));
     awaitOneEnd();
@@ -125,7 +131,7 @@ final class LinkFaults {
   }
 
   private void silenceOne(boolean pause) {
-    Node node = random.oneOf(sim.nodes());
+    SimulatedNode node = random.oneOf(sim.nodes());
     long nanos = random.below(random.happens(0.5) ? STABLE : 4 * STABLE);
     expect(1, List.of(node));
     if (pause) {
@@ -142,8 +148,8 @@ final class LinkFaults {
     sim.nodes().forEach(node -> node.pausedUntil = until);
     while (sim.now < until + STABLE) {
       sim.step();
-      if (sim.invariants.image().brokers().values().stream().anyMatch(Broker::fenced)) {
-        throw new Violation("16b", "a healthy node is fenced after a pause of all nodes");
+      if (sim.invariants.image().brokers().values().stream().anyMatch(RegisteredBroker::fenced)) {
+        throw new InvariantViolation("16b", "a healthy node is fenced after a pause of all nodes");
       }
     }
   }
@@ -152,7 +158,7 @@ final class LinkFaults {
   private void outage() {
     long nanos = STABLE + random.below(3 * STABLE);
     long spread = random.below(2 * STABLE / 3);
-    List<Node> inOrder = some(sim.shape.nodes(), sim.nodes());
+    List<SimulatedNode> inOrder = some(sim.shape.nodes(), sim.nodes());
     for (int i = 0; i < inOrder.size(); i++) {
       sim.network.isolate(inOrder.get(i).id, nanos + i * spread / inOrder.size());
     }
@@ -168,10 +174,10 @@ final class LinkFaults {
       outage();
       return;
     }
-    List<Node> smaller = some(2, voters());
+    List<SimulatedNode> smaller = some(2, voters());
     long nanos = STABLE + random.below(5 * STABLE);
     expect(2, smaller);
-    for (Node node : smaller) {
+    for (SimulatedNode node : smaller) {
       sim.nodes().stream().filter(it -> !smaller.contains(it)).forEach(it -> cut(node, it, nanos));
       node.broker().sessions().member.disconnectedUntil = sim.now + nanos + STABLE / 3;
     }
@@ -180,21 +186,21 @@ final class LinkFaults {
 
   /** They lose power, so nobody sees their processes end. Only one returns at first. */
   private void loseTwoVoters() {
-    List<Node> lost = some(2, voters());
-    lost.forEach(Node::losePower);
+    List<SimulatedNode> lost = some(2, voters());
+    lost.forEach(SimulatedNode::losePower);
     pass(random.below(4 * STABLE));
     lost.get(0).start();
     await("the others run entities", this::isWhole);
   }
 
   private void reportFalsely() {
-    List<Node> two = some(2, sim.nodes());
+    List<SimulatedNode> two = some(2, sim.nodes());
     sim.faults.seen(two.get(0), two.get(1), two.get(1).broker().core().incarnation());
   }
 
   /** The request of a process that died while it registered arrives after its successor's. */
   private void registerLate() {
-    Node node = random.oneOf(followers());
+    SimulatedNode node = random.oneOf(followers());
     node.crash();
     sim.network.hold(RegisterBroker.class::isInstance);
     node.start();
@@ -217,10 +223,10 @@ final class LinkFaults {
 
   /** Whether the running nodes are one Akka cluster, in which all are reachable and have leases. */
   private boolean isWhole() {
-    List<Node> running = sim.nodes().stream().filter(Node::isUp).toList();
-    for (Node node : running) {
-      SessionShell shell = node.broker().sessions();
-      Membership view = shell.member.view();
+    List<SimulatedNode> running = sim.nodes().stream().filter(SimulatedNode::isUp).toList();
+    for (SimulatedNode node : running) {
+      SimulatedLeaseHolder shell = node.broker().sessions();
+      ClusterMembershipView view = shell.member.view();
       if (!shell.runsEntities()
           || !sim.invariants.image().brokers().get(node.id).mayHoldLease()
           || view.others().size() != running.size() - 1
@@ -235,7 +241,7 @@ final class LinkFaults {
     long end = sim.now + 10 * STABLE;
     while (!condition.getAsBoolean()) {
       if (sim.now > end) {
-        throw new Violation("15", "not true after %s: %s".formatted(episode, what));
+        throw new InvariantViolation("15", "not true after %s: %s".formatted(episode, what));
       }
       pass(100 * MS);
     }
@@ -248,22 +254,22 @@ final class LinkFaults {
     }
   }
 
-  private void cut(Node one, Node other, long nanos) {
+  private void cut(SimulatedNode one, SimulatedNode other, long nanos) {
     sim.network.cut(one.id, other.id, nanos);
     sim.network.cut(other.id, one.id, nanos);
   }
 
-  private List<Node> voters() {
+  private List<SimulatedNode> voters() {
     return sim.nodes().subList(0, sim.shape.voters());
   }
 
-  private List<Node> followers() {
+  private List<SimulatedNode> followers() {
     return sim.nodes().stream().filter(it -> !it.quorum().isActive()).toList();
   }
 
-  private List<Node> some(int count, List<Node> among) {
-    List<Node> left = new ArrayList<>(among);
-    List<Node> chosen = new ArrayList<>();
+  private List<SimulatedNode> some(int count, List<SimulatedNode> among) {
+    List<SimulatedNode> left = new ArrayList<>(among);
+    List<SimulatedNode> chosen = new ArrayList<>();
     while (chosen.size() < count) {
       chosen.add(left.remove(random.below(left.size())));
     }

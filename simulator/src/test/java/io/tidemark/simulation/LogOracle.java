@@ -1,6 +1,8 @@
 package io.tidemark.simulation;
 
-import io.tidemark.record.BatchRewriter;
+import io.tidemark.internal.record.BatchRewriter;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.model.SimulatedBatch;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -90,14 +92,15 @@ final class LogOracle {
         break;
       }
       if (batch.base() > end) {
-        throw new Violation("3", "nothing is at offset " + end + ", and it is committed: " + log);
+        throw new InvariantViolation(
+            "3", "nothing is at offset " + end + ", and it is committed: " + log);
       }
       inOrder(batch);
       committed.add(batch);
       end = batch.end();
     }
     if (end < highWatermark) {
-      throw new Violation(
+      throw new InvariantViolation(
           "7", "committed up to %s, but the log is %s".formatted(highWatermark, log));
     }
     log.verified = end;
@@ -115,7 +118,7 @@ final class LogOracle {
     }
     long expected = last.lastSequence() + 1;
     if (batch.firstSequence() != expected) {
-      throw new Violation(
+      throw new InvariantViolation(
           "14",
           "producer %s wrote sequence %s at offset %s, where %s is next"
               .formatted(batch.producerId(), batch.firstSequence(), batch.base(), expected));
@@ -165,7 +168,7 @@ final class LogOracle {
       SimulatedBatch expected = committed.get(i);
       SimulatedBatch found = index < log.batches().size() ? log.batches().get(index++) : null;
       if (found == null || !isSameIn(log, found, expected)) {
-        throw new Violation(
+        throw new InvariantViolation(
             invariant,
             "%s holds %s where %s is committed; its log is %s"
                 .formatted(holder, found == null ? "nothing" : found, expected, log));
@@ -191,7 +194,7 @@ final class LogOracle {
       }
       int known = log.state().epochs().epochAt(Math.max(batch.base(), log.state().startOffset()));
       if (known != batch.epoch()) {
-        throw new Violation(
+        throw new InvariantViolation(
             "12", "%s has %s, its epochs say %s: %s".formatted(holder, batch, known, log));
       }
       if (batch.chain() == 0) {
@@ -199,7 +202,7 @@ final class LogOracle {
       }
       Long before = chains.putIfAbsent(batch.base() << 32 | batch.epoch(), batch.chain());
       if (before != null && before != batch.chain()) {
-        throw new Violation(
+        throw new InvariantViolation(
             "4", "%s has another log up to %s than others have".formatted(holder, batch));
       }
     }

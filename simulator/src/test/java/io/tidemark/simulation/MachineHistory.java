@@ -1,7 +1,9 @@
 package io.tidemark.simulation;
 
-import io.tidemark.record.Record;
-import io.tidemark.record.RecordBatch;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.model.CommandRecordingMachine;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -15,12 +17,12 @@ import java.util.TreeMap;
  * The committed events of one partition, from the log as it was written. It shares no code with the
  * runtime, and checks invariant 40: each command and timer runs once, in its caller's order.
  */
-final class MachineHistory {
+public final class MachineHistory {
   /** A machine's state from an offset on. */
   private record Version(long offset, String state) {}
 
   private final LogOracle log;
-  private final KeyAges keyAges;
+  private final IdempotencyKeyExpiryModel keyAges;
   private final Map<String, List<Version>> versions = new HashMap<>();
   private final Map<String, String> stateAfter = new HashMap<>();
   private final Map<Character, Integer> lastOfCaller = new HashMap<>();
@@ -33,7 +35,7 @@ final class MachineHistory {
 
   private long read;
 
-  MachineHistory(LogOracle log, KeyAges keyAges) {
+  MachineHistory(LogOracle log, IdempotencyKeyExpiryModel keyAges) {
     this.keyAges = keyAges;
     this.log = log;
   }
@@ -45,7 +47,7 @@ final class MachineHistory {
       for (Record record : batch.records()) {
         if (record.headers().stream().anyMatch(it -> it.key().equals("type"))) {
           require(
-              record.timestamp() < WallClocks.DAY_MS,
+              record.timestamp() < SimulatedWallClocks.DAY_MS,
               text(record.value()),
               "has run at the time of a wrong clock");
           add(text(record.key()), text(record.value()), record.offset());
@@ -64,7 +66,7 @@ final class MachineHistory {
     String[] words = event.split(" ");
     String tag = words[1];
     String before = stateOf(id);
-    String state = TagMachine.after(before, event);
+    String state = CommandRecordingMachine.after(before, event);
     require(stateAfter.put(tag, state) == null, event, "has run twice");
     versions(id).add(new Version(offset, state));
     switch (words[0]) {
@@ -76,7 +78,9 @@ final class MachineHistory {
         require(uses.stream().allMatch(keyAges::mayHaveExpired), event, "repeats its key");
         uses.add(event);
       }
-      case "try" -> require(!TagMachine.rejects(before), event, "saw another state than " + before);
+      case "try" ->
+          require(
+              !CommandRecordingMachine.rejects(before), event, "saw another state than " + before);
       default -> {}
     }
     if (!words[0].equals("fire") && !words[0].equals("half")) {
@@ -88,7 +92,7 @@ final class MachineHistory {
 
   private static void require(boolean holds, String event, String otherwise) {
     if (!holds) {
-      throw new Violation("40", "'%s' %s".formatted(event, otherwise));
+      throw new InvariantViolation("40", "'%s' %s".formatted(event, otherwise));
     }
   }
 
@@ -96,11 +100,11 @@ final class MachineHistory {
     return versions.computeIfAbsent(id, it -> new ArrayList<>(List.of(new Version(-1, ""))));
   }
 
-  long end() {
+  public long end() {
     return read;
   }
 
-  String stateOf(String id) {
+  public String stateOf(String id) {
     return versions(id).get(versions(id).size() - 1).state();
   }
 
@@ -125,7 +129,11 @@ final class MachineHistory {
   /** Whether a command with this one's key has run, with the same arguments or with others. */
   boolean hasUsedKey(String id, String command, boolean same) {
     return usesOfKey(id, command).stream()
-        .anyMatch(it -> TagMachine.argumentsOf(it).equals(TagMachine.argumentsOf(command)) == same);
+        .anyMatch(
+            it ->
+                CommandRecordingMachine.argumentsOf(it)
+                        .equals(CommandRecordingMachine.argumentsOf(command))
+                    == same);
   }
 
   private List<String> usesOfKey(String id, String command) {

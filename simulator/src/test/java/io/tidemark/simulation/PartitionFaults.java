@@ -3,12 +3,14 @@ package io.tidemark.simulation;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.PartitionState;
-import io.tidemark.metadata.MetadataImage;
-import io.tidemark.metadata.TopicConfig;
-import io.tidemark.protocol.ControllerRequest.AlterPartition;
-import io.tidemark.protocol.ControllerRequest.IsrMember;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.simulation.Scheduler.Kind;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
+import io.tidemark.internal.protocol.controller.ControllerRequest.IsrMember;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
+import io.tidemark.simulation.plan.SimulationFeature;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -17,17 +19,17 @@ final class PartitionFaults {
   static final int ALL = -1;
 
   private final Simulation sim;
-  private final Faults faults;
+  private final FaultScheduler faults;
   private PartitionId stalled;
   private int stalledFollower;
   private long stalledUntil;
   private SeededRandom lateProposal;
-  final CleaningFaults cleaning;
+  final CompactionFaults cleaning;
 
-  PartitionFaults(Simulation sim, Faults faults) {
+  PartitionFaults(Simulation sim, FaultScheduler faults) {
     this.sim = sim;
     this.faults = faults;
-    this.cleaning = new CleaningFaults(sim, faults);
+    this.cleaning = new CompactionFaults(sim, faults);
   }
 
   void stall(PartitionId partition, int follower, long nanos) {
@@ -37,7 +39,7 @@ final class PartitionFaults {
   }
 
   /** Whether the fetches of this replica are lost at the moment. */
-  boolean isStalled(ReplicaShell follower) {
+  boolean isStalled(SimulatedReplica follower) {
     return sim.now < stalledUntil
         && !faults.isHealed()
         && follower.partition.equals(stalled)
@@ -55,13 +57,13 @@ final class PartitionFaults {
       return false;
     }
     PartitionId id = salt.oneOf(possible);
-    Node leader = sim.node(image.partition(id).leader());
+    SimulatedNode leader = sim.node(image.partition(id).leader());
     if (!leader.isUp()) {
       return false;
     }
     long nanos = (2 * sim.shape.replication().lagTimeMaxMs() + 50) * MS;
     stall(id, ALL, nanos + 50 * MS);
-    if (sim.mix.has(Trait.UNCLEAN)) {
+    if (sim.mix.has(SimulationFeature.UNCLEAN)) {
       // The next leader needs records of its own.
       cleaning.busyUntil = sim.now + nanos + 2_000 * MS;
     }
@@ -105,7 +107,7 @@ final class PartitionFaults {
    *
    * @return whether this fault delivers the proposal
    */
-  boolean delays(Node controller, AlterPartition proposal, Runnable delivery) {
+  boolean delays(SimulatedNode controller, AlterPartition proposal, Runnable delivery) {
     PartitionState state = sim.invariants.partition(proposal.partition()).state();
     if (lateProposal == null || faults.isHealed() || state == null || !controller.isUp()) {
       return false;
@@ -130,7 +132,7 @@ final class PartitionFaults {
     return true;
   }
 
-  private void arrive(Node controller, long delay, Runnable delivery) {
+  private void arrive(SimulatedNode controller, long delay, Runnable delivery) {
     sim.scheduler.add(sim.now + delay, Kind.DELIVERY, controller.id, "a late proposal", delivery);
   }
 }

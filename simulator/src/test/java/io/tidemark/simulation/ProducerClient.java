@@ -2,14 +2,15 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.client.core.SimProducer;
+import io.tidemark.client.internal.core.producer.SimProducer;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.protocol.ControllerRequest.InitProducerId;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.ProduceRequest;
-import io.tidemark.protocol.ProduceResponse;
-import io.tidemark.simulation.Scheduler.Kind;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.InitProducerId;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,7 +27,7 @@ final class ProducerClient implements SimProducer.Shell {
   record Receipt(PartitionId partition, long offset, long value, int leaderEpoch) {}
 
   private final Simulation sim;
-  private final Clients clients;
+  private final SimulatedClients clients;
   private final ClusterTopology.TopicSpec topic;
   private final int number;
   private final Acks acks;
@@ -44,7 +45,7 @@ final class ProducerClient implements SimProducer.Shell {
    */
   private final Map<Integer, TreeMap<Long, Integer>> epochs = new HashMap<>();
 
-  ProducerClient(Clients clients, int number, ClusterTopology.TopicSpec topic, Acks acks) {
+  ProducerClient(SimulatedClients clients, int number, ClusterTopology.TopicSpec topic, Acks acks) {
     this.clients = clients;
     this.sim = clients.sim();
     this.number = number;
@@ -135,7 +136,7 @@ final class ProducerClient implements SimProducer.Shell {
         broker,
         sent,
         () -> {
-          ReplicaShell replica = sim.replicaAt(broker, request.partition());
+          SimulatedReplica replica = sim.replicaAt(broker, request.partition());
           if (replica != null) {
             replica.asked(
                 received(sent),
@@ -152,7 +153,7 @@ final class ProducerClient implements SimProducer.Shell {
   }
 
   private void answered(
-      ReplicaShell by, long requestId, ProduceRequest request, ProduceResponse response) {
+      SimulatedReplica by, long requestId, ProduceRequest request, ProduceResponse response) {
     clients.receipts().produced(by, request, response);
     sim.network.send(
         by.node.id,
@@ -202,7 +203,7 @@ final class ProducerClient implements SimProducer.Shell {
         error == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
             && sim.invariants.partition(partitionId(partition)).wasUnclean();
     if (!isLoss && !sim.invariants.isAnyOffline(topic.name())) {
-      throw new Violation("15", "after healing a write failed with " + error);
+      throw new InvariantViolation("15", "after healing a write failed with " + error);
     }
   }
 

@@ -1,21 +1,21 @@
 package io.tidemark.simulation;
 
-import io.tidemark.controller.ControllerEffect;
-import io.tidemark.controller.ControllerPort;
-import io.tidemark.controller.MemberGate;
-import io.tidemark.controller.MemberGate.Sender;
-import io.tidemark.protocol.NodeIdentity;
-import io.tidemark.protocol.QuorumMessage;
-import io.tidemark.protocol.ReplicaResponse;
-import io.tidemark.quorum.QuorumInput;
-import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.internal.controller.decision.ControllerEffect;
+import io.tidemark.internal.controller.member.ControllerPort;
+import io.tidemark.internal.controller.member.QuorumMessageFilter;
+import io.tidemark.internal.controller.member.QuorumMessageFilter.Sender;
+import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.protocol.controller.QuorumMessage;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.replication.ReplicaEffect;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** The messages of a quorum member on the simulated network. */
-record QuorumNetwork(QuorumShell shell, Node node, Simulation sim)
+record QuorumNetwork(SimulatedQuorumMember shell, SimulatedNode node, Simulation sim)
     implements ControllerPort.Network {
   @Override
   public void ask(String address, ReplicaEffect.Send send) {
@@ -64,7 +64,7 @@ record QuorumNetwork(QuorumShell shell, Node node, Simulation sim)
           if (to.node.sim != sim) {
             return;
           }
-          ReplicaShell replica = to.node.broker().replica(ask.partition());
+          SimulatedReplica replica = to.node.broker().replica(ask.partition());
           if (to.node.broker().core().failureOf(ask.partition()) != null) {
             sim.network.send(
                 to.node.id, node.id, "offline", () -> shell.replica.control(ask.answer(-1, -1)));
@@ -78,7 +78,7 @@ record QuorumNetwork(QuorumShell shell, Node node, Simulation sim)
   private <A> void request(
       String address,
       Object request,
-      BiConsumer<MemberGate, Sender<A>> arrival,
+      BiConsumer<QuorumMessageFilter, Sender<A>> arrival,
       Function<A, QuorumInput> input) {
     UUID directory = node.directory();
     if (sim.faults.operations.keepsApart(node, sim.node(ClusterTopology.idOf(address)))) {
@@ -91,7 +91,7 @@ record QuorumNetwork(QuorumShell shell, Node node, Simulation sim)
           if (!node.hasVoteOf(directory) && !(shell.isAlive() && node.isOldCopy)) {
             sim.faults.voters().lostVoterSeen();
           }
-          MemberGate own = shell.gate();
+          QuorumMessageFilter own = shell.gate();
           arrival.accept(
               to.gate(),
               new Sender<>(
@@ -102,11 +102,12 @@ record QuorumNetwork(QuorumShell shell, Node node, Simulation sim)
         });
   }
 
-  private void tell(String address, Object message, BiConsumer<QuorumShell, NodeIdentity> arrival) {
+  private void tell(
+      String address, Object message, BiConsumer<SimulatedQuorumMember, NodeIdentity> arrival) {
     send(shell, sim.second.nodeAt(address, node), message, arrival);
   }
 
-  private void reply(QuorumShell from, Object answer, Consumer<NodeIdentity> then) {
+  private void reply(SimulatedQuorumMember from, Object answer, Consumer<NodeIdentity> then) {
     sim.covering.answer(answer);
     send(
         from,
@@ -120,7 +121,10 @@ record QuorumNetwork(QuorumShell shell, Node node, Simulation sim)
   }
 
   private void send(
-      QuorumShell from, Node to, Object message, BiConsumer<QuorumShell, NodeIdentity> arrival) {
+      SimulatedQuorumMember from,
+      SimulatedNode to,
+      Object message,
+      BiConsumer<SimulatedQuorumMember, NodeIdentity> arrival) {
     NodeIdentity sender = from.gate().self();
     SecondCluster.send(
         from.node,

@@ -2,15 +2,16 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.client.core.ReaderCore;
-import io.tidemark.client.core.ReaderEffect;
+import io.tidemark.client.internal.core.consumer.ReaderCore;
+import io.tidemark.client.internal.core.consumer.ReaderEffect;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.protocol.FetchRequest;
-import io.tidemark.protocol.FetchResponse;
-import io.tidemark.protocol.ListOffsetsRequest;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.record.RecordBatch;
-import io.tidemark.record.RecordBatches;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.simulation.engine.InvariantViolation;
 import java.util.List;
 
 /** Reads one partition from its start on, from the leader or from one replica. */
@@ -18,7 +19,7 @@ final class ReaderClient {
   private static final long TICK = 150 * MS;
 
   private final Simulation sim;
-  private final Clients clients;
+  private final SimulatedClients clients;
   private final String topic;
   private final int partition;
   private final String rack;
@@ -37,7 +38,7 @@ final class ReaderClient {
   /**
    * @param onlyBroker −1 for the leader
    */
-  ReaderClient(Clients clients, String topic, int partition, int onlyBroker) {
+  ReaderClient(SimulatedClients clients, String topic, int partition, int onlyBroker) {
     this.clients = clients;
     this.sim = clients.sim();
     this.topic = topic;
@@ -78,7 +79,7 @@ final class ReaderClient {
         broker,
         request,
         () -> {
-          ReplicaShell replica = sim.replicaAt(broker, request.partition());
+          SimulatedReplica replica = sim.replicaAt(broker, request.partition());
           if (replica != null) {
             replica.asked(
                 request,
@@ -86,7 +87,7 @@ final class ReaderClient {
                   FetchResponse response = (FetchResponse) answer;
                   clients.receipts().fetched(replica, request, response);
                   int epoch = replica.core().leaderEpoch();
-                  PartitionWatch watch = sim.invariants.partition(request.partition());
+                  PartitionChecker watch = sim.invariants.partition(request.partition());
                   boolean joined = watch.isJoined(replica);
                   boolean leads = replica.core().isLeader();
                   sim.network.send(
@@ -164,7 +165,7 @@ final class ReaderClient {
       lastEpoch = -1;
     } else if (onlyBroker < 0
         && !sim.invariants.partition(id).oracle().isDeleted(requestedOffset)) {
-      throw new Violation(
+      throw new InvariantViolation(
           "8",
           "a reader at %s of %s gets the response that it is out of range"
               .formatted(requestedOffset, id));
@@ -183,7 +184,7 @@ final class ReaderClient {
     PartitionId id = new PartitionId(clients.topicId(topic), partition);
     sim.coverage.count("reader-truncated");
     if (!sim.invariants.partition(id).wasUnclean()) {
-      throw new Violation(
+      throw new InvariantViolation(
           "8",
           "a reader at %s gets the response that %s diverges at %s"
               .formatted(offset, id, divergesAt));
@@ -220,7 +221,7 @@ final class ReaderClient {
         outOfRange(outOfRange.offset());
       } else if (effect instanceof ReaderEffect.Truncated truncated) {
         truncated(truncated.divergesAt(), truncated.lastEpoch());
-      } else if (effect instanceof ReaderEffect.Refused refused) {
+      } else if (effect instanceof ReaderEffect.Rejected refused) {
         refused(refused.error());
       }
     }

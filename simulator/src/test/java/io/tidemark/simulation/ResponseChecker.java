@@ -3,15 +3,18 @@ package io.tidemark.simulation;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
-import io.tidemark.protocol.FetchRequest;
-import io.tidemark.protocol.FetchResponse;
-import io.tidemark.protocol.ListOffsetsRequest;
-import io.tidemark.protocol.ListOffsetsResponse;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.ProduceRequest;
-import io.tidemark.protocol.ProduceResponse;
-import io.tidemark.record.Record;
-import io.tidemark.record.RecordBatch;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.model.CompactedTopicModel;
+import io.tidemark.simulation.model.SimulatedBatch;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
@@ -26,8 +29,8 @@ final class ResponseChecker {
   }
 
   /** As the leader answers: it must be committed, or at least written, where it says. */
-  void produced(ReplicaShell by, ProduceRequest request, ProduceResponse response) {
-    PartitionWatch watch = sim.invariants.partition(by.partition);
+  void produced(SimulatedReplica by, ProduceRequest request, ProduceResponse response) {
+    PartitionChecker watch = sim.invariants.partition(by.partition);
     if (response.error() != ErrorCode.NONE || request.acks() == Acks.NONE || !watch.isJoined(by)) {
       return;
     }
@@ -38,7 +41,7 @@ final class ResponseChecker {
     boolean holds =
         found != null && found.base() == response.baseOffset() && found.crc() == batch.crc();
     if (!holds) {
-      throw new Violation(
+      throw new InvariantViolation(
           all ? "3" : "log",
           "%s says that a batch is at offset %s with acks=%s, where %s is"
               .formatted(
@@ -53,34 +56,35 @@ final class ResponseChecker {
   }
 
   /** What was committed when a replica was asked for the latest offset. */
-  record Latest(ReplicaShell asked, int leaderEpoch, boolean joined, long committed) {}
+  record Latest(SimulatedReplica asked, int leaderEpoch, boolean joined, long committed) {}
 
-  Latest asksLatest(ReplicaShell asked) {
-    PartitionWatch watch = sim.invariants.partition(asked.partition);
+  Latest asksLatest(SimulatedReplica asked) {
+    PartitionChecker watch = sim.invariants.partition(asked.partition);
     return new Latest(
         asked, asked.core().leaderEpoch(), watch.isJoined(asked), watch.oracle().end());
   }
 
   /** Who starts at the latest offset gets nothing that was committed before it asked. */
   void listed(Latest before, ListOffsetsRequest request, ListOffsetsResponse response) {
-    PartitionWatch watch = sim.invariants.partition(before.asked().partition);
+    PartitionChecker watch = sim.invariants.partition(before.asked().partition);
     if (response.error() == ErrorCode.NONE
         && request.position() == ListOffsetsRequest.Position.LATEST
         && before.joined()
         && watch.holdsSince(before.leaderEpoch())
         && response.offset() < before.committed()) {
-      throw new Violation(
+      throw new InvariantViolation(
           "8",
           "%s says that offset %s is the latest, but all up to %s was committed before"
               .formatted(before.asked().node, response.offset(), before.committed()));
     }
   }
 
-  void fetched(ReplicaShell by, FetchRequest request, FetchResponse response) {
-    PartitionWatch watch = sim.invariants.partition(by.partition);
+  void fetched(SimulatedReplica by, FetchRequest request, FetchResponse response) {
+    PartitionChecker watch = sim.invariants.partition(by.partition);
     if (response.error() == ErrorCode.NONE) {
       if (response.lastStableOffset() > response.highWatermark()) {
-        throw new Violation("7", "last stable offset above the high watermark: " + response);
+        throw new InvariantViolation(
+            "7", "last stable offset above the high watermark: " + response);
       }
       return;
     }
@@ -95,7 +99,7 @@ final class ResponseChecker {
         && watch.isJoined(by)
         && request.fetchOffset() >= by.log.state().startOffset()
         && request.fetchOffset() <= watch.oracle().end()) {
-      throw new Violation(
+      throw new InvariantViolation(
           "8",
           "%s leads and does not know offset %s, which is committed"
               .formatted(by.node, request.fetchOffset()));
@@ -110,11 +114,11 @@ final class ResponseChecker {
    *     the replica that answered cannot compare it
    */
   void consumed(PartitionId id, RecordBatch batch, long expected, int lastEpoch) {
-    PartitionWatch watch = sim.invariants.partition(id);
+    PartitionChecker watch = sim.invariants.partition(id);
     SimulatedBatch before = lastEpoch < 0 ? null : watch.oracle().at(expected - 1);
     // The reader's epoch may be newer: it has learned of one that wrote nothing.
     if (before != null && before.epoch() > lastEpoch) {
-      throw new Violation(
+      throw new InvariantViolation(
           "8",
           "a reader goes on at offset %s behind a record of epoch %s, where %s is committed"
               .formatted(expected, lastEpoch, before));
@@ -123,11 +127,11 @@ final class ResponseChecker {
     boolean same =
         known != null && known.crc() == batch.crc() && known.epoch() == batch.leaderEpoch();
     if (!same && sim.mix.rewritesLogs()) {
-      CompactionWatch.hasWrittenRecords(batch, expected, watch.oracle()::at, "a reader");
+      CompactionChecker.hasWrittenRecords(batch, expected, watch.oracle()::at, "a reader");
       same = true;
     }
     if (!same || batch.baseOffset() > expected) {
-      throw new Violation(
+      throw new InvariantViolation(
           "8",
           "a reader at offset %s got the batch at %s of epoch %s, where %s is committed"
               .formatted(
@@ -139,16 +143,16 @@ final class ResponseChecker {
   }
 
   void outOfOrder(PartitionId id, int producer, long before, long offset) {
-    PartitionWatch watch = sim.invariants.partition(id);
+    PartitionChecker watch = sim.invariants.partition(id);
     if (!watch.wasUnclean() && !watch.oracle().isAnyDeleted()) {
-      throw new Violation(
+      throw new InvariantViolation(
           "14", "producer %s received offset %s after %s".formatted(producer, offset, before));
     }
   }
 
   /** Each record that was acknowledged is at the offset that its producer received. */
   void check(ProducerClient.Receipt receipt) {
-    PartitionWatch watch = sim.invariants.partition(receipt.partition());
+    PartitionChecker watch = sim.invariants.partition(receipt.partition());
     if (!watch.holdsSince(receipt.leaderEpoch())) {
       return;
     }
@@ -157,7 +161,8 @@ final class ResponseChecker {
             .computeIfAbsent(receipt.partition(), id -> valuesOf(watch.oracle()))
             .get(receipt.offset());
     if (value == null || value != receipt.value()) {
-      throw new Violation("3", "%s was acknowledged, but there is %s".formatted(receipt, value));
+      throw new InvariantViolation(
+          "3", "%s was acknowledged, but there is %s".formatted(receipt, value));
     }
   }
 
@@ -165,7 +170,7 @@ final class ResponseChecker {
     Map<Long, Long> values = new HashMap<>();
     for (SimulatedBatch batch : oracle.committed()) {
       for (Record record : batch.batch().records()) {
-        ByteBuffer value = KeyedRecords.valueOf(record);
+        ByteBuffer value = CompactedTopicModel.valueOf(record);
         if (value.remaining() == Long.BYTES) {
           values.put(record.offset(), value.getLong(value.position()));
         }

@@ -2,23 +2,27 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.archive.ArchivedLog;
-import io.tidemark.archive.Cover;
-import io.tidemark.archive.PartitionFolder;
-import io.tidemark.catalog.Cut;
 import io.tidemark.common.Backup;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.coordinator.transaction.TransactionRecord;
-import io.tidemark.protocol.BackupTask;
-import io.tidemark.protocol.ControllerRequest;
-import io.tidemark.protocol.CoordinatorRequest;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.RestoreOrder;
-import io.tidemark.protocol.TopicName;
-import io.tidemark.protocol.TransactionRequest;
-import io.tidemark.protocol.TransactionalProducer;
-import io.tidemark.record.BatchRewriter;
-import io.tidemark.record.Record;
+import io.tidemark.internal.archive.ArchiveListing;
+import io.tidemark.internal.archive.CoveringObjects;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.coordinator.transaction.TransactionRecord;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.metadata.BackupTask;
+import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.replica.CoordinatorRequest;
+import io.tidemark.internal.protocol.replica.TransactionRequest;
+import io.tidemark.internal.record.BatchRewriter;
+import io.tidemark.internal.record.Record;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.VirtualTimeScheduler;
+import io.tidemark.simulation.model.SimulatedBatch;
+import io.tidemark.simulation.plan.SimulationFeature;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +32,7 @@ import java.util.TreeMap;
  * Invariant 27. Another cluster, with faults of its own, restores a backup of a simulation. Its
  * invariants begin with what was committed at that instant. Then its clients go on.
  */
-record RestoredCluster(Simulation source, Cut cut, BackupWatch.Moment moment) {
+public record RestoredCluster(Simulation source, Cut cut, BackupChecker.Moment moment) {
 
   /** Any kept backup that has the clients' topics; null for none. */
   static RestoredCluster of(Simulation source) {
@@ -40,7 +44,7 @@ record RestoredCluster(Simulation source, Cut cut, BackupWatch.Moment moment) {
     return of(source, kept.get(source.random.below(1 + kept.size() / 2)));
   }
 
-  static RestoredCluster of(Simulation source, Backup backup) {
+  public static RestoredCluster of(Simulation source, Backup backup) {
     Cut cut = source.backups.catalog(false).read(backup);
     // The oracles know only states that the cluster has had.
     return cut.older().isEmpty()
@@ -53,7 +57,7 @@ record RestoredCluster(Simulation source, Cut cut, BackupWatch.Moment moment) {
   /** None if an operator's call restores it. That works only at the level of a new cluster. */
   RestoreOrder order() {
     Backup backup = cut.backup();
-    return source.mix.has(Trait.UPGRADES) || backup.id() % 2 == 0
+    return source.mix.has(SimulationFeature.UPGRADES) || backup.id() % 2 == 0
         ? new RestoreOrder("", backup.clusterId(), backup.timeMs(), false)
         : RestoreOrder.NONE;
   }
@@ -66,7 +70,7 @@ record RestoredCluster(Simulation source, Cut cut, BackupWatch.Moment moment) {
             (id, part) -> {
               PartitionFolder folder =
                   sim.backups.catalog(false).folder(cut.backup().clusterId(), id);
-              Cover cover = ArchivedLog.list(folder).cover(part.range());
+              CoveringObjects cover = ArchiveListing.list(folder).cover(part.range());
               long start = cover.start();
               sim.archive.mayDeleteBelow(id, start);
               sim.invariants
@@ -83,13 +87,13 @@ record RestoredCluster(Simulation source, Cut cut, BackupWatch.Moment moment) {
     sim.machines.nextName = source.machines.nextName;
     // This cluster's clocks are behind. Revisions bear that only after the first loss of a month.
     sim.machines.revisions.putAll(source.machines.revisions);
-    sim.machines.revisions.values().removeIf(it -> it > 1_000 * WallClocks.DAY_MS);
+    sim.machines.revisions.values().removeIf(it -> it > 1_000 * SimulatedWallClocks.DAY_MS);
     sim.transfers.inherit(source.transfers);
     sim.journal.nextName = source.journal.nextName;
     sim.compaction.inherit(source.compaction);
     sim.transactions.inherit(source.transactions, moment.committed());
     // No transaction has timed out by this clock.
-    sim.wallClockJumpMs = BackupWatch.trueTimeOf(cut.backup()) - sim.now / MS - 5_000;
+    sim.wallClockJumpMs = BackupChecker.trueTimeOf(cut.backup()) - sim.now / MS - 5_000;
     sim.backups.await(
         new BackupTask(
             BackupTask.Kind.RESTORE, "", cut.backup().clusterId(), cut.backup().timeMs(), "", ""));
@@ -97,14 +101,15 @@ record RestoredCluster(Simulation source, Cut cut, BackupWatch.Moment moment) {
     if (order().exists()) {
       sim.coverage.count("cluster-restored-itself");
     }
-    if (sim.mix.has(Trait.MACHINES) && !sim.machines.history("m0").stateOf("m0").isEmpty()) {
+    if (sim.mix.has(SimulationFeature.MACHINES)
+        && !sim.machines.history("m0").stateOf("m0").isEmpty()) {
       sim.coverage.count("machines-restored");
     }
-    if (sim.mix.has(Trait.JOURNAL)
+    if (sim.mix.has(SimulationFeature.JOURNAL)
         && !sim.journal.history(0).writesIn(0, Long.MAX_VALUE).isEmpty()) {
       sim.coverage.count("journal-restored");
     }
-    if (sim.mix.has(Trait.TRANSFERS) && !sim.transfers.history().open().isEmpty()) {
+    if (sim.mix.has(SimulationFeature.TRANSFERS) && !sim.transfers.history().open().isEmpty()) {
       sim.coverage.count("transfers-restored");
       // Meanwhile, the leaders run and must hold their calls back.
       finishLater(sim);
@@ -117,7 +122,7 @@ record RestoredCluster(Simulation source, Cut cut, BackupWatch.Moment moment) {
   }
 
   /** The store may have erased the deleted records of the first batch. */
-  private static SimulatedBatch asStored(SimulatedBatch batch, Cover cover) {
+  private static SimulatedBatch asStored(SimulatedBatch batch, CoveringObjects cover) {
     long first = cover.objects().isEmpty() ? 0 : cover.objects().get(0).first();
     return batch.base() < first && first < batch.end()
         ? SimulatedBatch.of(BatchRewriter.emptiedBelow(batch.batch(), first), 0)
@@ -133,7 +138,11 @@ record RestoredCluster(Simulation source, Cut cut, BackupWatch.Moment moment) {
 
   private static void finishLater(Simulation sim) {
     sim.scheduler.add(
-        sim.now + 200 * MS, Scheduler.Kind.FAULT, 0, "is the restore finished?", () -> finish(sim));
+        sim.now + 200 * MS,
+        VirtualTimeScheduler.Kind.FAULT,
+        0,
+        "is the restore finished?",
+        () -> finish(sim));
   }
 
   private Collection<TransactionRecord.Changed> lastStates(PartitionId id) {
@@ -162,7 +171,8 @@ record RestoredCluster(Simulation source, Cut cut, BackupWatch.Moment moment) {
         new CoordinatorRequest(id, new TransactionRequest.EndTransaction(producer, true)),
         answer -> {
           if (answer.error() == ErrorCode.NONE) {
-            throw new Violation("27", "a producer from before the restore commits " + state);
+            throw new InvariantViolation(
+                "27", "a producer from before the restore commits " + state);
           } else if (answer.error() == ErrorCode.PRODUCER_FENCED) {
             sim.coverage.count("old-producer-fenced");
           } else if (tries > 1) {

@@ -2,13 +2,18 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.archive.MemoryStore;
-import io.tidemark.catalog.WriterFolder;
-import io.tidemark.metadata.Broker;
-import io.tidemark.metadata.MetadataImage;
-import io.tidemark.protocol.NodeIdentity;
-import io.tidemark.protocol.ReplicaRequest;
-import io.tidemark.protocol.StoreWriter;
+import io.tidemark.internal.archive.MemoryStore;
+import io.tidemark.internal.catalog.FencingTokenFolder;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.protocol.metadata.StoreWriter;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.simulation.engine.CoverageCounters;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.engine.VirtualTimeScheduler;
+import io.tidemark.simulation.plan.SimulationProfile;
 import java.nio.ByteBuffer;
 import java.util.List;
 
@@ -19,8 +24,8 @@ import java.util.List;
  * <p>A copy is a replay of the same seed up to this step. So it has the same disks, and clients
  * that go on writing.
  */
-final class SecondCluster {
-  static final List<String> COVERAGE =
+public final class SecondCluster {
+  public static final List<String> COVERAGE =
       List.of(
           "second-stranger",
           "second-recovered-stranger",
@@ -78,14 +83,14 @@ final class SecondCluster {
 
     // A stranger keeps one address, and answers there while the first cluster's node is down.
     int stays = isCopy ? 0 : 1 + random.below(3);
-    for (Node node : second.nodes()) {
+    for (SimulatedNode node : second.nodes()) {
       node.crash();
       node.address = node.id == stays ? node.address : node.address.replace("host", "twin");
       second.faults.restartAfter(node, random.below(300 * MS));
     }
     second.voterAddresses =
         second.nodes().stream().limit(second.shape.voters()).map(it -> it.address).toList();
-    Node chosen = second.node(1 + random.below(3));
+    SimulatedNode chosen = second.node(1 + random.below(3));
     boolean isRecovered = random.happens(0.5) && second.faults.operations.recover(chosen, random);
     if (isRecovered) {
       second.workloads.forEach(Workload::quorumRecovered);
@@ -135,7 +140,7 @@ final class SecondCluster {
 
   private Simulation stranger() {
     Simulation stranger =
-        begin(random.next(), Profile.SECOND_CLUSTER, Math.max(0, sim.now - 1_000 * MS));
+        begin(random.next(), SimulationProfile.SECOND_CLUSTER, Math.max(0, sim.now - 1_000 * MS));
     if (stranger.shape.quorum().fetchMaxBytes() == 1) {
       // Its network never heals, so each snapshot could be replaced before a node has fetched it.
       return stranger();
@@ -149,11 +154,11 @@ final class SecondCluster {
     return stranger;
   }
 
-  private Simulation begin(long seed, Profile profile, long at) {
+  private Simulation begin(long seed, SimulationProfile profile, long at) {
     var second =
         new Simulation(
             new Simulation.Setup(seed, profile, setup.mutant(), setup.faults(), null),
-            new Coverage());
+            new CoverageCounters());
     second.now = at;
     second.begin();
     return second;
@@ -167,7 +172,9 @@ final class SecondCluster {
   }
 
   private StoreWriter.Mark topMark() {
-    return new WriterFolder(sim.archive.store, sim.invariants.image().clusterId()).list().top();
+    return new FencingTokenFolder(sim.archive.store, sim.invariants.image().clusterId())
+        .list()
+        .top();
   }
 
   /** This cluster writes or deletes an object. A copy may only leave notes. */
@@ -182,7 +189,7 @@ final class SecondCluster {
   /** A copy would rightly take the folder of an original that stays silent, so it ends before. */
   private void watchFolder() {
     if (other.second.changed != null) {
-      throw new Violation("53", "a copy has changed " + other.second.changed);
+      throw new InvariantViolation("53", "a copy has changed " + other.second.changed);
     }
     if (stepsLeft > 0 && sim.now - markedAt > 8 * sim.backups.settings().leaseMs() * MS) {
       stepsLeft = topMark().equals(mark) ? 0 : stepsLeft;
@@ -200,7 +207,7 @@ final class SecondCluster {
       stepsLeft--;
       try {
         other.step();
-      } catch (Violation broken) {
+      } catch (InvariantViolation broken) {
         // Its invariants assume that it has its store and its addresses for itself.
         sim.coverage.count("second-ended-by-" + broken.invariant());
         sim.trace.note("the second cluster ends: " + broken.getMessage());
@@ -210,9 +217,9 @@ final class SecondCluster {
   }
 
   /** The node that a message to this address reaches. */
-  Node nodeAt(String address, Node sender) {
+  SimulatedNode nodeAt(String address, SimulatedNode sender) {
     int id = ClusterTopology.idOf(address);
-    Node own = sim.node(id);
+    SimulatedNode own = sim.node(id);
     if (other == null || id > other.nodes().size() || !other.node(id).address.equals(address)) {
       return own;
     }
@@ -228,9 +235,9 @@ final class SecondCluster {
   }
 
   /** Sends a follower's request if the broker's address belongs to the other cluster. */
-  boolean carries(Node from, int broker, ReplicaRequest<?> request) {
-    Broker known = other == null ? null : from.quorum().image().brokers().get(broker);
-    Node to = known == null ? from : nodeAt(known.address(), from);
+  boolean carries(SimulatedNode from, int broker, ReplicaRequest<?> request) {
+    RegisteredBroker known = other == null ? null : from.quorum().image().brokers().get(broker);
+    SimulatedNode to = known == null ? from : nodeAt(known.address(), from);
     if (to.sim == sim) {
       return false;
     }
@@ -240,7 +247,7 @@ final class SecondCluster {
         to,
         request,
         () -> {
-          ReplicaShell replica = to.sim.replicaAt(to.id, request.partition());
+          SimulatedReplica replica = to.sim.replicaAt(to.id, request.partition());
           if (replica != null
               && to.quorum().identity.check(sim.rules.presented(sender, to)).isEmpty()) {
             replica.asked(request, answer -> {});
@@ -249,13 +256,13 @@ final class SecondCluster {
     return true;
   }
 
-  static void send(Node from, Node to, Object message, Runnable delivery) {
+  static void send(SimulatedNode from, SimulatedNode to, Object message, Runnable delivery) {
     if (from.sim == to.sim) {
       to.sim.network.send(from.id, to.id, message, delivery);
     } else if (to.cluster != null || !to.sim.voterAddresses.contains(from.address)) {
       to.sim.coverage.count("message-between-clusters");
       long delay = Math.max(0, from.sim.now - to.sim.now) + 1 + to.sim.random.below(2 * MS);
-      to.after(delay, Scheduler.Kind.DELIVERY, message, delivery);
+      to.after(delay, VirtualTimeScheduler.Kind.DELIVERY, message, delivery);
     }
   }
 }

@@ -1,15 +1,19 @@
 package io.tidemark.simulation;
 
-import io.tidemark.log.BatchReader;
-import io.tidemark.log.EntrySource;
-import io.tidemark.log.LogEvent;
-import io.tidemark.log.LogEvent.BatchesAppended;
-import io.tidemark.log.LogEvent.LogRestarted;
-import io.tidemark.log.LogEventCodec;
-import io.tidemark.log.LogState;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.record.RecordBatch;
-import io.tidemark.record.RecordBatches;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogEvent.LogRestarted;
+import io.tidemark.internal.log.LogEventCodec;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.read.BatchReader;
+import io.tidemark.internal.log.read.JournalEntrySource;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.model.SimulatedBatch;
+import io.tidemark.simulation.model.UncompactedBatches;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -24,7 +28,7 @@ import java.util.Map;
  * <p>Invariant: flushed ≤ written ≤ begun ≤ written + 1. All that is written was acknowledged to
  * the writer.
  */
-final class SimulatedLog {
+public final class SimulatedLog {
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
   private final PartitionId partition;
@@ -39,9 +43,9 @@ final class SimulatedLog {
   /**
    * Null unless the topic is compacted. {@code batches} then has the batches as they were written.
    */
-  private final WrittenBatches originals;
+  private final UncompactedBatches originals;
 
-  private final Rules rules;
+  private final MutationPoints rules;
 
   /** The events as the journal stores them, as far as a read has needed them. */
   private final Map<LogEvent, ByteBuffer> encoded = new java.util.IdentityHashMap<>();
@@ -55,10 +59,10 @@ final class SimulatedLog {
   int inspected;
 
   SimulatedLog(PartitionId partition) {
-    this(partition, null, new Rules());
+    this(partition, null, new MutationPoints());
   }
 
-  SimulatedLog(PartitionId partition, WrittenBatches originals, Rules rules) {
+  SimulatedLog(PartitionId partition, UncompactedBatches originals, MutationPoints rules) {
     this.originals = originals;
     this.rules = rules;
     this.partition = partition;
@@ -76,12 +80,12 @@ final class SimulatedLog {
     return copy;
   }
 
-  PartitionId partition() {
+  public PartitionId partition() {
     return partition;
   }
 
   /** What is written. */
-  LogState state() {
+  public LogState state() {
     return states.get(written);
   }
 
@@ -90,7 +94,7 @@ final class SimulatedLog {
     return states.get(events.size());
   }
 
-  List<SimulatedBatch> batches() {
+  public List<SimulatedBatch> batches() {
     return batches;
   }
 
@@ -114,7 +118,8 @@ final class SimulatedLog {
 
   void begin(LogEvent event) {
     if (events.size() > written) {
-      throw new Violation("log", "two writes at once: " + events.get(written) + ", " + event);
+      throw new InvariantViolation(
+          "log", "two writes at once: " + events.get(written) + ", " + event);
     }
     if (originals != null && event instanceof BatchesAppended appended) {
       appended.content().list().forEach(originals::note);
@@ -350,7 +355,7 @@ final class SimulatedLog {
   }
 
   /** Events are gone as soon as the log's state allows their deletion. */
-  private void readEvents(String id, long from, EntrySource.Visitor visitor) {
+  private void readEvents(String id, long from, JournalEntrySource.Visitor visitor) {
     long next = Math.max(from, state().firstLiveSequenceNr());
     while (next <= written
         && visitor.entry(

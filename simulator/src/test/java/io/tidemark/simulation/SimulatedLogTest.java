@@ -4,11 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Compression;
-import io.tidemark.log.LogEvent;
-import io.tidemark.log.LogEvent.BatchesAppended;
-import io.tidemark.log.LogEvent.LogTruncated;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.record.RecordBatchBuilder;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogEvent.LogTruncated;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.simulation.engine.SeededRandom;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;

@@ -1,16 +1,24 @@
 package io.tidemark.simulation;
 
-import io.tidemark.metadata.BrokerFixtures;
-import io.tidemark.metadata.SimMetadata;
-import io.tidemark.protocol.ControllerRequest.RegisterBroker;
-import io.tidemark.protocol.GroupRequest;
-import io.tidemark.protocol.GroupResponse;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.ReplicaRequest;
-import io.tidemark.protocol.ReplicaResponse;
-import io.tidemark.protocol.RestoreOrder;
-import io.tidemark.replica.ReplicaCore;
-import io.tidemark.simulation.Scheduler.Event;
+import io.tidemark.internal.metadata.BrokerFixtures;
+import io.tidemark.internal.metadata.SimMetadata;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.replica.ReplicaCore;
+import io.tidemark.simulation.engine.CoverageCounters;
+import io.tidemark.simulation.engine.EventTrace;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.engine.VirtualTimeScheduler;
+import io.tidemark.simulation.engine.VirtualTimeScheduler.Event;
+import io.tidemark.simulation.plan.SimulationFeature;
+import io.tidemark.simulation.plan.SimulationProfile;
+import io.tidemark.simulation.plan.WorkloadAndFaultMix;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -18,13 +26,14 @@ import java.util.function.Supplier;
 
 /**
  * A whole cluster and its clients in virtual time. The seed decides everything: trouble for so many
- * steps as its {@link Mix} says, then a healed world in which all has to come to rest.
+ * steps as its {@link WorkloadAndFaultMix} says, then a healed world in which all has to come to
+ * rest.
  *
- * <p>After every step the {@link Invariants} look at what it changed.
+ * <p>After every step the {@link InvariantChecker} look at what it changed.
  */
-final class Simulation {
-  static final long US = 1_000;
-  static final long MS = 1_000_000;
+public final class Simulation {
+  public static final long US = 1_000;
+  public static final long MS = 1_000_000;
 
   /** Healing takes this much virtual time at most. */
   static final long TIMEOUT = 60_000 * MS;
@@ -32,49 +41,49 @@ final class Simulation {
   /** Logs grow with the trouble, and a tiny cleaner needs the square of their length. */
   private static final int MAX_TROUBLE_STEPS = 10_000;
 
-  final Mix mix;
-  final Rules rules;
-  final ClusterTopology shape;
-  final SeededRandom random;
-  final Scheduler scheduler = new Scheduler();
-  final Trace trace;
-  final Coverage coverage;
+  public final WorkloadAndFaultMix mix;
+  final MutationPoints rules;
+  public final ClusterTopology shape;
+  public final SeededRandom random;
+  final VirtualTimeScheduler scheduler = new VirtualTimeScheduler();
+  public final EventTrace trace;
+  final CoverageCounters coverage;
   final CoverageRecorder covering;
-  final Network network;
+  public final SimulatedNetwork network;
   final SimMetadata metadata = new SimMetadata();
-  final Invariants invariants;
-  final Faults faults;
-  final Clients clients;
-  final Upgrades upgrades;
+  public final InvariantChecker invariants;
+  public final FaultScheduler faults;
+  public final SimulatedClients clients;
+  final RollingUpgradeWorkload upgrades;
   final SecondCluster second;
 
   /** The setting of all nodes. */
-  List<String> voterAddresses;
+  public List<String> voterAddresses;
 
   final List<Workload> workloads = new ArrayList<>();
-  private final List<Node> nodes = new ArrayList<>();
+  private final List<SimulatedNode> nodes = new ArrayList<>();
   private final long seed;
-  long now;
+  public long now;
 
   /** What the coordinators' time of day is ahead. */
-  long wallClockJumpMs;
+  public long wallClockJumpMs;
 
-  final WallClocks clocks = new WallClocks(this);
+  public final SimulatedWallClocks clocks = new SimulatedWallClocks(this);
 
-  final TransactionWatch transactions = new TransactionWatch(this);
-  final Leases leases = new Leases(this);
-  final LinkFaults links = new LinkFaults(this);
-  final CompactionWatch compaction = new CompactionWatch(this);
-  final ArchiveWatch archive = new ArchiveWatch(this);
-  final BackupWatch backups = new BackupWatch(this);
+  public final TransactionChecker transactions = new TransactionChecker(this);
+  final EntityLeaseWorkload leases = new EntityLeaseWorkload(this);
+  public final LinkFaults links = new LinkFaults(this);
+  final CompactionChecker compaction = new CompactionChecker(this);
+  final ArchiveChecker archive = new ArchiveChecker(this);
+  public final BackupChecker backups = new BackupChecker(this);
 
   /** Null unless this cluster begins with a restore. */
   final RestoredCluster restored;
 
   private final Setup setup;
-  final MachineWatch machines = new MachineWatch(this);
-  final TransferWatch transfers = new TransferWatch(this);
-  final JournalWatch journal = new JournalWatch(this);
+  public final MachineChecker machines = new MachineChecker(this);
+  public final TransferChecker transfers = new TransferChecker(this);
+  public final JournalChecker journal = new JournalChecker(this);
 
   /**
    * What one simulation is made from.
@@ -82,26 +91,30 @@ final class Simulation {
    * @param faults which of the seed's faults happen
    * @param live sees each step as it is made; null for nobody
    */
-  record Setup(
-      long seed, Profile profile, Supplier<Rules> mutant, FaultFilter faults, Consumer<String> live) {
-    Mix mix() {
+  public record Setup(
+      long seed,
+      SimulationProfile profile,
+      Supplier<MutationPoints> mutant,
+      FaultFilter faults,
+      Consumer<String> live) {
+    WorkloadAndFaultMix mix() {
       return profile.mix(new SeededRandom(SeededRandom.mix(seed ^ Long.MIN_VALUE)));
     }
   }
 
   /** Which of the planned faults happen. */
   @FunctionalInterface
-  interface FaultFilter {
+  public interface FaultFilter {
     FaultFilter ALL = index -> true;
 
     boolean keeps(int index);
   }
 
-  Simulation(Setup setup, Coverage coverage) {
+  public Simulation(Setup setup, CoverageCounters coverage) {
     this(setup, coverage, null);
   }
 
-  private Simulation(Setup setup, Coverage coverage, RestoredCluster restored) {
+  private Simulation(Setup setup, CoverageCounters coverage, RestoredCluster restored) {
     SeededRandom seeds =
         new SeededRandom(
             restored == null ? SeededRandom.mix(setup.seed()) : restored.source().random.next());
@@ -116,65 +129,68 @@ final class Simulation {
     this.shape = restored == null ? drawn : drawn.with(restored.source().shape.topics());
     this.random = new SeededRandom(seeds.next());
     this.voterAddresses = shape.voterAddresses();
-    this.second = new SecondCluster(this, setup, restored == null && mix.has(Trait.SECOND_CLUSTER));
-    this.trace = new Trace(setup.live());
+    this.second =
+        new SecondCluster(
+            this, setup, restored == null && mix.has(SimulationFeature.SECOND_CLUSTER));
+    this.trace = new EventTrace(setup.live());
     this.covering = new CoverageRecorder(this);
-    this.network = new Network(this, new SeededRandom(seeds.next()), shape.nodes() + 1);
-    this.invariants = new Invariants(this);
-    this.faults = new Faults(this, new SeededRandom(seeds.next()), setup.faults());
+    this.network = new SimulatedNetwork(this, new SeededRandom(seeds.next()), shape.nodes() + 1);
+    this.invariants = new InvariantChecker(this);
+    this.faults = new FaultScheduler(this, new SeededRandom(seeds.next()), setup.faults());
     for (int id = 1; id <= shape.nodes(); id++) {
-      nodes.add(new Node(id, this));
+      nodes.add(new SimulatedNode(id, this));
     }
-    this.clients = new Clients(this, new SeededRandom(seeds.next()));
-    this.upgrades = new Upgrades(this, new SeededRandom(SeededRandom.mix(~seed)));
-    add(Trait.UPGRADES, upgrades);
-    add(Trait.OPERATIONS, faults.operations);
-    add(Trait.LEASES, leases);
-    add(Trait.RECORDS, new RecordClients(this));
-    add(Trait.TRANSACTIONS, transactions);
-    add(Trait.MACHINES, machines);
-    add(Trait.TRANSFERS, transfers);
-    add(Trait.RELEASES, new Releases(this));
-    add(Trait.JOURNAL, journal);
+    this.clients = new SimulatedClients(this, new SeededRandom(seeds.next()));
+    this.upgrades = new RollingUpgradeWorkload(this, new SeededRandom(SeededRandom.mix(~seed)));
+    add(SimulationFeature.UPGRADES, upgrades);
+    add(SimulationFeature.OPERATIONS, faults.operations);
+    add(SimulationFeature.LEASES, leases);
+    add(SimulationFeature.RECORDS, new TopicWorkload(this));
+    add(SimulationFeature.TRANSACTIONS, transactions);
+    add(SimulationFeature.MACHINES, machines);
+    add(SimulationFeature.TRANSFERS, transfers);
+    add(SimulationFeature.RELEASES, new MachineReleaseWorkload(this));
+    add(SimulationFeature.JOURNAL, journal);
     if (mix.rewritesLogs()) {
       workloads.add(compaction);
     }
-    add(Trait.ARCHIVE, archive);
-    add(Trait.BACKUP, backups);
+    add(SimulationFeature.ARCHIVE, archive);
+    add(SimulationFeature.BACKUP, backups);
   }
 
-  private void add(Trait trait, Workload workload) {
+  private void add(SimulationFeature trait, Workload workload) {
     if (mix.has(trait)) {
       workloads.add(workload);
     }
   }
 
-  List<Node> nodes() {
+  public List<SimulatedNode> nodes() {
     return nodes;
   }
 
-  Node node(int id) {
+  public SimulatedNode node(int id) {
     return nodes.get(id - 1);
   }
 
   /** The replica that a message to it reaches: null when none does. */
-  ReplicaShell replicaAt(int broker, PartitionId partition) {
-    BrokerShell shell = node(broker).broker();
+  SimulatedReplica replicaAt(int broker, PartitionId partition) {
+    SimulatedBroker shell = node(broker).broker();
     if (shell == null) {
       return null;
     }
-    ReplicaShell replica = faults.misdirected(shell, partition);
+    SimulatedReplica replica = faults.misdirected(shell, partition);
     return replica == null || replica.isStopped() ? null : replica;
   }
 
   /** Sends a request over the network, and its answer back. Clients are at end 0. */
-  void askReplica(int from, int to, ReplicaRequest<?> request, Consumer<ReplicaResponse> answer) {
+  public void askReplica(
+      int from, int to, ReplicaRequest<?> request, Consumer<ReplicaResponse> answer) {
     network.send(
         from,
         to,
         request,
         () -> {
-          ReplicaShell replica = replicaAt(to, request.partition());
+          SimulatedReplica replica = replicaAt(to, request.partition());
           if (replica != null) {
             replica.asked(
                 request,
@@ -191,7 +207,7 @@ final class Simulation {
   }
 
   /** The same for a client of a group. */
-  void askGroup(int to, GroupRequest request, Consumer<GroupResponse> answer) {
+  public void askGroup(int to, GroupRequest request, Consumer<GroupResponse> answer) {
     network.send(
         0,
         to,
@@ -220,34 +236,34 @@ final class Simulation {
   }
 
   /** Starts the nodes, the clients and the faults. */
-  EndlessFault begin() {
+  public PermanentFault begin() {
     machines.drawSettings(random);
     trace.note(mix.toString());
-    mix.traits().forEach(it -> coverage.count("with-" + Coverage.title(it)));
-    nodes.forEach(Node::start);
+    mix.traits().forEach(it -> coverage.count("with-" + CoverageCounters.title(it)));
+    nodes.forEach(SimulatedNode::start);
     if (restored != null) {
       restored.restoreInto(this);
     }
     clients.start();
-    EndlessFault endless = new EndlessFault(this, new SeededRandom(SeededRandom.mix(seed + 1)));
-    if (mix.has(Trait.ENDLESS)) {
+    PermanentFault endless = new PermanentFault(this, new SeededRandom(SeededRandom.mix(seed + 1)));
+    if (mix.has(SimulationFeature.ENDLESS)) {
       endless.start();
     }
 
-    if (mix.has(Trait.LINKS)) {
+    if (mix.has(SimulationFeature.LINKS)) {
       links.strikeAny(new SeededRandom(seed));
     }
-    if (mix.has(Trait.DISKS)) {
-      SickDisk.strikeAny(this, new SeededRandom(SeededRandom.mix(seed)));
+    if (mix.has(SimulationFeature.DISKS)) {
+      DegradedDiskScenario.strikeAny(this, new SeededRandom(SeededRandom.mix(seed)));
     }
     return endless;
   }
 
   /**
-   * @throws Violation when an invariant does not hold
+   * @throws InvariantViolation when an invariant does not hold
    */
-  void run() {
-    EndlessFault endless = begin();
+  public void run() {
+    PermanentFault endless = begin();
     while (trace.steps() < mix.steps()
         || now < faults.partitions().cleaning.busyUntil && trace.steps() < MAX_TROUBLE_STEPS) {
       second.startIfDue();
@@ -267,10 +283,10 @@ final class Simulation {
     }
     comeToRest();
     invariants.atRest();
-    if (mix.has(Trait.ENDLESS)) {
+    if (mix.has(SimulationFeature.ENDLESS)) {
       endless.finish();
     }
-    if (mix.has(Trait.BACKUP)) {
+    if (mix.has(SimulationFeature.BACKUP)) {
       restoreElsewhere();
     }
   }
@@ -284,7 +300,7 @@ final class Simulation {
   }
 
   /** Another cluster, which restores the backup when it begins. */
-  Simulation restoring(RestoredCluster backup) {
+  public Simulation restoring(RestoredCluster backup) {
     Simulation other = new Simulation(setup, coverage, backup);
     other.upgrades.prepareFor(backup.cut().metadata());
     return other;
@@ -296,8 +312,8 @@ final class Simulation {
       Simulation other = restoring(backup);
       try {
         other.run();
-      } catch (Violation broken) {
-        throw new Violation(
+      } catch (InvariantViolation broken) {
+        throw new InvariantViolation(
             "27",
             "after a restore of %s, invariant %s: %s"
                 .formatted(backup.cut().partitions(), broken.invariant(), broken.getMessage()),
@@ -312,22 +328,22 @@ final class Simulation {
 
   /** How long the recovery may take. The default time-outs and back-offs reach a minute. */
   long timeout() {
-    return mix.has(Trait.ENDLESS) ? 4 * TIMEOUT : TIMEOUT;
+    return mix.has(SimulationFeature.ENDLESS) ? 4 * TIMEOUT : TIMEOUT;
   }
 
   /** Runs until nothing is missing, which null says. */
-  void await(String invariant, Supplier<String> missing) {
+  public void await(String invariant, Supplier<String> missing) {
     long end = now + timeout();
     while (missing.get() != null) {
       if (now > end) {
-        throw new Violation(invariant, missing.get());
+        throw new InvariantViolation(invariant, missing.get());
       }
       step();
     }
   }
 
   private void comeToRest() {
-    Liveness liveness = new Liveness(this);
+    LivenessChecker liveness = new LivenessChecker(this);
     long end = now + timeout();
     while (!liveness.isReached()) {
       // A copy of a whole log at a hundred bytes a second takes minutes.
@@ -336,27 +352,27 @@ final class Simulation {
               && now - throttledUntil < TIMEOUT / 6
               && now < end + 20 * TIMEOUT;
       if (now > end && !isCopying) {
-        throw new Violation("15", "not at rest after healing: " + liveness.missing());
+        throw new InvariantViolation("15", "not at rest after healing: " + liveness.missing());
       }
       step();
     }
   }
 
-  void step() {
+  public void step() {
     second.keepUp();
     Event event = scheduler.poll();
     if (event == null) {
-      throw new Violation("15", "nothing will ever happen again");
+      throw new InvariantViolation("15", "nothing will ever happen again");
     }
     now = event.at();
     trace.add(event);
     try {
       event.action().run();
       workloads.forEach(Workload::stepped);
-    } catch (Violation violation) {
+    } catch (InvariantViolation violation) {
       throw violation;
     } catch (RuntimeException | AssertionError e) {
-      throw new Violation("core", "it threw " + e, e);
+      throw new InvariantViolation("core", "it threw " + e, e);
     }
   }
 }

@@ -2,33 +2,36 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.client.core.SessionCall;
+import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.machine.core.Delivery;
-import io.tidemark.machine.core.Envelope;
-import io.tidemark.machine.core.MachineCall;
-import io.tidemark.machine.core.MachineCall.Operation;
-import io.tidemark.machine.core.Payload;
-import io.tidemark.machine.core.SimMachines.Work;
-import io.tidemark.protocol.Parts;
-import io.tidemark.protocol.SessionRequest;
-import io.tidemark.protocol.TopicName;
-import io.tidemark.simulation.Posting.Bug;
-import io.tidemark.simulation.Posting.Verb;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.machine.internal.core.messaging.Delivery;
+import io.tidemark.machine.internal.core.messaging.SimMachines.Work;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineCall.Operation;
+import io.tidemark.machine.internal.core.model.MessageEnvelope;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.model.AccountPosting;
+import io.tidemark.simulation.model.AccountPosting.Bug;
+import io.tidemark.simulation.model.AccountPosting.Verb;
+import io.tidemark.simulation.plan.SimulationFeature;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
 /** The customers of the accounts, their operator, and a leader of another cluster. */
-final class TransferClient {
+public final class TransferClient {
   private static final List<Verb> TRANSFERS = List.of(Verb.GIVE, Verb.PAY, Verb.PAY, Verb.LEND);
   private static final List<Verb> MAY_FAIL =
       List.of(Verb.GIFT, Verb.CREDIT, Verb.LOAN, Verb.RECEIPT, Verb.CHARGED, Verb.ANNUL);
 
   private final Simulation sim;
   private final char name;
-  private final Map<String, SessionCaller> callers = new TreeMap<>();
+  private final Map<String, SimulatedMachineSession> callers = new TreeMap<>();
   private int numbers;
   private boolean stopped;
   long timeoutNanos = 10_000 * MS;
@@ -37,7 +40,7 @@ final class TransferClient {
     this.sim = sim;
     this.name = name;
     AccountMachine.TYPES.forEach(
-        it -> callers.put(it, new SessionCaller(sim, TopicName.MACHINES + it, name, -1)));
+        it -> callers.put(it, new SimulatedMachineSession(sim, TopicName.MACHINES + it, name, -1)));
   }
 
   /** Acts at random until the world is healed. */
@@ -59,7 +62,7 @@ final class TransferClient {
     return callers.values().stream().mapToInt(it -> it.open).sum();
   }
 
-  void act(SeededRandom random) {
+  public void act(SeededRandom random) {
     String id = random.oneOf(AccountMachine.IDS);
     String other = random.oneOf(AccountMachine.IDS);
     String key = "k" + random.below(2);
@@ -68,7 +71,8 @@ final class TransferClient {
       case 4 -> post(Verb.CANCEL, id, key);
       case 5 -> operate(random);
       case 6 ->
-          deliverAsStranger(new Posting(Verb.GIFT, nextTag(), id, other, 0, Bug.NONE), random);
+          deliverAsStranger(
+              new AccountPosting(Verb.GIFT, nextTag(), id, other, 0, Bug.NONE), random);
       default -> post(random.oneOf(TRANSFERS), id, other, 0, bug(random));
     }
   }
@@ -77,7 +81,7 @@ final class TransferClient {
     if (!random.happens(0.4)) {
       return Bug.NONE;
     }
-    return sim.mix.has(Trait.RELEASES) && random.happens(0.3)
+    return sim.mix.has(SimulationFeature.RELEASES) && random.happens(0.3)
         ? new Bug(random.oneOf(MAY_FAIL), 0, 2)
         : new Bug(random.oneOf(MAY_FAIL), sim.now / MS + random.below(900), 1);
   }
@@ -86,12 +90,12 @@ final class TransferClient {
     return "" + name + ++numbers;
   }
 
-  Posting post(Verb verb, String id, String other) {
+  public AccountPosting post(Verb verb, String id, String other) {
     return post(verb, id, other, 0, Bug.NONE);
   }
 
-  Posting post(Verb verb, String id, String other, long deadlineMs, Bug bug) {
-    Posting it = new Posting(verb, nextTag(), id, other, deadlineMs, bug);
+  AccountPosting post(Verb verb, String id, String other, long deadlineMs, Bug bug) {
+    AccountPosting it = new AccountPosting(verb, nextTag(), id, other, deadlineMs, bug);
     submit(new MachineCall(id, "", it.payload()));
     return it;
   }
@@ -109,10 +113,10 @@ final class TransferClient {
   }
 
   /** A restored cluster has the same topic IDs as its original, and higher epochs. */
-  private void deliverAsStranger(Posting it, SeededRandom random) {
-    Envelope message =
-        new Envelope(
-            1 << 30, numbers, it.other(), it.account(), Envelope.Role.COMMAND, it.payload());
+  private void deliverAsStranger(AccountPosting it, SeededRandom random) {
+    MessageEnvelope message =
+        new MessageEnvelope(
+            1 << 30, numbers, it.other(), it.account(), MessageEnvelope.Role.COMMAND, it.payload());
     Delivery delivery =
         new Delivery(
             random.uuid(),
@@ -127,7 +131,7 @@ final class TransferClient {
             0,
             0,
             0,
-            Parts.join(List.of(delivery.encode())));
+            LengthPrefixedList.join(List.of(delivery.encode())));
     sim.askReplica(
         0,
         random.oneOf(sim.nodes()).id,
@@ -137,9 +141,9 @@ final class TransferClient {
 
   /** The logs show what has run, so the result does not matter. */
   private void submit(MachineCall call) {
-    SessionCaller caller = callers.get(AccountMachine.typeOf(call.id()));
-    SessionCall.Callback ended =
-        new SessionCall.Callback() {
+    SimulatedMachineSession caller = callers.get(AccountMachine.typeOf(call.id()));
+    SessionOperation.Callback ended =
+        new SessionOperation.Callback() {
           @Override
           public void replied(ByteBuffer reply, long position) {
             caller.open--;
@@ -152,7 +156,7 @@ final class TransferClient {
         };
     caller.open++;
     caller.submit(
-        new SessionCall(
+        new SessionOperation(
             SessionRequest.Kind.COMMANDS,
             count -> MachineCall.partitionOf(call.id(), count),
             call.encode(),

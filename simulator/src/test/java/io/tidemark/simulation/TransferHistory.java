@@ -1,14 +1,17 @@
 package io.tidemark.simulation;
 
-import io.tidemark.machine.core.CallRecords;
-import io.tidemark.machine.core.Envelope;
-import io.tidemark.machine.core.MachineCall;
-import io.tidemark.machine.core.ParkedMessages;
-import io.tidemark.machine.core.SimMachines;
-import io.tidemark.machine.core.SimMachines.Work;
-import io.tidemark.record.Record;
-import io.tidemark.simulation.Posting.Verb;
-import io.tidemark.stream.FieldReader;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.machine.internal.core.messaging.ParkedMessages;
+import io.tidemark.machine.internal.core.messaging.SimMachines;
+import io.tidemark.machine.internal.core.messaging.SimMachines.Work;
+import io.tidemark.machine.internal.core.model.ExternalCallRecords;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MessageEnvelope;
+import io.tidemark.simulation.engine.CoverageCounters;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.model.AccountPosting;
+import io.tidemark.simulation.model.AccountPosting.Verb;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -20,33 +23,33 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /** The committed messages and calls of all accounts, and invariants 45 to 47. */
-final class TransferHistory {
-  final List<AccountLog> logs;
-  final Map<Work, Posting> parked = new LinkedHashMap<>();
+public final class TransferHistory {
+  public final List<AccountLogChecker> logs;
+  final Map<Work, AccountPosting> parked = new LinkedHashMap<>();
   long discardedMoney;
 
-  private final TransferWatch watch;
-  private final Coverage coverage;
-  private final Set<Posting> events = new HashSet<>();
-  private final Set<Posting> everParked = new HashSet<>();
+  private final TransferChecker watch;
+  private final CoverageCounters coverage;
+  private final Set<AccountPosting> events = new HashSet<>();
+  private final Set<AccountPosting> everParked = new HashSet<>();
 
   /** By pair: the sent messages that have neither run nor been discarded. */
-  private final Map<String, Queue<Posting>> underWay = new TreeMap<>();
+  private final Map<String, Queue<AccountPosting>> underWay = new TreeMap<>();
 
   /** By machine and key. */
-  private final Map<String, Posting> calls = new TreeMap<>();
+  private final Map<String, AccountPosting> calls = new TreeMap<>();
 
   /** These checks compare two logs, so they wait until all are read. */
   private final List<Runnable> atCut = new ArrayList<>();
 
-  TransferHistory(Simulation sim, List<AccountLog> logs) {
+  TransferHistory(Simulation sim, List<AccountLogChecker> logs) {
     this.watch = sim.transfers;
     this.coverage = sim.coverage;
     this.logs = logs;
   }
 
   TransferHistory update() {
-    for (AccountLog log : logs) {
+    for (AccountLogChecker log : logs) {
       log.update(it -> add(log, it));
     }
     atCut.forEach(Runnable::run);
@@ -54,13 +57,13 @@ final class TransferHistory {
     return this;
   }
 
-  private void add(AccountLog log, Record record) {
-    Posting event = AccountLog.eventOf(record);
+  private void add(AccountLogChecker log, Record record) {
+    AccountPosting event = AccountLogChecker.eventOf(record);
     Work work = SimMachines.workOf(record);
     if (event != null) {
       ran(event);
     } else if (SimMachines.isMessage(record)) {
-      Posting sent = Posting.of(Envelope.read(record.value()).payload());
+      AccountPosting sent = AccountPosting.of(MessageEnvelope.read(record.value()).payload());
       if (watch.isJudged(sent)) {
         queueOf(sent).add(sent);
       }
@@ -70,24 +73,25 @@ final class TransferHistory {
       coverage.count("account-deleted");
     } else if (work != null && ParkedMessages.isKey(work.key())) {
       parkedChanged(work, record);
-    } else if (work != null && CallRecords.isKey(work.key()) && record.value() == null) {
-      callRemoved(calls.remove(work.id() + " " + CallRecords.keyOf(work.key())));
+    } else if (work != null && ExternalCallRecords.isKey(work.key()) && record.value() == null) {
+      callRemoved(calls.remove(work.id() + " " + ExternalCallRecords.keyOf(work.key())));
     }
   }
 
-  private Queue<Posting> queueOf(Posting message) {
+  private Queue<AccountPosting> queueOf(AccountPosting message) {
     return underWay.computeIfAbsent(message.pair(), it -> new ArrayDeque<>());
   }
 
-  private void ran(Posting it) {
+  private void ran(AccountPosting it) {
     coverage.count("posting-" + it.verb());
     events.add(it);
     if (it.verb().isMessage()) {
       ended(it);
     } else if (it.verb() == Verb.CHARGED || it.verb() == Verb.ANNUL) {
-      Posting open = calls.remove(it.pair());
+      AccountPosting open = calls.remove(it.pair());
       if (!it.then(Verb.CHARGE).equals(open)) {
-        throw new Violation("47", "'%s' has run, but the open call is '%s'".formatted(it, open));
+        throw new InvariantViolation(
+            "47", "'%s' has run, but the open call is '%s'".formatted(it, open));
       }
     }
     if (it.verb() == Verb.CHARGE || it.verb() == Verb.ANNUL) {
@@ -100,19 +104,20 @@ final class TransferHistory {
   /**
    * @param open null if an event has ended the call
    */
-  private void callRemoved(Posting open) {
+  private void callRemoved(AccountPosting open) {
     if (open != null && (open.verb() == Verb.CHARGE || !watch.answered.contains(open))) {
-      throw new Violation("47", "the call '%s' was removed without a result".formatted(open));
+      throw new InvariantViolation(
+          "47", "the call '%s' was removed without a result".formatted(open));
     }
   }
 
-  private void ended(Posting message) {
+  private void ended(AccountPosting message) {
     checkAtCut(
         message,
         () -> {
-          Posting next = queueOf(message).poll();
+          AccountPosting next = queueOf(message).poll();
           if (!message.equals(next)) {
-            throw new Violation(
+            throw new InvariantViolation(
                 "45",
                 "'%s' has run, but the next committed message is '%s'".formatted(message, next));
           }
@@ -122,14 +127,15 @@ final class TransferHistory {
   private void parkedChanged(Work work, Record record) {
     if (record.value() != null) {
       coverage.count("message-parked");
-      parked.put(work, Posting.of(SimMachines.parkedIn(record).payload()));
+      parked.put(work, AccountPosting.of(SimMachines.parkedIn(record).payload()));
       everParked.add(parked.get(work));
       return;
     }
-    Posting message = parked.remove(work);
+    AccountPosting message = parked.remove(work);
     if (!events.contains(message)) {
       if (!watch.discards.contains(work)) {
-        throw new Violation("46", "'%s' is gone, but nobody has discarded it".formatted(message));
+        throw new InvariantViolation(
+            "46", "'%s' is gone, but nobody has discarded it".formatted(message));
       }
       coverage.count("message-discarded");
       discardedMoney += message.verb().carriesMoney() ? 1 : 0;
@@ -137,41 +143,41 @@ final class TransferHistory {
     }
   }
 
-  private void acknowledged(AccountLog log, Record record) {
+  private void acknowledged(AccountLogChecker log, Record record) {
     List<Long> firsts = new FieldReader(record.value()).list(FieldReader::number);
-    for (Envelope it : List.copyOf(log.pending)) {
+    for (MessageEnvelope it : List.copyOf(log.pending)) {
       if (AccountMachine.typeOf(it.to()).equals(SimMachines.acknowledgedType(record))
           && it.offset() < firsts.get(MachineCall.partitionOf(it.to(), firsts.size()))) {
         log.pending.remove(it);
-        Posting message = Posting.of(it.payload());
+        AccountPosting message = AccountPosting.of(it.payload());
         checkAtCut(message, () -> requireAccepted(message));
       }
     }
   }
 
-  private void requireAccepted(Posting message) {
+  private void requireAccepted(AccountPosting message) {
     if (!events.contains(message) && !everParked.contains(message)) {
-      throw new Violation(
+      throw new InvariantViolation(
           "46", "'%s' is no longer pending, but has not arrived".formatted(message));
     }
   }
 
-  private void checkAtCut(Posting message, Runnable check) {
+  private void checkAtCut(AccountPosting message, Runnable check) {
     if (watch.isJudged(message)) {
       atCut.add(check);
     }
   }
 
-  boolean hasRun(Posting it) {
+  boolean hasRun(AccountPosting it) {
     return events.contains(it);
   }
 
   /** The messages and calls that have not ended. */
-  List<Posting> open() {
-    List<Posting> all = new ArrayList<>(calls.values());
+  public List<AccountPosting> open() {
+    List<AccountPosting> all = new ArrayList<>(calls.values());
     all.addAll(parked.values());
     underWay.values().forEach(all::addAll);
-    logs.forEach(log -> log.pending.forEach(it -> all.add(Posting.of(it.payload()))));
+    logs.forEach(log -> log.pending.forEach(it -> all.add(AccountPosting.of(it.payload()))));
     return all;
   }
 }

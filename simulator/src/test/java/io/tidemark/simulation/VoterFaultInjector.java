@@ -3,17 +3,18 @@ package io.tidemark.simulation;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.log.LogState;
-import io.tidemark.log.Voter;
-import io.tidemark.protocol.ControllerRequest;
-import io.tidemark.protocol.ControllerRequest.AddVoter;
-import io.tidemark.protocol.ControllerRequest.RemoveVoter;
-import io.tidemark.protocol.FetchResponse;
-import io.tidemark.protocol.QuorumMessage.BeginQuorumEpoch;
-import io.tidemark.protocol.QuorumMessage.EndQuorumEpoch;
-import io.tidemark.protocol.QuorumMessage.VoteResponse;
-import io.tidemark.quorum.QuorumInput;
-import io.tidemark.simulation.Scheduler.Kind;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AddVoter;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RemoveVoter;
+import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
+import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
+import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -34,8 +35,8 @@ final class VoterFaultInjector {
    * Whether every set of voters that may count keeps a majority with whole disks. No quorum bears
    * more.
    */
-  boolean mayWipe(Node lost) {
-    for (Node node : sim.nodes()) {
+  boolean mayWipe(SimulatedNode lost) {
+    for (SimulatedNode node : sim.nodes()) {
       LogState log = node.metadata().state();
       boolean forms = log.voters().isEmpty() && node.id <= sim.shape.voters();
       if (forms && lost.id <= sim.shape.voters()) {
@@ -54,7 +55,7 @@ final class VoterFaultInjector {
     return true;
   }
 
-  private boolean keepsMajority(List<Voter> set, Node lost) {
+  private boolean keepsMajority(List<Voter> set, SimulatedNode lost) {
     long whole =
         set.stream()
             .filter(voter -> voter.id() != lost.id)
@@ -88,13 +89,13 @@ final class VoterFaultInjector {
   }
 
   /** A voter goes, or another node becomes one; at times after some voter has lost its disk. */
-  boolean change(Faults faults, SeededRandom salt) {
-    Node controller = controller();
+  boolean change(FaultScheduler faults, SeededRandom salt) {
+    SimulatedNode controller = controller();
     if (controller == null) {
       return false;
     }
-    Node changed = salt.oneOf(sim.nodes());
-    Node lost = salt.oneOf(sim.nodes());
+    SimulatedNode changed = salt.oneOf(sim.nodes());
+    SimulatedNode lost = salt.oneOf(sim.nodes());
     if (salt.happens(0.3) && lost != controller && lost != changed && mayWipe(lost)) {
       faults.crash(lost, true, salt);
       lost.wipe();
@@ -115,8 +116,8 @@ final class VoterFaultInjector {
     }
   }
 
-  private boolean votes(Node node) {
-    Node controller = controller();
+  private boolean votes(SimulatedNode node) {
+    SimulatedNode controller = controller();
     return controller != null
         && controller.quorum().core().voters().stream().anyMatch(it -> it.id() == node.id);
   }
@@ -125,8 +126,8 @@ final class VoterFaultInjector {
    * One of two voters, which leads, removes itself, and is cut off or crashes before the other has
    * that record. Other voters are removed first.
    */
-  boolean removeController(Faults faults, SeededRandom salt) {
-    Node controller = controller();
+  boolean removeController(FaultScheduler faults, SeededRandom salt) {
+    SimulatedNode controller = controller();
     if (controller == null || !mayChangeVoters()) {
       return false;
     }
@@ -164,7 +165,7 @@ final class VoterFaultInjector {
 
   /** A message that no member has sent, of an epoch that no election has reached. */
   boolean strayMessage(SeededRandom salt) {
-    Node to = salt.oneOf(sim.nodes());
+    SimulatedNode to = salt.oneOf(sim.nodes());
     if (!to.isUp()) {
       return false;
     }
@@ -189,8 +190,8 @@ final class VoterFaultInjector {
     return true;
   }
 
-  private Node controller() {
-    for (Node node : sim.nodes()) {
+  private SimulatedNode controller() {
+    for (SimulatedNode node : sim.nodes()) {
       if (node.isUp() && node.quorum().isActive()) {
         return node;
       }

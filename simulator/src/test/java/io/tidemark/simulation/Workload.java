@@ -1,5 +1,7 @@
 package io.tidemark.simulation;
 
+import io.tidemark.simulation.engine.SeededRandom;
+
 /** Something that users or operators do with a cluster, and the checks of its results. */
 interface Workload {
   /** It works until the faults end. */

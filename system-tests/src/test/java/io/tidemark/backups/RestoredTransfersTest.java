@@ -1,6 +1,6 @@
 package io.tidemark.backups;
 
-import static io.tidemark.cli.local.BlockingCalls.await;
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.summingLong;
 import static java.util.stream.Collectors.toMap;
@@ -8,14 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.BackupAdmin;
-import io.tidemark.client.Restore;
+import io.tidemark.client.RestoreOptions;
 import io.tidemark.common.Backup;
 import io.tidemark.common.IsolationLevel;
+import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.machine.Machines;
 import io.tidemark.processes.ForkedCluster;
 import io.tidemark.processes.ForkedJava;
 import io.tidemark.processes.Polling;
-import io.tidemark.protocol.TopicName;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.nio.file.Path;
@@ -127,7 +127,8 @@ class RestoredTransfersTest {
     try (TidemarkTestKit restored = TidemarkTestKit.singleNode().start()) {
       BackupAdmin admin = restored.client().admin().backups();
 
-      assertEquals(moment, patiently(admin.restore(Restore.from(url).at(moment.time()), it -> {})));
+      assertEquals(
+          moment, patiently(admin.restore(RestoreOptions.from(url).at(moment.time()), it -> {})));
 
       var banks = Machines.get(restored.node(1)).init(Bank.TYPE);
       List<String> bookings =

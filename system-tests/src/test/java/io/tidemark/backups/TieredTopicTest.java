@@ -1,6 +1,6 @@
 package io.tidemark.backups;
 
-import static io.tidemark.cli.local.BlockingCalls.await;
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 

@@ -2,12 +2,12 @@ package io.tidemark.fuzz;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidemark.protocol.GroupRequest;
-import io.tidemark.protocol.ReplicaRequest;
-import io.tidemark.wire.BrokerMessage;
-import io.tidemark.wire.ClientMessages;
-import io.tidemark.wire.ReplicaMessage;
-import io.tidemark.wire.WireMessages;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.wire.BrokerMessage;
+import io.tidemark.internal.wire.ClientMessageCodec;
+import io.tidemark.internal.wire.ReplicaMessage;
+import io.tidemark.internal.wire.WireMessages;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -43,11 +43,11 @@ record ClientPortRequests(FieldValues values, Class<?> leaf, ByteBuffer batches)
   byte[] frame(Class<?> type) {
     Object request = record(type, "");
     if (request instanceof BrokerMessage message) {
-      return call(ClientMessages.kindOf(message).code(), ClientMessages.write(message));
+      return call(ClientMessageCodec.kindOf(message).code(), ClientMessageCodec.write(message));
     }
     var ask = new ReplicaMessage.Ask(1, (ReplicaRequest<?>) request, null);
     ByteBuffer body = ByteBuffer.allocate(100_000 + WireMessages.tailOf(ask).remaining());
-    WireMessages.writeHead(ask, body, ClientMessages.NO_REFS);
+    WireMessages.writeHead(ask, body, ClientMessageCodec.NO_REFS);
     return call(WireMessages.kindOf(ask), body.put(WireMessages.tailOf(ask)).flip());
   }
 

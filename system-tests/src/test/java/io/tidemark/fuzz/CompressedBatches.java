@@ -2,8 +2,8 @@ package io.tidemark.fuzz;
 
 import io.tidemark.common.Compression;
 import io.tidemark.common.Header;
-import io.tidemark.record.RecordBatch;
-import io.tidemark.record.RecordBatchBuilder;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatchBuilder;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,18 +1,18 @@
 package io.tidemark.fuzz;
 
 import com.sun.management.ThreadMXBean;
-import io.tidemark.coordinator.group.GroupRecordCodec;
-import io.tidemark.coordinator.transaction.TransactionRecord;
-import io.tidemark.inspect.StorageInspection;
-import io.tidemark.log.LogSerializer;
-import io.tidemark.metadata.MetadataRecordCodec;
-import io.tidemark.record.CorruptRecordException;
-import io.tidemark.record.RecordBatch;
-import io.tidemark.record.RecordBatches;
-import io.tidemark.record.RecordReader;
-import io.tidemark.record.RecordTooLargeException;
-import io.tidemark.wire.ClientMessages;
-import io.tidemark.wire.WireMessages;
+import io.tidemark.internal.coordinator.group.record.GroupRecordCodec;
+import io.tidemark.internal.coordinator.transaction.TransactionRecord;
+import io.tidemark.internal.inspect.StorageInspection;
+import io.tidemark.internal.log.actor.LogSerializer;
+import io.tidemark.internal.metadata.MetadataRecordCodec;
+import io.tidemark.internal.record.CorruptRecordException;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.record.RecordReader;
+import io.tidemark.internal.record.RecordTooLargeException;
+import io.tidemark.internal.wire.ClientMessageCodec;
+import io.tidemark.internal.wire.WireMessages;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.BufferUnderflowException;
@@ -106,7 +106,7 @@ public enum Decoder {
   private static void dataMessage(byte[] bytes) {
     ByteBuffer in = ByteBuffer.wrap(bytes);
     try {
-      WireMessages.read(in.get(), in, ClientMessages.NO_REFS);
+      WireMessages.read(in.get(), in, ClientMessageCodec.NO_REFS);
     } catch (BufferUnderflowException e) {
       throw new IllegalArgumentException("the message ends too early", e);
     }
@@ -114,9 +114,9 @@ public enum Decoder {
 
   private static void clientMessage(byte[] bytes) {
     ByteBuffer in = ByteBuffer.wrap(bytes);
-    ClientMessages.Kind<?, ?> kind = ClientMessages.kindOf((byte) (in.get() & 0x7f));
+    ClientMessageCodec.Kind<?, ?> kind = ClientMessageCodec.kindOf((byte) (in.get() & 0x7f));
     Class<?> type = bytes[0] < 0 ? kind.answer() : kind.request();
-    ClientMessages.read(type, in);
+    ClientMessageCodec.read(type, in);
   }
 
   /**

@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.Compression;
-import io.tidemark.coordinator.transaction.TransactionRecord;
-import io.tidemark.journal.check.OfflineStorage;
+import io.tidemark.internal.coordinator.transaction.TransactionRecord;
+import io.tidemark.internal.journal.check.ReadOnlyStorage;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.jvm.JavaCommand;
-import io.tidemark.protocol.ControllerRequest;
-import io.tidemark.protocol.GroupRequest;
-import io.tidemark.protocol.ReplicaRequest;
-import io.tidemark.wire.BrokerMessage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -75,7 +75,7 @@ class DecodersTest {
   }
 
   private static void addStorage() throws IOException {
-    OfflineStorage storage = OfflineStorage.open(SampleStorage.DIRECTORY);
+    ReadOnlyStorage storage = ReadOnlyStorage.open(SampleStorage.DIRECTORY);
     for (String id : storage.persistenceIds()) {
       storage.snapshots(id, it -> add(Decoder.LOG_STATE, it.payload()));
       storage.check(id, (it, file, position) -> add(Decoder.LOG_EVENT, it.payload()), bytes -> {});

@@ -3,44 +3,44 @@ package io.tidemark.fuzz;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.broker.CoordinatorKinds;
-import io.tidemark.clock.AgreedTime;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.QuorumDescription;
-import io.tidemark.controller.ControllerCore;
-import io.tidemark.controller.ControllerEffect;
-import io.tidemark.controller.ControllerInput;
-import io.tidemark.controller.ControllerSettings;
-import io.tidemark.coordinator.CoordinatorRuntime;
-import io.tidemark.coordinator.CoordinatorRuntimeEffect;
-import io.tidemark.coordinator.group.GroupSettings;
-import io.tidemark.metadata.MetadataFeed;
-import io.tidemark.metadata.MetadataImage;
-import io.tidemark.metadata.MetadataSnapshot;
-import io.tidemark.protocol.Access;
-import io.tidemark.protocol.ClockReading;
-import io.tidemark.protocol.ControllerRequest;
-import io.tidemark.protocol.CoordinatorRequest;
-import io.tidemark.protocol.FetchRequest;
-import io.tidemark.protocol.FetchResponse;
-import io.tidemark.protocol.GroupRequest;
-import io.tidemark.protocol.Hosting;
-import io.tidemark.protocol.ListOffsetsRequest;
-import io.tidemark.protocol.ListOffsetsResponse;
-import io.tidemark.protocol.MetadataRecord;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.ProduceRequest;
-import io.tidemark.protocol.ProduceResponse;
-import io.tidemark.protocol.ReplicaRequest;
-import io.tidemark.protocol.Request;
-import io.tidemark.protocol.Response;
-import io.tidemark.protocol.RestoreOrder;
-import io.tidemark.protocol.Retention;
-import io.tidemark.protocol.TopicName;
-import io.tidemark.protocol.TransactionRequest;
-import io.tidemark.security.MissingFields;
-import io.tidemark.version.Build;
-import io.tidemark.version.FeatureLevel;
+import io.tidemark.internal.broker.CoordinatorKinds;
+import io.tidemark.internal.clock.AgreedTime;
+import io.tidemark.internal.controller.ControllerCore;
+import io.tidemark.internal.controller.ControllerSettings;
+import io.tidemark.internal.controller.decision.ControllerEffect;
+import io.tidemark.internal.controller.decision.ControllerInput;
+import io.tidemark.internal.coordinator.CoordinatorRuntime;
+import io.tidemark.internal.coordinator.CoordinatorRuntimeEffect;
+import io.tidemark.internal.coordinator.group.GroupSettings;
+import io.tidemark.internal.metadata.MetadataBatchCodec;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.MetadataSnapshotCodec;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Request;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ClockReading;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.metadata.Retention;
+import io.tidemark.internal.protocol.replica.CoordinatorRequest;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.TransactionRequest;
+import io.tidemark.internal.security.RequestNullCheck;
+import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.internal.version.FeatureLevel;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -81,7 +81,7 @@ class RandomDecisionsTest {
   /** As another node reads it from the log. */
   private MetadataImage image =
       MetadataImage.EMPTY.apply(
-          0, new MetadataRecord.FeatureLevelSet(FeatureLevel.of(Build.CURRENT.maxLevel())));
+          0, new MetadataRecord.FeatureLevelSet(FeatureLevel.of(BuildVersion.CURRENT.maxLevel())));
 
   private long now;
 
@@ -107,7 +107,7 @@ class RandomDecisionsTest {
               image.nextOffset(),
               "",
               1,
-              Build.CURRENT.maxLevel(),
+              BuildVersion.CURRENT.maxLevel(),
               RestoreOrder.NONE));
     }
     beat();
@@ -148,8 +148,8 @@ class RandomDecisionsTest {
     for (ControllerEffect effect : controller.on(input, now)) {
       if (effect instanceof ControllerEffect.Append append) {
         ByteBuffer batch =
-            MetadataFeed.batchOf(append.records(), 0).putLong(0, append.baseOffset());
-        image = MetadataFeed.change(image, batch, Long.MAX_VALUE).after();
+            MetadataBatchCodec.batchOf(append.records(), 0).putLong(0, append.baseOffset());
+        image = MetadataBatchCodec.change(image, batch, Long.MAX_VALUE).after();
       } else if (effect instanceof ControllerEffect.Reply reply) {
         answers.add(reply.response());
       } else if (effect instanceof ControllerEffect.Fault fault) {
@@ -162,7 +162,7 @@ class RandomDecisionsTest {
   private <T> Stream<T> requests(Class<T> type) {
     List<Class<?>> leaves = ClientPortRequests.leavesOf(type);
     return Stream.generate(() -> build(leaves.get(random.nextInt(leaves.size()))))
-        .filter(it -> MissingFields.firstIn(it) == null)
+        .filter(it -> RequestNullCheck.firstIn(it) == null)
         .map(type::cast);
   }
 
@@ -185,7 +185,9 @@ class RandomDecisionsTest {
 
     requests(ControllerRequest.class)
         .filter(
-            it -> !OF_OTHERS.contains(it.getClass()) && !it.access().equals(Access.CLUSTER_ACTION))
+            it ->
+                !OF_OTHERS.contains(it.getClass())
+                    && !it.access().equals(RequiredPermission.CLUSTER_ACTION))
         .limit(REQUESTS)
         .forEach(
             request -> {
@@ -205,7 +207,8 @@ class RandomDecisionsTest {
     assertManySucceeded();
     assertEquals(
         image.topicsByName(),
-        MetadataSnapshot.load(MetadataSnapshot.of(image), image.nextOffset()).topicsByName());
+        MetadataSnapshotCodec.load(MetadataSnapshotCodec.of(image), image.nextOffset())
+            .topicsByName());
   }
 
   @Test

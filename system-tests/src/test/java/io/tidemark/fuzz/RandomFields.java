@@ -2,10 +2,10 @@ package io.tidemark.fuzz;
 
 import static io.tidemark.fuzz.Mutation.names;
 
-import io.tidemark.metadata.MetadataImage;
-import io.tidemark.metadata.Topic;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.TopicName;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
@@ -161,7 +161,7 @@ final class RandomFields implements FieldValues {
 
   @Override
   public UUID id() {
-    Topic known = image.topicsByName().get(topic);
+    TopicImage known = image.topicsByName().get(topic);
     if (oneIn(20)) {
       return PartitionId.METADATA.topicId();
     }

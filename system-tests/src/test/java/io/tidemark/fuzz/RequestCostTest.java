@@ -8,22 +8,22 @@ import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
-import io.tidemark.cluster.internal.Node;
+import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.Acl;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.Acl.Resource;
 import io.tidemark.common.Compression;
 import io.tidemark.fuzz.Mutation.Kind;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.replica.CoordinatorRequest;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.TransactionRequest;
+import io.tidemark.internal.security.RequestStatistics;
+import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.management.TidemarkManagement;
-import io.tidemark.protocol.ControllerRequest;
-import io.tidemark.protocol.CoordinatorRequest;
-import io.tidemark.protocol.GroupRequest;
-import io.tidemark.protocol.ProduceRequest;
-import io.tidemark.protocol.ReplicaRequest;
-import io.tidemark.protocol.TransactionRequest;
-import io.tidemark.security.RequestCount;
 import io.tidemark.testkit.TidemarkTestKit;
-import io.tidemark.wire.BrokerMessage;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
@@ -115,7 +115,7 @@ class RequestCostTest {
 
   private long forwarded() {
     return isAuthorized
-        ? Node.of(KIT.node(1)).requests().stream().mapToLong(RequestCount::answered).sum()
+        ? Node.of(KIT.node(1)).requests().stream().mapToLong(RequestStatistics::answered).sum()
         : 0;
   }
 

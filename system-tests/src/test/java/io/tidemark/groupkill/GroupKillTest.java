@@ -1,14 +1,14 @@
 package io.tidemark.groupkill;
 
-import static io.tidemark.cli.local.BlockingCalls.await;
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.groupkill.MemberEvent.Kind;
 import io.tidemark.groupkill.SteadyWriter.Load;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.group.GroupRequestRules;
 import io.tidemark.processes.ForkedCluster;
-import io.tidemark.protocol.GroupRequests;
-import io.tidemark.protocol.TopicName;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -146,7 +146,7 @@ class GroupKillTest {
         TopicName.GROUPS,
         partitions ->
             partitions
-                .get(GroupRequests.partitionOf(MemberMain.GROUP, partitions.size()))
+                .get(GroupRequestRules.partitionOf(MemberMain.GROUP, partitions.size()))
                 .leader());
   }
 

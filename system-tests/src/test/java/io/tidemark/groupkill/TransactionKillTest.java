@@ -1,6 +1,6 @@
 package io.tidemark.groupkill;
 
-import static io.tidemark.cli.local.BlockingCalls.await;
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import akka.NotUsed;
@@ -11,9 +11,9 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.common.IsolationLevel;
+import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.processes.ForkedCluster;
 import io.tidemark.processes.ForkedJava;
-import io.tidemark.protocol.TopicName;
 import io.tidemark.serialization.Serializer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

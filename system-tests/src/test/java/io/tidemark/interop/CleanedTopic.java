@@ -1,6 +1,6 @@
 package io.tidemark.interop;
 
-import static io.tidemark.cli.local.BlockingCalls.await;
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
 
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;

@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tidemark.cli.local.BlockingCalls;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.common.GroupState;
+import io.tidemark.internal.cli.local.BlockingRequests;
+import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.processes.ForkedCluster;
 import io.tidemark.processes.Polling;
-import io.tidemark.protocol.TopicName;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -87,7 +87,7 @@ class ConnectAndStreamsTest {
   /** Connectors, the source's position and the counts exist only in compacted topics now. */
   private void restartFromCleanedTopics() throws Exception {
     List<String> topics =
-        BlockingCalls.await(brokers.client().admin().listTopics()).keySet().stream()
+        BlockingRequests.await(brokers.client().admin().listTopics()).keySet().stream()
             .filter(it -> it.startsWith("connect-") || it.endsWith("-changelog"))
             .toList();
     assertEquals(4, topics.size(), topics::toString);

@@ -1,7 +1,7 @@
 package io.tidemark.interop;
 
-import io.tidemark.cli.local.Directories;
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.internal.cli.local.TemporaryDirectories;
 import io.tidemark.processes.Brokers;
 import io.tidemark.processes.Polling;
 import java.io.IOException;
@@ -80,6 +80,6 @@ final class KafkaBrokers implements Brokers {
   @Override
   public void close() throws IOException {
     programs.forEach(Program::kill);
-    Directories.delete(data);
+    TemporaryDirectories.delete(data);
   }
 }

@@ -4,14 +4,14 @@ import static io.tidemark.testkit.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.tidemark.cli.local.Directories;
 import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.inspect.FoundEntry;
-import io.tidemark.inspect.StorageInspection;
+import io.tidemark.internal.cli.local.TemporaryDirectories;
+import io.tidemark.internal.inspect.InspectedEntry;
+import io.tidemark.internal.inspect.StorageInspection;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.actor.PartitionReplica;
 import io.tidemark.processes.Polling;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.replica.actor.PartitionReplica;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -69,7 +69,7 @@ class WipedDisk {
           cluster.exit(wiped);
           await(writer.write(300));
           String before = directoryIdOf(wiped);
-          Directories.delete(ConductedCluster.directoryOf(wiped));
+          TemporaryDirectories.delete(ConductedCluster.directoryOf(wiped));
           cluster.startAgain(wiped);
           cluster.awaitTopic(
               cluster.clientAt(others), TOPIC, it -> it.partitions().get(0).isr().size() == 3);
@@ -141,7 +141,7 @@ class WipedDisk {
             PartitionReplica.persistenceId(PartitionId.METADATA, node),
             new StorageInspection.Listener() {
               @Override
-              public void entry(FoundEntry entry) {
+              public void entry(InspectedEntry entry) {
                 if (entry.event().equals("vote-recorded")) {
                   votes.add(((Number) entry.fields().get("votedFor")).intValue());
                 }

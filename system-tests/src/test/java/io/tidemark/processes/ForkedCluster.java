@@ -5,19 +5,19 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import akka.actor.typed.ActorSystem;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.cli.Main;
-import io.tidemark.cli.local.BlockingCalls;
-import io.tidemark.cli.local.Directories;
-import io.tidemark.cli.local.ProcessCluster;
-import io.tidemark.cli.local.Progress;
 import io.tidemark.client.GroupDescription;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.common.PartitionState;
-import io.tidemark.protocol.ControllerRequest.CreateInternalTopic;
-import io.tidemark.protocol.GroupRequests;
-import io.tidemark.testkit.faults.NodeFaults;
-import io.tidemark.testkit.processes.NodeProcesses;
+import io.tidemark.internal.cli.Main;
+import io.tidemark.internal.cli.console.ProgressBar;
+import io.tidemark.internal.cli.local.BlockingRequests;
+import io.tidemark.internal.cli.local.ProcessCluster;
+import io.tidemark.internal.cli.local.TemporaryDirectories;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateInternalTopic;
+import io.tidemark.internal.protocol.group.GroupRequestRules;
+import io.tidemark.testkit.internal.faults.NodeFaults;
+import io.tidemark.testkit.internal.processes.NodeProcesses;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -96,7 +96,7 @@ public final class ForkedCluster implements Brokers {
   /** The same with further settings of the client. */
   public ForkedCluster start(Config clientSettings) throws Exception {
     try {
-      running = new ProcessCluster(nodes, Progress.onStandardError(), clientSettings);
+      running = new ProcessCluster(nodes, ProgressBar.onStandardError(), clientSettings);
       awaitNodes();
       return this;
     } catch (Exception e) {
@@ -139,13 +139,13 @@ public final class ForkedCluster implements Brokers {
 
   public TopicDescription createTopic(String topic, int partitions, Map<String, String> configs)
       throws Exception {
-    BlockingCalls.await(client().createTopic(topic, partitions, IDS.size(), configs));
+    BlockingRequests.await(client().createTopic(topic, partitions, IDS.size(), configs));
     return awaitInSync(topic);
   }
 
   /** Runs a pass of compaction on each replica, and returns the freed bytes. */
   public long compact(String topic) throws Exception {
-    return BlockingCalls.await(client().admin().compact(topic)).freedBytes();
+    return BlockingRequests.await(client().admin().compact(topic)).freedBytes();
   }
 
   public GroupDescription group(String id) throws Exception {
@@ -215,7 +215,7 @@ public final class ForkedCluster implements Brokers {
 
   /** The same for the coordinator of a group or a transactional ID. */
   public int killCoordinator(String topic, String id) throws Exception {
-    return killLeader(topic, GroupRequests.partitionOf(id, CreateInternalTopic.PARTITIONS));
+    return killLeader(topic, GroupRequestRules.partitionOf(id, CreateInternalTopic.PARTITIONS));
   }
 
   @Override
@@ -226,7 +226,7 @@ public final class ForkedCluster implements Brokers {
     nodes.discard();
     for (int id : IDS) {
       if (Files.exists(nodes.dataOf(id))) {
-        Directories.delete(nodes.dataOf(id));
+        TemporaryDirectories.delete(nodes.dataOf(id));
       }
     }
   }

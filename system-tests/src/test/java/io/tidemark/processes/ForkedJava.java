@@ -1,7 +1,7 @@
 package io.tidemark.processes;
 
-import io.tidemark.cli.TrainingRun;
-import io.tidemark.cli.local.Directories;
+import io.tidemark.internal.cli.ClassArchiveTrainingRun;
+import io.tidemark.internal.cli.local.TemporaryDirectories;
 import io.tidemark.jvm.JavaCommand;
 import java.io.File;
 import java.io.IOException;
@@ -129,11 +129,15 @@ public final class ForkedJava {
     Path list = DIR.resolve("classes.txt");
     // The run would fail if it used this setting, which stands for those of a real node.
     String foreign = "-Dtidemark.storage.directory=" + list.resolve("unusable");
-    run("-XX:DumpLoadedClassList=" + list, foreign, TrainingRun.class.getName(), nodes.toString());
+    run(
+        "-XX:DumpLoadedClassList=" + list,
+        foreign,
+        ClassArchiveTrainingRun.class.getName(),
+        nodes.toString());
     // Java 17 can crash if the list has a lambda twice.
     Files.write(list, Files.readAllLines(list).stream().distinct().toList());
     run("-Xshare:dump", "-XX:SharedClassListFile=" + list, "-XX:SharedArchiveFile=" + unfinished);
-    Directories.delete(nodes);
+    TemporaryDirectories.delete(nodes);
     Files.move(unfinished, ARCHIVE, StandardCopyOption.REPLACE_EXISTING);
   }
 

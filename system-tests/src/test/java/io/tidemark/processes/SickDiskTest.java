@@ -3,14 +3,14 @@ package io.tidemark.processes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.cli.local.BlockingCalls;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.common.PartitionState;
+import io.tidemark.internal.cli.local.BlockingRequests;
 import io.tidemark.serialization.Serializer;
-import io.tidemark.testkit.faults.NodeFaults;
+import io.tidemark.testkit.internal.faults.NodeFaults;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -123,7 +123,7 @@ class SickDiskTest {
     Brokers.IDS.forEach(id -> cluster.faults(id).heal());
     writers.forEach(it -> it.stops = true);
     for (Writer writer : writers) {
-      BlockingCalls.await(writer.ended);
+      BlockingRequests.await(writer.ended);
     }
     cluster.awaitInSync(topic);
   }
@@ -155,7 +155,7 @@ class SickDiskTest {
 
   private TopicDescription awaitTopic(String what, Predicate<TopicDescription> condition) {
     return Polling.until(
-        what, () -> BlockingCalls.await(cluster.client().describeTopic(topic)), condition);
+        what, () -> BlockingRequests.await(cluster.client().describeTopic(topic)), condition);
   }
 
   private void waited(String who, Predicate<Writer> which, long boundMs) {

@@ -3,16 +3,16 @@ package io.tidemark.testkit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import akka.actor.typed.ActorSystem;
+import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
-import io.tidemark.machine.codec.Values;
-import io.tidemark.machine.core.MachineLogic;
-import io.tidemark.machine.core.Payload;
-import io.tidemark.machine.internal.MachineTypes;
-import io.tidemark.machine.internal.PayloadCodec;
-import io.tidemark.machine.internal.TypeLogic;
-import io.tidemark.protocol.Parts;
-import io.tidemark.testkit.simulation.Contents;
+import io.tidemark.machine.internal.CodecContext;
+import io.tidemark.machine.internal.MachineTypeAccess;
+import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.codec.schema.StructuralEquality;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.testkit.internal.simulation.ObjectDump;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -75,16 +75,16 @@ public final class MachineSamples {
     }
   }
 
-  private final TypeLogic<Object> logic;
+  private final MachineTypeLogic<Object> logic;
   private final int version;
   private final List<Sample> today = new ArrayList<>();
   private Object state;
 
   /** The last command or query, which declares the type of its reply. */
-  private Payload call = new Payload("", Parts.NONE);
+  private Payload call = new Payload("", LengthPrefixedList.NONE);
 
-  private MachineSamples(MachineType<?, ?> type, PayloadCodec codec) {
-    logic = MachineTypes.logicOf(type, codec);
+  private MachineSamples(MachineType<?, ?> type, CodecContext codec) {
+    logic = MachineTypeAccess.logicOf(type, codec);
     version = logic.settings().version();
     state = logic.empty();
   }
@@ -94,7 +94,7 @@ public final class MachineSamples {
    * @param calls commands and queries; at least one. Let them cause each event and each timer
    */
   public static void check(MachineType<?, ?> type, Path file, Object... calls) {
-    new MachineSamples(type, new PayloadCodec(Thread.currentThread().getContextClassLoader()))
+    new MachineSamples(type, new CodecContext(Thread.currentThread().getContextClassLoader()))
         .run(file, calls);
   }
 
@@ -105,7 +105,7 @@ public final class MachineSamples {
    */
   public static void check(
       ActorSystem<?> system, MachineType<?, ?> type, Path file, Object... calls) {
-    new MachineSamples(type, new PayloadCodec(system)).run(file, calls);
+    new MachineSamples(type, new CodecContext(system)).run(file, calls);
   }
 
   private void run(Path file, Object[] calls) {
@@ -208,7 +208,7 @@ public final class MachineSamples {
   }
 
   private static Object requireSame(String source, Object now, Object stored) {
-    if (!Values.same(now, stored)) {
+    if (!StructuralEquality.same(now, stored)) {
       throw new IllegalArgumentException(
           "%s %s instead of %s; if you intend that, delete the line"
               .formatted(source, textOf(now), textOf(stored)));
@@ -217,6 +217,6 @@ public final class MachineSamples {
   }
 
   private static String textOf(Object value) {
-    return Contents.of(value).replaceAll("[\\s\\p{Cs}]", " ").strip();
+    return ObjectDump.of(value).replaceAll("[\\s\\p{Cs}]", " ").strip();
   }
 }

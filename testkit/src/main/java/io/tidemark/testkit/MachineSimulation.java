@@ -3,8 +3,8 @@ package io.tidemark.testkit;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.Query;
-import io.tidemark.testkit.simulation.MachineRuns;
-import io.tidemark.testkit.simulation.MachineSpec;
+import io.tidemark.testkit.internal.simulation.MachineSimulationRunner;
+import io.tidemark.testkit.internal.simulation.MachineSpec;
 import java.util.Objects;
 import java.util.Random;
 import java.util.function.BiPredicate;
@@ -146,7 +146,7 @@ public final class MachineSimulation<S> {
    * @throws IllegalArgumentException when the type's classes cannot be stored
    */
   public void run() {
-    new MachineRuns<>(spec, older).run(seeds);
+    new MachineSimulationRunner<>(spec, older).run(seeds);
   }
 
   private MachineSimulation<S> with(MachineSpec<S> other) {

@@ -1,14 +1,14 @@
 package io.tidemark.testkit;
 
 import akka.actor.typed.ActorSystem;
-import io.tidemark.machine.Calls;
 import io.tidemark.machine.Command;
+import io.tidemark.machine.ExternalCalls;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Query;
-import io.tidemark.testkit.simulation.MachineRuns;
-import io.tidemark.testkit.simulation.MachineSpec;
-import io.tidemark.testkit.simulation.ModelApplication;
-import io.tidemark.testkit.simulation.VirtualTime;
+import io.tidemark.testkit.internal.simulation.MachineSimulationRunner;
+import io.tidemark.testkit.internal.simulation.MachineSpec;
+import io.tidemark.testkit.internal.simulation.ModelApplication;
+import io.tidemark.testkit.internal.simulation.VirtualTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -49,13 +49,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MachineTestKit {
   /** The system property with the only seed to run. */
-  public static final String SEED = MachineRuns.SEED;
+  public static final String SEED = MachineSimulationRunner.SEED;
 
   private static final int SEEDS = 1_000;
 
   private final List<MachineType<?, ?>> types;
   private final List<Map.Entry<String, Predicate<MachineTestKit>>> rules = new ArrayList<>();
-  private Calls calls = Calls.none();
+  private ExternalCalls calls = ExternalCalls.none();
   private int simulations = 100;
   private @Nullable ActorSystem<?> serializers;
   private @Nullable ModelApplication started;
@@ -84,7 +84,7 @@ public final class MachineTestKit {
    * The kit does not wait for other threads, so return a completed stage, or let the test complete
    * it.
    */
-  public MachineTestKit withCalls(Calls stubs) {
+  public MachineTestKit withCalls(ExternalCalls stubs) {
     calls = Objects.requireNonNull(stubs, "stubs");
     return this;
   }
@@ -200,7 +200,7 @@ public final class MachineTestKit {
   public void simulate(BiConsumer<MachineTestKit, Random> scenario) {
     requireUnused("simulate with a new kit, and send all commands in the scenario");
     var factory = ModelApplication.factory(types, serializers);
-    MachineRuns.forEachSeed(
+    MachineSimulationRunner.forEachSeed(
         "Machine types " + types.stream().map(MachineType::name).toList(),
         simulations,
         (time, seed) -> {

@@ -2,6 +2,10 @@ package io.tidemark.testkit;
 
 import com.typesafe.config.ConfigUtil;
 import io.tidemark.client.TidemarkAdmin;
+import io.tidemark.testkit.internal.nodes.ApplicationLaunchSpec;
+import io.tidemark.testkit.internal.nodes.ConditionPoller;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
+import io.tidemark.testkit.internal.nodes.TestNodeSettings;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.IntConsumer;
@@ -39,7 +43,7 @@ public final class Operator {
    * ClusterStatus::healthy}.
    */
   public ClusterStatus awaitStatus(int id, Predicate<ClusterStatus> condition) {
-    return Waiting.until(
+    return ConditionPoller.until(
         "another status of node " + id,
         TidemarkProcesses.START_TIMEOUT,
         () -> status(id),
@@ -60,7 +64,7 @@ public final class Operator {
   /** Drains a running node, stops it, and unregisters it. Its ID is not used again. */
   public void removeNode(int id) {
     TidemarkAdmin admin = cluster.client().admin();
-    TestNodes.await(admin.drainBroker(cluster.checked(id)));
+    InProcessNodes.await(admin.drainBroker(cluster.checked(id)));
     awaitStatus(
         id,
         it -> it.problems().getOrDefault("DRAINING", "").contains("Node " + id + " is drained"));
@@ -84,7 +88,7 @@ public final class Operator {
    *     test's own classes
    */
   public void deploy(Path... classPath) {
-    Application before = cluster.nodes().application;
+    ApplicationLaunchSpec before = cluster.nodes().application;
     cluster.nodes().application = before.withRelease(classPath);
     for (int id : cluster.ids()) {
       cluster.stop(id);
@@ -107,7 +111,7 @@ public final class Operator {
    * current release and the same settings. Close it yourself.
    */
   public TidemarkProcesses startStagingCopy(String url) {
-    NodeSettings settings = restoring(url).plus("tidemark.restore.rehearsal = on");
+    TestNodeSettings settings = restoring(url).plus("tidemark.restore.rehearsal = on");
     return new TidemarkProcesses(1, cluster.nodes().application, settings).start();
   }
 
@@ -122,7 +126,7 @@ public final class Operator {
     cluster.nodes().onDowned = onRestart;
   }
 
-  private NodeSettings restoring(String url) {
+  private TestNodeSettings restoring(String url) {
     return cluster.nodes().settings.plus("tidemark.restore.from = " + ConfigUtil.quoteString(url));
   }
 

@@ -4,13 +4,15 @@ import akka.actor.typed.ActorSystem;
 import io.tidemark.client.PartitionReader;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.client.internal.RecordParts;
+import io.tidemark.client.internal.KeyValueSerialization;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
 import io.tidemark.machine.MachineType;
-import io.tidemark.machine.core.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.RecordPart;
+import io.tidemark.testkit.internal.nodes.ConditionPoller;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -155,7 +157,7 @@ public abstract class TestCluster
    * @param configs the topic's own settings, see {@code TopicConfig}
    */
   public void createTopic(String topic, int partitions, Map<String, String> configs) {
-    TestNodes.await(client().createTopic(topic, partitions, ids().size(), configs));
+    InProcessNodes.await(client().createTopic(topic, partitions, ids().size(), configs));
     awaitInSync(topic);
   }
 
@@ -170,16 +172,17 @@ public abstract class TestCluster
     int partitions = await(topic, found -> !found.partitions().isEmpty()).partitions().size();
     List<@Nullable V> all = new ArrayList<>();
     for (int i = 0; i < partitions; i++) {
-      PartitionReader ends = TestNodes.await(client().reader(topic, i));
-      PartitionReader reader = TestNodes.await(client().reader(topic, i, isolation));
+      PartitionReader ends = InProcessNodes.await(client().reader(topic, i));
+      PartitionReader reader = InProcessNodes.await(client().reader(topic, i, isolation));
       try {
         var records =
-            reader.source(TestNodes.await(ends.earliest()), TestNodes.await(ends.latest()));
-        TestNodes.await(
+            reader.source(
+                InProcessNodes.await(ends.earliest()), InProcessNodes.await(ends.latest()));
+        InProcessNodes.await(
             records.runForeach(
                 it ->
                     all.add(
-                        RecordParts.deserialize(
+                        KeyValueSerialization.deserialize(
                             RecordPart.VALUE,
                             values,
                             topic,
@@ -253,7 +256,7 @@ public abstract class TestCluster
   }
 
   final <T> T await(String what, Supplier<CompletionStage<T>> description, Predicate<T> condition) {
-    return Waiting.until(
+    return ConditionPoller.until(
             what,
             () -> {
               checkNodes();

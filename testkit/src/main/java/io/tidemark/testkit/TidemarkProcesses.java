@@ -7,7 +7,13 @@ import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.TidemarkClient;
-import io.tidemark.testkit.processes.NodeProcesses;
+import io.tidemark.testkit.internal.nodes.ApplicationLaunchSpec;
+import io.tidemark.testkit.internal.nodes.ApplicationNodes;
+import io.tidemark.testkit.internal.nodes.ConditionPoller;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
+import io.tidemark.testkit.internal.nodes.NodeProcessOutput;
+import io.tidemark.testkit.internal.nodes.TestNodeSettings;
+import io.tidemark.testkit.internal.processes.NodeProcesses;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -39,14 +45,14 @@ public final class TidemarkProcesses extends TestCluster {
   /** Several JVMs start at the same time, perhaps on a busy machine. */
   static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
-  private final Application application;
-  private final NodeSettings settings;
+  private final ApplicationLaunchSpec application;
+  private final TestNodeSettings settings;
 
   private volatile @Nullable ApplicationNodes nodes;
   private @Nullable ActorSystem<Void> system;
   private @Nullable TidemarkClient client;
 
-  TidemarkProcesses(int size, Application application, NodeSettings settings) {
+  TidemarkProcesses(int size, ApplicationLaunchSpec application, TestNodeSettings settings) {
     super(size);
     this.application = application;
     this.settings = settings;
@@ -58,12 +64,12 @@ public final class TidemarkProcesses extends TestCluster {
    * @param main has the method {@code main}; for a Scala object, pass its {@code getClass}
    */
   public static TidemarkProcesses threeNodes(Class<?> main) {
-    return new TidemarkProcesses(3, Application.of(main), NodeSettings.NONE);
+    return new TidemarkProcesses(3, ApplicationLaunchSpec.of(main), TestNodeSettings.NONE);
   }
 
   /** One process; see {@link #threeNodes}. */
   public static TidemarkProcesses singleNode(Class<?> main) {
-    return new TidemarkProcesses(1, Application.of(main), NodeSettings.NONE);
+    return new TidemarkProcesses(1, ApplicationLaunchSpec.of(main), TestNodeSettings.NONE);
   }
 
   /**
@@ -79,7 +85,7 @@ public final class TidemarkProcesses extends TestCluster {
    * its {@code /ready} succeeds.
    */
   public TidemarkProcesses withManagement() {
-    return withPort(ManagementPort.SETTING)
+    return withPort(ManagementHttpClient.SETTING)
         .withSettings("akka.management.http.hostname = " + ApplicationNodes.HOST);
   }
 
@@ -118,7 +124,7 @@ public final class TidemarkProcesses extends TestCluster {
     return new TidemarkProcesses(size, application, settings.plus(ofNode));
   }
 
-  private TidemarkProcesses with(Application other) {
+  private TidemarkProcesses with(ApplicationLaunchSpec other) {
     return new TidemarkProcesses(size, other, settings);
   }
 
@@ -164,7 +170,7 @@ public final class TidemarkProcesses extends TestCluster {
       started.close();
     }
     if (own != null) {
-      TestNodes.await(own.getWhenTerminated());
+      InProcessNodes.await(own.getWhenTerminated());
     }
   }
 
@@ -183,7 +189,7 @@ public final class TidemarkProcesses extends TestCluster {
     if (system == null) {
       Config config =
           ConfigFactory.parseString("akka.actor.provider = local")
-              .withFallback(TestNodes.clientConfig(settings.common()));
+              .withFallback(InProcessNodes.clientConfig(settings.common()));
       system = ActorSystem.create(Behaviors.empty(), "test", config.resolve());
     }
     return system;
@@ -203,11 +209,11 @@ public final class TidemarkProcesses extends TestCluster {
   }
 
   boolean hasManagement() {
-    return application.ports().contains(ManagementPort.SETTING);
+    return application.ports().contains(ManagementHttpClient.SETTING);
   }
 
-  ManagementPort management(int id) {
-    return new ManagementPort(port(id, ManagementPort.SETTING));
+  ManagementHttpClient management(int id) {
+    return new ManagementHttpClient(port(id, ManagementHttpClient.SETTING));
   }
 
   @Override
@@ -237,7 +243,7 @@ public final class TidemarkProcesses extends TestCluster {
 
   /** Waits until the node's {@link #log} contains the text. */
   public void awaitLog(int id, String text) {
-    Waiting.until(
+    ConditionPoller.until(
         "'%s' in the log of node %s".formatted(text, checked(id)),
         () -> checkedLog(id),
         log -> log.text().contains(text));
@@ -250,7 +256,7 @@ public final class TidemarkProcesses extends TestCluster {
   @Override
   public void awaitReady(int id) {
     nodes().process(checked(id));
-    Waiting.until(
+    ConditionPoller.until(
         "node %s to be ready: it must call Tidemark.get, join the Akka cluster, and listen on %s"
             .formatted(id, application.ports().isEmpty() ? "its ports" : application.ports()),
         START_TIMEOUT,
@@ -261,7 +267,7 @@ public final class TidemarkProcesses extends TestCluster {
                 && (!hasManagement() || management(id).isReady()));
   }
 
-  private NodeLog checkedLog(int id) {
+  private NodeProcessOutput checkedLog(int id) {
     checkNodes();
     return nodes().log(id);
   }
@@ -270,7 +276,7 @@ public final class TidemarkProcesses extends TestCluster {
   private boolean isReady(int id) {
     ApplicationNodes all = nodes();
     Supplier<Optional<Boolean>> answer = all.faults(id).askIfReady();
-    return Waiting.until(
+    return ConditionPoller.until(
             "an answer of node " + id, answer, it -> it.isPresent() || !all.canAnswer(id))
         .orElse(false);
   }

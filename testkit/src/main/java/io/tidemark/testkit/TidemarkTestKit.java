@@ -5,6 +5,10 @@ import static java.util.Objects.requireNonNull;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.testkit.internal.nodes.ConditionPoller;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
+import io.tidemark.testkit.internal.nodes.TestDirectory;
+import io.tidemark.testkit.internal.nodes.TestNodeSettings;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
@@ -21,17 +25,17 @@ import org.jspecify.annotations.Nullable;
  * {@link #withNetworkFaults}, which uses a different transport.
  */
 public final class TidemarkTestKit extends TestCluster {
-  private final NodeSettings settings;
+  private final TestNodeSettings settings;
   private final boolean networkFaults;
   private final BiConsumer<Integer, ActorSystem<Void>> application;
 
   private @Nullable TestDirectory directory;
-  private @Nullable TestNodes nodes;
+  private @Nullable InProcessNodes nodes;
   private @Nullable TidemarkClient client;
 
   private TidemarkTestKit(
       int size,
-      NodeSettings settings,
+      TestNodeSettings settings,
       boolean networkFaults,
       BiConsumer<Integer, ActorSystem<Void>> application) {
     super(size);
@@ -42,7 +46,7 @@ public final class TidemarkTestKit extends TestCluster {
 
   /** A log of one node. */
   public static TidemarkTestKit singleNode() {
-    return new TidemarkTestKit(1, NodeSettings.NONE, false, (id, system) -> {});
+    return new TidemarkTestKit(1, TestNodeSettings.NONE, false, (id, system) -> {});
   }
 
   /**
@@ -50,7 +54,7 @@ public final class TidemarkTestKit extends TestCluster {
    * well, add {@link #withNetworkFaults}.
    */
   public static TidemarkTestKit threeNodes() {
-    return new TidemarkTestKit(3, NodeSettings.NONE, false, (id, system) -> {});
+    return new TidemarkTestKit(3, TestNodeSettings.NONE, false, (id, system) -> {});
   }
 
   /**
@@ -102,7 +106,7 @@ public final class TidemarkTestKit extends TestCluster {
       throw new IllegalStateException("the test kit runs already; close it before the next start");
     }
     directory = new TestDirectory();
-    nodes = new TestNodes(directory.path(), size, settings, networkFaults, application);
+    nodes = new InProcessNodes(directory.path(), size, settings, networkFaults, application);
     try {
       nodes.startAll();
       await(
@@ -128,7 +132,7 @@ public final class TidemarkTestKit extends TestCluster {
     requireNonNull(directory).close();
   }
 
-  private TestNodes nodes() {
+  private InProcessNodes nodes() {
     if (nodes == null) {
       throw new IllegalStateException(
           "the test kit does not run: it was not started, or is closed already");
@@ -187,7 +191,7 @@ public final class TidemarkTestKit extends TestCluster {
   @Override
   public void awaitReady(int id) {
     checked(id);
-    Waiting.until(
+    ConditionPoller.until(
         "node " + id + " to be ready",
         () -> {
           checkNodes();
@@ -220,8 +224,8 @@ public final class TidemarkTestKit extends TestCluster {
   @Override
   public void isolate(int id) {
     checked(id);
-    TestNodes running = nodesForNetworkFault("isolate node " + id);
-    for (int other = TestNodes.CLIENT; other <= size; other++) {
+    InProcessNodes running = nodesForNetworkFault("isolate node " + id);
+    for (int other = InProcessNodes.CLIENT; other <= size; other++) {
       if (other != id) {
         running.cut(id, other);
       }
@@ -229,8 +233,8 @@ public final class TidemarkTestKit extends TestCluster {
   }
 
   /** Outside its test mode, Artery accepts the command to drop messages but still delivers them. */
-  private TestNodes nodesForNetworkFault(String action) {
-    TestNodes running = nodes();
+  private InProcessNodes nodesForNetworkFault(String action) {
+    InProcessNodes running = nodes();
     if (!networkFaults) {
       throw new IllegalStateException(
           ("Cannot %s, because this test kit was created without network faults. Its nodes use the"

@@ -8,9 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.coordination.lease.javadsl.LeaseProvider;
-import io.tidemark.cluster.internal.Node;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.machine.Machines;
-import io.tidemark.supervision.BackgroundFailures;
+import io.tidemark.recipes.internal.LockMachine;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
 import java.util.List;

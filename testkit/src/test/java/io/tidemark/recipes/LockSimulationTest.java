@@ -1,22 +1,25 @@
 package io.tidemark.recipes;
 
-import static io.tidemark.testkit.simulation.VirtualTime.MS;
+import static io.tidemark.testkit.internal.simulation.VirtualTime.MS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
 import io.tidemark.machine.Command;
-import io.tidemark.machine.core.MachineCall;
-import io.tidemark.machine.internal.MachineTypes;
-import io.tidemark.machine.internal.PayloadCodec;
-import io.tidemark.machine.internal.TypeLogic;
-import io.tidemark.protocol.SessionRequest.Kind;
-import io.tidemark.recipes.LockClaim.Phase;
-import io.tidemark.recipes.LockMachine.Acquire;
-import io.tidemark.recipes.LockMachine.Release;
+import io.tidemark.machine.internal.CodecContext;
+import io.tidemark.machine.internal.MachineTypeAccess;
+import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.recipes.internal.LockClaim;
+import io.tidemark.recipes.internal.LockClaim.Phase;
+import io.tidemark.recipes.internal.LockMachine;
+import io.tidemark.recipes.internal.LockMachine.Acquire;
+import io.tidemark.recipes.internal.LockMachine.Release;
+import io.tidemark.recipes.internal.MapMachine;
 import io.tidemark.testkit.MachineTestKit;
-import io.tidemark.testkit.simulation.ModelCluster;
-import io.tidemark.testkit.simulation.VirtualTime;
+import io.tidemark.testkit.internal.simulation.ModelCluster;
+import io.tidemark.testkit.internal.simulation.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -31,8 +34,9 @@ class LockSimulationTest {
   private static final long FIRST_SEED = Long.getLong("tidemark.lock.seed", System.nanoTime());
   private static final int TIME_TO_LIVE_MS = 400;
   private static final long RENEW_NANOS = 100 * MS;
-  private static final TypeLogic<?> LOGIC =
-      MachineTypes.logicOf(LockMachine.TYPE, new PayloadCodec(LockMachine.class.getClassLoader()));
+  private static final MachineTypeLogic<?> LOGIC =
+      MachineTypeAccess.logicOf(
+          LockMachine.TYPE, new CodecContext(LockMachine.class.getClassLoader()));
 
   private static LockClaim shipped(Acquire acquire) {
     return new LockClaim(acquire, RENEW_NANOS);
@@ -41,7 +45,7 @@ class LockSimulationTest {
   private static LockClaim leaseFromAnswer(Acquire acquire) {
     return new LockClaim(acquire, RENEW_NANOS) {
       @Override
-      long start(long sent, long answered) {
+      public long start(long sent, long answered) {
         return answered;
       }
     };

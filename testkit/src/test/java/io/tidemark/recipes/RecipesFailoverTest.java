@@ -14,6 +14,7 @@ import akka.cluster.typed.ClusterSingleton;
 import akka.cluster.typed.SingletonActor;
 import akka.coordination.lease.javadsl.Lease;
 import akka.coordination.lease.javadsl.LeaseProvider;
+import io.tidemark.recipes.internal.LockMachine;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
 import java.time.Instant;

@@ -12,7 +12,7 @@ import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
 import io.tidemark.machine.Machines;
-import io.tidemark.machine.ParkedTimers;
+import io.tidemark.machine.ParkedWork;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
 import java.time.Instant;
@@ -130,7 +130,7 @@ class ScheduledJobTest {
               }
               return completedFuture(nextRun.complete(run.due()));
             });
-    ParkedTimers parked = Machines.get(TIDEMARK.node(1)).parkedTimers("tidemark.jobs");
+    ParkedWork parked = Machines.get(TIDEMARK.node(1)).parkedTimers("tidemark.jobs");
 
     Awaitility.await()
         .atMost(Duration.ofMinutes(1))

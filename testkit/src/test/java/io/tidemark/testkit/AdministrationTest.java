@@ -11,7 +11,7 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.client.TopicPartition;
-import io.tidemark.cluster.internal.Node;
+import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.GroupState;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;

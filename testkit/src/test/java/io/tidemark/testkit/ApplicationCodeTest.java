@@ -17,7 +17,7 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.Table;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.dispatch.ApplicationDispatcher;
+import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineException;
 import io.tidemark.machine.MachineRef;

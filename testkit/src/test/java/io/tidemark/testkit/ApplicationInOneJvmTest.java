@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.machine.MachineRef;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Tag;
@@ -23,16 +24,18 @@ class ApplicationInOneJvmTest {
 
     // This would never end if the nodes started one after the other.
     try (TidemarkTestKit kit =
-        nodes.onStart((id, system) -> TestNodes.await(Tidemark.get(system).whenReady())).start()) {
+        nodes
+            .onStart((id, system) -> InProcessNodes.await(Tidemark.get(system).whenReady()))
+            .start()) {
       assertEquals("counter-2", kit.node(2).settings().config().getString("counter.name"));
-      assertEquals(1, TestNodes.await(counters.get(1).ask(new Counter.Add())));
+      assertEquals(1, InProcessNodes.await(counters.get(1).ask(new Counter.Add())));
 
       kit.stop(3);
       counters.remove(3);
       kit.restart(3);
       kit.awaitReady(3);
 
-      assertEquals(2, TestNodes.await(counters.get(3).ask(new Counter.Add())));
+      assertEquals(2, InProcessNodes.await(counters.get(3).ask(new Counter.Add())));
     }
   }
 

@@ -1,6 +1,6 @@
 package io.tidemark.testkit;
 
-import io.tidemark.supervision.BackgroundFailures;
+import io.tidemark.internal.supervision.BackgroundFailures;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Stream;

@@ -1,6 +1,6 @@
 package io.tidemark.testkit;
 
-import static io.tidemark.testkit.TestNodes.await;
+import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,13 +11,13 @@ import io.tidemark.client.BackupException;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
-import io.tidemark.client.Restore;
+import io.tidemark.client.RestoreOptions;
 import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.client.TopicPartition;
-import io.tidemark.cluster.internal.Node;
-import io.tidemark.cluster.journal.EventStore;
-import io.tidemark.cluster.journal.Payload;
-import io.tidemark.cluster.journal.StoredEvent;
+import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.StoredEvent;
+import io.tidemark.cluster.internal.journal.store.EventStore;
+import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.Acl;
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupCheck;
@@ -178,7 +178,7 @@ class BackupTest {
 
   @Test
   void a07_a_deleted_topic_and_a_compacted_value_return_under_new_names() {
-    Restore earlier = Restore.from("").at(first.time());
+    RestoreOptions earlier = RestoreOptions.from("").at(first.time());
 
     await(backups.restore(earlier.topic("gone", "found"), progress -> {}));
     await(backups.restore(earlier.topic("prices", "old-prices"), progress -> {}));
@@ -196,14 +196,14 @@ class BackupTest {
     write(source, "mistake", "last");
 
     await(source.client().admin().deleteTopic("mistake"));
-    await(backups.restore(Restore.from("").topic("mistake", "rescued"), progress -> {}));
+    await(backups.restore(RestoreOptions.from("").topic("mistake", "rescued"), progress -> {}));
 
     assertEquals(List.of("last"), read(source, "rescued"));
   }
 
   @Test
   void a_restore_that_would_overwrite_data_or_finds_no_backup_says_why() {
-    Restore own = Restore.from("");
+    RestoreOptions own = RestoreOptions.from("");
 
     assertFails(backups.restore(own, it -> {}), "cannot restore into this cluster");
     assertFails(
@@ -234,7 +234,7 @@ class BackupTest {
               }
             });
 
-    await(backups.restore(Restore.from("").topic("stock", "old-stock"), progress -> {}));
+    await(backups.restore(RestoreOptions.from("").topic("stock", "old-stock"), progress -> {}));
 
     assertEquals(List.of("last"), read(source, "old-stock"));
   }
@@ -285,7 +285,7 @@ class BackupTest {
   void a_cluster_with_offsets_or_state_is_not_empty() {
     try (TidemarkTestKit target = TidemarkTestKit.singleNode().start()) {
       TidemarkAdmin admin = target.client().admin();
-      Restore restore = Restore.from(store.toString()).at(first.time());
+      RestoreOptions restore = RestoreOptions.from(store.toString()).at(first.time());
       target.createTopic("orders", 1);
       assertFails(admin.backups().take(it -> {}), "tidemark.backup.url");
 
@@ -319,7 +319,9 @@ class BackupTest {
       assertEquals(
           first,
           await(
-              admin.backups().restore(Restore.from(store.toString()).at(first.time()), it -> {})));
+              admin
+                  .backups()
+                  .restore(RestoreOptions.from(store.toString()).at(first.time()), it -> {})));
       await(admin.backups().finishRestore());
 
       assertEquals(ordersId, await(admin.describeTopic("orders")).topicId());

@@ -7,8 +7,8 @@ import io.tidemark.cluster.Tidemark;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
-import io.tidemark.machine.Migration;
 import io.tidemark.machine.Query;
+import io.tidemark.machine.SchemaChange;
 import java.time.Duration;
 import java.util.List;
 
@@ -119,7 +119,7 @@ public final class Bank {
                         state.bonus() + it.points()))
             .withMigration(second(Pay.class, Repeat.class, Two.Paid.class, Wallet.class))
             .withMigration(
-                Migration.toVersion(3)
+                SchemaChange.toVersion(3)
                     .renameClass("Account", Wallet.class)
                     .renameField(Wallet.class, "points", "bonus")
                     .renameField(Pay.class, "amount", "cents"));
@@ -127,8 +127,8 @@ public final class Bank {
 
   private Bank() {}
 
-  private static Migration second(Class<?> command, Class<?>... stored) {
-    Migration migration = Migration.toVersion(2).addField(command, "points", 0L);
+  private static SchemaChange second(Class<?> command, Class<?>... stored) {
+    SchemaChange migration = SchemaChange.toVersion(2).addField(command, "points", 0L);
     for (Class<?> each : stored) {
       migration = migration.renameField(each, "amount", "cents").addField(each, "points", 0L);
     }

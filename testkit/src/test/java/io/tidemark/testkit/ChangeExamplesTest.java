@@ -1,6 +1,6 @@
 package io.tidemark.testkit;
 
-import static io.tidemark.testkit.TestNodes.await;
+import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,8 +10,9 @@ import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
-import io.tidemark.machine.Migration;
 import io.tidemark.machine.Query;
+import io.tidemark.machine.SchemaChange;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;
@@ -43,8 +44,8 @@ class ChangeExamplesTest {
 
   private static final MachineType<First.Paid, First.Account> FIRST = first(0, 1);
 
-  private static final Migration SECOND =
-      Migration.toVersion(2)
+  private static final SchemaChange SECOND =
+      SchemaChange.toVersion(2)
           .renameClass("Account", Wallet.class)
           .renameField(Wallet.class, "amount", "cents")
           .addField(Wallet.class, "points", 0L)
@@ -156,7 +157,7 @@ class ChangeExamplesTest {
     Stream.generate(() -> all.refFor(id).ask(new Pay(amount)))
         .limit(times)
         .toList()
-        .forEach(TestNodes::await);
+        .forEach(InProcessNodes::await);
   }
 
   private static List<Long> balances(MachineSet<?> all, String... ids) {

@@ -27,8 +27,8 @@ import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TopicException;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.common.PartitionState;
-import io.tidemark.protocol.GroupRequests;
-import io.tidemark.protocol.TopicName;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.group.GroupRequestRules;
 import io.tidemark.serialization.Deserializer;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -225,18 +225,18 @@ class ConsumerGroupClusterTest {
 
   private int coordinator() {
     List<PartitionState> partitions = cluster.awaitWhole(TopicName.GROUPS).partitions();
-    return partitions.get(GroupRequests.partitionOf(group, partitions.size())).leader();
+    return partitions.get(GroupRequestRules.partitionOf(group, partitions.size())).leader();
   }
 
   @Test
   @Tag("long")
   void groups_that_are_created_while_the_groups_log_is_rewritten_keep_their_offsets() {
     List<PartitionState> partitions = cluster.awaitWhole(TopicName.GROUPS).partitions();
-    int partition = GroupRequests.partitionOf(group, partitions.size());
+    int partition = GroupRequestRules.partitionOf(group, partitions.size());
     List<String> created =
         IntStream.iterate(0, i -> i + 1)
             .mapToObj(i -> group + "-" + i)
-            .filter(each -> GroupRequests.partitionOf(each, partitions.size()) == partition)
+            .filter(each -> GroupRequestRules.partitionOf(each, partitions.size()) == partition)
             .limit(300)
             .toList();
 

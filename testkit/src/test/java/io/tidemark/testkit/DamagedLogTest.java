@@ -7,6 +7,7 @@ import io.tidemark.client.ReplicaDescription;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.common.PartitionState;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -25,30 +26,30 @@ class DamagedLogTest {
     TIDEMARK.createTopic("bad", 1);
     TIDEMARK.createTopic("good", 1);
     TidemarkClient client = TIDEMARK.client();
-    TopicDescription bad = TestNodes.await(client.describeTopic("bad"));
+    TopicDescription bad = InProcessNodes.await(client.describeTopic("bad"));
     try (Numbers toBad = new Numbers(TIDEMARK, "bad");
         Numbers toGood = new Numbers(TIDEMARK, "good")) {
-      TestNodes.await(toBad.write(50));
-      TestNodes.await(toGood.write(50));
+      InProcessNodes.await(toBad.write(50));
+      InProcessNodes.await(toGood.write(50));
       Path directory = FlippedBit.directoryOf(TIDEMARK, 1);
       TIDEMARK.stop(1);
       FlippedBit.withoutSnapshots(directory, bad.topicId());
 
       TIDEMARK.restart(1);
 
-      TestNodes.await(toGood.write(50));
+      InProcessNodes.await(toGood.write(50));
       while (!partition(client, "bad").offline().contains(1)) {
-        TestNodes.await(toGood.write(1));
+        InProcessNodes.await(toGood.write(1));
       }
       assertEquals(PartitionState.NO_LEADER, partition(client, "bad").leader());
       assertEquals(1, partition(client, "good").leader());
-      ReplicaDescription damaged = TestNodes.await(client.admin().describeReplica(bad, 0, 1));
+      ReplicaDescription damaged = InProcessNodes.await(client.admin().describeReplica(bad, 0, 1));
       assertTrue(damaged.failure().contains(".seg"), damaged.failure());
       toGood.assertAllThere();
     }
   }
 
   private static PartitionState partition(TidemarkClient client, String topic) {
-    return TestNodes.await(client.describeTopic(topic)).partitions().get(0);
+    return InProcessNodes.await(client.describeTopic(topic)).partitions().get(0);
   }
 }

@@ -7,9 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
-import io.tidemark.journal.Storage;
-import io.tidemark.journal.files.DurableFiles;
+import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -39,7 +40,8 @@ class DeletedTopicsTest {
 
   /** Each partition has one object of these classes. */
   private static final Set<String> PER_PARTITION =
-      Set.of("SegmentLog", "PartitionReplica", "PartitionLog", "ReplicaCore", "ReplicaLogs$Log");
+      Set.of(
+          "SegmentLog", "PartitionReplica", "PartitionLog", "ReplicaCore", "LogFailureTracker$Log");
 
   /** The metadata log and its list of deleted topics grow up to their limits. */
   private static final int BYTES_PER_TOPIC = 2_500;
@@ -83,7 +85,7 @@ class DeletedTopicsTest {
         startAfter);
     assertTrue(grown < (1 << 20) + (long) TOPICS * BYTES_PER_TOPIC, "heap grew by " + grown);
     assertEquals(
-        2, Storage.get(TIDEMARK.node(1)).metrics().recoveries(), "logs opened at the start");
+        2, LocalStorage.get(TIDEMARK.node(1)).metrics().recoveries(), "logs opened at the start");
   }
 
   private static void createAndDelete(int first) {
@@ -91,9 +93,12 @@ class DeletedTopicsTest {
     names.stream()
         .map(name -> TIDEMARK.client().createTopic(name, 1, 1, Map.of()))
         .toList()
-        .forEach(TestNodes::await);
+        .forEach(InProcessNodes::await);
     write(names.toArray(String[]::new));
-    names.stream().map(TIDEMARK.client().admin()::deleteTopic).toList().forEach(TestNodes::await);
+    names.stream()
+        .map(TIDEMARK.client().admin()::deleteTopic)
+        .toList()
+        .forEach(InProcessNodes::await);
   }
 
   private static void write(String... topics) {
@@ -103,8 +108,8 @@ class DeletedTopicsTest {
     Stream.of(topics)
         .map(topic -> producer.send(new ProducerRecord<>(topic, 0, null, "record")))
         .toList()
-        .forEach(TestNodes::await);
-    TestNodes.await(producer.close());
+        .forEach(InProcessNodes::await);
+    InProcessNodes.await(producer.close());
   }
 
   /** Returns the milliseconds from the start to the first acknowledgement. */
@@ -126,7 +131,8 @@ class DeletedTopicsTest {
     for (String parent : List.of("", "journal", "snapshots")) {
       found.addAll(DurableFiles.list(directory.resolve(parent)));
     }
-    String stays = TestNodes.await(TIDEMARK.client().describeTopic("stays")).topicId().toString();
+    String stays =
+        InProcessNodes.await(TIDEMARK.client().describeTopic("stays")).topicId().toString();
     found.removeIf(it -> it.toString().contains(stays) || it.toString().contains("/00000000-"));
     found.removeIf(it -> !it.getFileName().toString().matches("[0-9a-f]{8}-.*"));
     return found;

@@ -10,6 +10,7 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -47,7 +48,7 @@ class ErasureTest {
 
   @AfterEach
   void close() {
-    TestNodes.await(producer.close());
+    InProcessNodes.await(producer.close());
   }
 
   @Test
@@ -104,7 +105,7 @@ class ErasureTest {
 
   /** To all partitions at once, because only a write to several logs uses a write-ahead file. */
   private void write(String topic, String key, String value) {
-    TestNodes.await(
+    InProcessNodes.await(
         CompletableFuture.allOf(
             IntStream.range(0, PARTITIONS)
                 .mapToObj(

@@ -12,8 +12,10 @@ import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineRef;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
-import io.tidemark.machine.ParkedTimers;
+import io.tidemark.machine.ParkedWork;
 import io.tidemark.machine.Query;
+import io.tidemark.testkit.internal.nodes.ConditionPoller;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
@@ -62,7 +64,7 @@ class FatalTimerTest {
       MachineRef<Long> bell = machines.init(TYPE).refFor("door");
       ProcessHandle first = nodes.process(1);
       bell.ask(new Plan());
-      await().atMost(Waiting.TIMEOUT).until(() -> !first.isAlive());
+      await().atMost(ConditionPoller.TIMEOUT).until(() -> !first.isAlive());
 
       nodes.kill(1);
       settings.set("tidemark.held-timers = [\"bell/door/fatal\"]");
@@ -70,11 +72,13 @@ class FatalTimerTest {
 
       nodes.awaitLog(1, settings.get());
       nodes.awaitReady(1);
-      await().atMost(Waiting.TIMEOUT).until(() -> TestNodes.await(bell.ask(new Get())) == 1);
-      ParkedTimers parked = machines.parkedTimers("bell");
-      assertEquals("fatal", TestNodes.await(parked.list()).get(0).key());
-      assertTrue(TestNodes.await(parked.discard("door", "fatal")));
-      assertTrue(TestNodes.await(parked.list()).isEmpty());
+      await()
+          .atMost(ConditionPoller.TIMEOUT)
+          .until(() -> InProcessNodes.await(bell.ask(new Get())) == 1);
+      ParkedWork parked = machines.parkedTimers("bell");
+      assertEquals("fatal", InProcessNodes.await(parked.list()).get(0).key());
+      assertTrue(InProcessNodes.await(parked.discard("door", "fatal")));
+      assertTrue(InProcessNodes.await(parked.list()).isEmpty());
     }
   }
 

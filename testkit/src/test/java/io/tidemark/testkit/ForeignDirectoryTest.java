@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.cluster.internal.Node;
+import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.QuorumDescription;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -13,11 +13,11 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.RecordMetadata;
 import io.tidemark.client.TopicPartition;
-import io.tidemark.cluster.internal.Node;
 import io.tidemark.cluster.internal.NodeObserver;
-import io.tidemark.journal.Storage;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.jvm.Mounts;
-import io.tidemark.metadata.MetadataImage;
 import io.tidemark.serialization.Serializer;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -106,7 +106,7 @@ class FullDiskClusterTest {
     cluster.awaitAssert(
         () ->
             LocalCluster.IDS.forEach(
-                id -> assertNotNull(Storage.get(cluster.node(id)).diskFull(), "node " + id)));
+                id -> assertNotNull(LocalStorage.get(cluster.node(id)).diskFull(), "node " + id)));
   }
 
   /**

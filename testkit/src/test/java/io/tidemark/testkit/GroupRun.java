@@ -9,6 +9,7 @@ import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.serialization.Deserializer;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -44,12 +45,12 @@ final class GroupRun {
   }
 
   void awaitAssigned() {
-    TestNodes.await(assigned);
+    InProcessNodes.await(assigned);
   }
 
   List<String> values() {
-    List<String> taken = TestNodes.await(run.second());
-    TestNodes.await(run.first().isShutdown());
+    List<String> taken = InProcessNodes.await(run.second());
+    InProcessNodes.await(run.first().isShutdown());
     return taken;
   }
 }

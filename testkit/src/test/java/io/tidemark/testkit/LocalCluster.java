@@ -9,7 +9,9 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.common.PartitionState;
-import io.tidemark.wire.BrokerActors;
+import io.tidemark.internal.wire.BrokerActorLookup;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
+import io.tidemark.testkit.internal.nodes.TestNodeSettings;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -34,7 +36,7 @@ public final class LocalCluster implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   private final Path dir;
-  private final TestNodes nodes;
+  private final InProcessNodes nodes;
   private final Set<Integer> withoutStorage = ConcurrentHashMap.newKeySet();
   private final ActorSystem<Void> clientSystem;
   private TidemarkClient client;
@@ -60,11 +62,15 @@ public final class LocalCluster implements AutoCloseable {
     this.dir = dir;
     IntFunction<Config> ofNode = id -> ConfigFactory.parseMap(settings).withFallback(configOf(id));
     this.nodes =
-        new TestNodes(
-            dir, MAX_NODES, new NodeSettings(ConfigFactory.empty(), ofNode), false, (id, it) -> {});
+        new InProcessNodes(
+            dir,
+            MAX_NODES,
+            new TestNodeSettings(ConfigFactory.empty(), ofNode),
+            false,
+            (id, it) -> {});
     this.clientSystem =
         ActorSystem.create(
-            Behaviors.empty(), "tidemark", TestNodes.clientConfig(ConfigFactory.empty()));
+            Behaviors.empty(), "tidemark", InProcessNodes.clientConfig(ConfigFactory.empty()));
     newClient();
     started.forEach(this::start);
   }
@@ -137,8 +143,8 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   /** The way to its brokers. */
-  BrokerActors nodes() {
-    return new BrokerActors(clientSystem);
+  BrokerActorLookup nodes() {
+    return new BrokerActorLookup(clientSystem);
   }
 
   /**

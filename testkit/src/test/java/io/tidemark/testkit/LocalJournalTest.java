@@ -1,6 +1,6 @@
 package io.tidemark.testkit;
 
-import static io.tidemark.testkit.TestNodes.await;
+import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -20,7 +20,7 @@ import akka.persistence.typed.javadsl.CommandHandler;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import akka.persistence.typed.javadsl.SignalHandler;
-import io.tidemark.cluster.internal.Node;
+import io.tidemark.cluster.internal.node.Node;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;

@@ -12,10 +12,11 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.ReplicaDescription;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.journal.files.DurableFiles;
-import io.tidemark.journal.segment.DamagedSegment;
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.segment.DamagedSegment;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,20 +38,20 @@ class LogRepairTest {
   void a_damaged_log_is_refilled_from_another_replica_without_client_errors() throws IOException {
     TIDEMARK.createTopic("orders", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "orders")) {
-      TestNodes.await(numbers.write(50));
+      InProcessNodes.await(numbers.write(50));
       TIDEMARK.awaitInSync("orders");
       int damaged = TIDEMARK.leader("orders", 0);
-      TopicDescription topic = TestNodes.await(TIDEMARK.client().describeTopic("orders"));
+      TopicDescription topic = InProcessNodes.await(TIDEMARK.client().describeTopic("orders"));
       Path directory = FlippedBit.directoryOf(TIDEMARK, damaged);
       TIDEMARK.stop(damaged);
       FlippedBit.in(directory, topic.topicId());
 
       TIDEMARK.restart(damaged);
-      TestNodes.await(numbers.write(50));
+      InProcessNodes.await(numbers.write(50));
       TIDEMARK.awaitInSync("orders");
 
       ReplicaDescription filled =
-          TestNodes.await(TIDEMARK.client().admin().describeReplica(topic, 0, damaged));
+          InProcessNodes.await(TIDEMARK.client().admin().describeReplica(topic, 0, damaged));
       assertNull(filled.failure());
       assertEquals(100, filled.endOffset());
       numbers.assertAllThere();
@@ -62,8 +63,8 @@ class LogRepairTest {
   void damage_in_unread_data_is_found_and_repaired() throws IOException {
     TIDEMARK.createTopic("events", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "events")) {
-      TestNodes.await(numbers.write(50));
-      TopicDescription topic = TestNodes.await(TIDEMARK.client().describeTopic("events"));
+      InProcessNodes.await(numbers.write(50));
+      TopicDescription topic = InProcessNodes.await(TIDEMARK.client().describeTopic("events"));
       int damaged = TIDEMARK.leader("events", 0);
       Path directory = FlippedBit.directoryOf(TIDEMARK, damaged);
 
@@ -78,11 +79,11 @@ class LogRepairTest {
   @Test
   @Tag("long")
   void a_leader_that_cannot_read_a_record_hands_over_and_is_filled_again() throws IOException {
-    TestNodes.await(TIDEMARK.client().createTopic("sales", 1, 2, Map.of()));
+    InProcessNodes.await(TIDEMARK.client().createTopic("sales", 1, 2, Map.of()));
     TIDEMARK.awaitInSync("sales");
     try (Numbers numbers = new Numbers(TIDEMARK, "sales")) {
-      TestNodes.await(numbers.write(50));
-      TopicDescription topic = TestNodes.await(TIDEMARK.client().describeTopic("sales"));
+      InProcessNodes.await(numbers.write(50));
+      TopicDescription topic = InProcessNodes.await(TIDEMARK.client().describeTopic("sales"));
       int damaged = TIDEMARK.leader("sales", 0);
       Path directory = FlippedBit.directoryOf(TIDEMARK, damaged);
       TIDEMARK.stop(damaged);
@@ -112,14 +113,14 @@ class LogRepairTest {
         Producer.create(
             ProducerSettings.create(TIDEMARK.client(), Serializer.string(), Serializer.string()));
     for (String price : List.of("a1", "b1", "a2", "c1", "b2")) {
-      TestNodes.await(
+      InProcessNodes.await(
           producer.send(new ProducerRecord<>("prices", 0, price.substring(0, 1), price)));
     }
-    TestNodes.await(producer.close());
+    InProcessNodes.await(producer.close());
     awaitPrices();
     int damaged = TIDEMARK.leader("prices", 0);
     Path directory = FlippedBit.directoryOf(TIDEMARK, damaged);
-    UUID id = TestNodes.await(TIDEMARK.client().describeTopic("prices")).topicId();
+    UUID id = InProcessNodes.await(TIDEMARK.client().describeTopic("prices")).topicId();
 
     for (Path file :
         DamagedSegment.filesIn(directory.resolve("journal/" + id + "-0%40" + damaged))) {
@@ -131,9 +132,10 @@ class LogRepairTest {
     await()
         .atMost(Duration.ofMinutes(1))
         .until(() -> DurableFiles.list(directory.resolve("aside")).isEmpty());
-    PartitionReader copy = TestNodes.await(TIDEMARK.client().replicaReader("prices", 0, damaged));
+    PartitionReader copy =
+        InProcessNodes.await(TIDEMARK.client().replicaReader("prices", 0, damaged));
     List<Long> offsets = new ArrayList<>();
-    TestNodes.await(
+    InProcessNodes.await(
         copy.source(0, 5).runForeach(it -> offsets.add(it.offset()), TIDEMARK.system()));
     copy.close();
     assertTrue(offsets.containsAll(List.of(2L, 3L, 4L)), offsets::toString);

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.client.GroupDescription;
 import io.tidemark.client.TopicPartition;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +27,7 @@ class LostLogTest {
   private static void loseLog() throws IOException {
     Path dir =
         Path.of(TIDEMARK.node(1).settings().config().getString("tidemark.storage.directory"));
-    String log = TestNodes.await(TIDEMARK.client().describeTopic(TOPIC)).topicId() + "-0";
+    String log = InProcessNodes.await(TIDEMARK.client().describeTopic(TOPIC)).topicId() + "-0";
     TIDEMARK.stop(1);
     List<Path> folders;
     try (Stream<Path> found =
@@ -45,16 +46,16 @@ class LostLogTest {
   void a_group_commits_lower_offsets_after_an_unclean_election() throws IOException {
     TIDEMARK.createTopic(TOPIC, 1, Map.of("unclean-leader-election", "true"));
     try (Numbers numbers = new Numbers(TIDEMARK, TOPIC)) {
-      TestNodes.await(numbers.write(10));
+      InProcessNodes.await(numbers.write(10));
       assertEquals(10, GroupRun.of(TIDEMARK, GROUP, TOPIC, 10).size());
     }
 
     loseLog();
     try (Numbers numbers = new Numbers(TIDEMARK, TOPIC)) {
-      TestNodes.await(numbers.write(6));
+      InProcessNodes.await(numbers.write(6));
 
       assertEquals(List.of("0", "1", "2"), GroupRun.of(TIDEMARK, GROUP, TOPIC, 3));
-      GroupDescription group = TestNodes.await(TIDEMARK.client().admin().describeGroup(GROUP));
+      GroupDescription group = InProcessNodes.await(TIDEMARK.client().admin().describeGroup(GROUP));
       assertEquals(3, group.partitions().get(new TopicPartition(TOPIC, 0)).committed());
       assertEquals(List.of("3", "4", "5"), GroupRun.of(TIDEMARK, GROUP, TOPIC, 3));
     }

@@ -3,7 +3,7 @@ package io.tidemark.testkit;
 import static io.tidemark.common.Acl.Operation.READ;
 import static io.tidemark.common.Acl.Operation.WRITE;
 import static io.tidemark.common.Acl.Resource.TOPIC;
-import static io.tidemark.testkit.TestNodes.await;
+import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;

@@ -1,6 +1,6 @@
 package io.tidemark.testkit;
 
-import static io.tidemark.testkit.TestNodes.await;
+import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -14,7 +14,7 @@ import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.client.TopicException;
-import io.tidemark.cluster.internal.Node;
+import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineException;
@@ -23,7 +23,7 @@ import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
 import io.tidemark.machine.Query;
-import io.tidemark.machine.core.MachinesStatus;
+import io.tidemark.machine.internal.core.MachinesStatus;
 import io.tidemark.recipes.ReplicatedMap;
 import java.time.Duration;
 import java.util.List;

@@ -9,7 +9,7 @@ import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
-import io.tidemark.supervision.BackgroundFailures;
+import io.tidemark.internal.supervision.BackgroundFailures;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,11 +4,11 @@ import static io.tidemark.testkit.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.inspect.StorageInspection;
-import io.tidemark.log.Voter;
-import io.tidemark.log.VotersRecord;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.replica.actor.PartitionReplica;
+import io.tidemark.internal.inspect.StorageInspection;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.log.VotersRecord;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.actor.PartitionReplica;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.stream.javadsl.Sink;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryBudgetExtension;
+import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.machine.MachineException;
 import io.tidemark.machine.Machines;
-import io.tidemark.memory.MemoryAccount;
-import io.tidemark.memory.MemoryBudget;
-import io.tidemark.memory.MemoryUse;
-import io.tidemark.memory.NodeMemory;
 import io.tidemark.recipes.ReplicatedMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -41,10 +41,10 @@ class NodeMemoryTest {
     for (int i = 0; i < all.size(); i++) {
       assertEquals(value + i, await(all.get(i)).orElseThrow().value());
     }
-    MemoryBudget memory = NodeMemory.of(TIDEMARK.node(1));
+    MemoryBudget memory = MemoryBudgetExtension.of(TIDEMARK.node(1));
     Awaitility.await()
-        .until(() -> memory.used(MemoryUse.MACHINES) <= memory.limit(MemoryUse.MACHINES));
-    assertTrue(memory.used(MemoryUse.MACHINES) > memory.limit(MemoryUse.MACHINES) / 2);
+        .until(() -> memory.used(MemoryCategory.MACHINES) <= memory.limit(MemoryCategory.MACHINES));
+    assertTrue(memory.used(MemoryCategory.MACHINES) > memory.limit(MemoryCategory.MACHINES) / 2);
   }
 
   @Test
@@ -67,7 +67,8 @@ class NodeMemoryTest {
   @Test
   void a_type_without_room_refuses_only_its_new_machines() {
     await(map("full").put("old", "1"));
-    MemoryAccount keys = NodeMemory.of(TIDEMARK.node(1)).open(MemoryUse.KEYS, map("full").topic());
+    MemoryAccount keys =
+        MemoryBudgetExtension.of(TIDEMARK.node(1)).open(MemoryCategory.KEYS, map("full").topic());
     keys.set(keys.limit() * 9 / 10);
 
     Throwable refusal =

@@ -8,6 +8,7 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,21 +43,21 @@ final class Numbers implements AutoCloseable {
 
   /** Each is there once, and in order. */
   void assertAllThere() {
-    PartitionReader reader = TestNodes.await(tidemark.client().reader(topic, 0));
+    PartitionReader reader = InProcessNodes.await(tidemark.client().reader(topic, 0));
     List<String> found =
-        TestNodes.await(
+        InProcessNodes.await(
             reader
                 .source(0)
                 .take(next)
                 .map(record -> StandardCharsets.UTF_8.decode(record.value()).toString())
                 .runWith(Sink.seq(), tidemark.system()));
     assertEquals(IntStream.range(0, next).mapToObj(Integer::toString).toList(), found);
-    assertEquals(next, TestNodes.await(reader.latest()));
+    assertEquals(next, InProcessNodes.await(reader.latest()));
     reader.close();
   }
 
   @Override
   public void close() {
-    TestNodes.await(producer.close());
+    InProcessNodes.await(producer.close());
   }
 }

@@ -19,6 +19,7 @@ import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.common.StorageException;
 import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -104,7 +105,7 @@ class OperatingExamplesTest {
     CoordinatedShutdown.get(next(STARTED)).runAll(CoordinatedShutdown.clusterDowningReason());
     next(STARTED).terminate();
 
-    TestNodes.await(ended);
+    InProcessNodes.await(ended);
   }
 
   @Test
@@ -130,7 +131,7 @@ class OperatingExamplesTest {
             .toCompletableFuture()
             .completeOnTimeout(false, 2, TimeUnit.SECONDS);
     // docs: end
-    assertTrue(TestNodes.await(ready));
+    assertTrue(InProcessNodes.await(ready));
   }
 
   @Test
@@ -146,7 +147,7 @@ class OperatingExamplesTest {
                         && topic.partitions().stream()
                             .allMatch(it -> it.isr().size() == it.replicas().size()));
     // docs: end
-    assertTrue(TestNodes.await(inSync));
+    assertTrue(InProcessNodes.await(inSync));
   }
 
   @Test
@@ -156,7 +157,7 @@ class OperatingExamplesTest {
         Producer.create(
             ProducerSettings.create(tidemark, Serializer.string(), Serializer.string()));
     IntStream.range(0, 5)
-        .forEach(i -> TestNodes.await(cups.send(new ProducerRecord<>("cups", "tea", "" + i))));
+        .forEach(i -> InProcessNodes.await(cups.send(new ProducerRecord<>("cups", "tea", "" + i))));
 
     TopicPartition partition = new TopicPartition("cups", 0);
     long offset = 4;
@@ -164,15 +165,15 @@ class OperatingExamplesTest {
     CompletionStage<Void> reset =
         tidemark.admin().setGroupOffsets("billing", Map.of(partition, offset));
     // docs: end
-    TestNodes.await(reset);
+    InProcessNodes.await(reset);
     // docs: lag
     CompletionStage<Long> lag =
         tidemark.admin().describeGroup("billing").thenApply(GroupDescription::lag);
     // docs: end
-    assertEquals(1, TestNodes.await(lag));
+    assertEquals(1, InProcessNodes.await(lag));
 
-    TestNodes.await(tidemark.admin().setGroupOffsets("billing", Map.of(partition, 2L)));
-    GroupDescription group = TestNodes.await(tidemark.admin().describeGroup("billing"));
+    InProcessNodes.await(tidemark.admin().setGroupOffsets("billing", Map.of(partition, 2L)));
+    GroupDescription group = InProcessNodes.await(tidemark.admin().describeGroup("billing"));
     assertEquals(Map.of(partition, new GroupDescription.Progress(2, 5, 3)), group.partitions());
   }
 
@@ -184,7 +185,7 @@ class OperatingExamplesTest {
     CompletionException failure =
         assertThrows(
             CompletionException.class,
-            () -> TestNodes.await(tidemark.admin().setGroupOffsets("billing", offsets)));
+            () -> InProcessNodes.await(tidemark.admin().setGroupOffsets("billing", offsets)));
 
     assertTrue(
         failure
@@ -205,16 +206,16 @@ class OperatingExamplesTest {
             replicas,
             Map.of("retention-time", "7 d", "retention-bytes", "10737418240"));
     // docs: end
-    TestNodes.await(created);
+    InProcessNodes.await(created);
     TIDEMARK.awaitInSync("clicks");
     // docs: delete
     CompletionStage<Long> firstKept = tidemark.admin().deleteRecords("clicks", 0, -1);
     // docs: end
-    assertEquals(0, TestNodes.await(firstKept));
+    assertEquals(0, InProcessNodes.await(firstKept));
   }
 
   private static <T> T next(BlockingQueue<T> queue) {
-    return TestNodes.await(
+    return InProcessNodes.await(
         CompletableFuture.supplyAsync(
             () -> {
               try {

@@ -16,6 +16,7 @@ import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -38,9 +39,10 @@ class OrderlyStopTest {
         Producer.create(
             ProducerSettings.create(tidemark.client(), Serializer.string(), Serializer.string()));
     for (int partition = 0; partition < 3; partition++) {
-      TestNodes.await(producer.send(new ProducerRecord<>("orders", partition, "key", "value")));
+      InProcessNodes.await(
+          producer.send(new ProducerRecord<>("orders", partition, "key", "value")));
     }
-    TestNodes.await(producer.close());
+    InProcessNodes.await(producer.close());
     tidemark.awaitInSync("orders");
     for (int id = 1; id <= 3; id++) {
       var settings =

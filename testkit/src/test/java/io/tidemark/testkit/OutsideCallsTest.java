@@ -1,12 +1,12 @@
 package io.tidemark.testkit;
 
-import static io.tidemark.testkit.TestNodes.await;
+import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.machine.Call;
-import io.tidemark.machine.Calls;
 import io.tidemark.machine.Command;
+import io.tidemark.machine.ExternalCall;
+import io.tidemark.machine.ExternalCalls;
 import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
@@ -30,9 +30,9 @@ class OutsideCallsTest {
 
   record Get() implements Query<Long, Long> {}
 
-  record Charge() implements Call<Long> {}
+  record Charge() implements ExternalCall<Long> {}
 
-  record Mail() implements Call<Long> {}
+  record Mail() implements ExternalCall<Long> {}
 
   record Added(long n) {}
 
@@ -57,8 +57,8 @@ class OutsideCallsTest {
   private final List<Integer> chargingNodes = new CopyOnWriteArrayList<>();
 
   private MachineSet<Long> start(int node) {
-    Calls calls =
-        Calls.on(Charge.class, LIMIT, it -> completedFuture(charge(node)))
+    ExternalCalls calls =
+        ExternalCalls.on(Charge.class, LIMIT, it -> completedFuture(charge(node)))
             .on(Mail.class, it -> completedFuture(1L));
     return Machines.get(TIDEMARK.node(node)).init(ORDER, calls);
   }

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.CommandHandler;
 import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Migration;
 import io.tidemark.machine.Query;
+import io.tidemark.machine.SchemaChange;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -120,8 +120,8 @@ class PlantedBugsTest {
           before.paid().keySet().stream()
               .allMatch(it -> !before.paid().get(it) || after.paid().containsKey(it));
   private static final MachineType<Did, Long> SUM = machine(0L, (s, n) -> s + n);
-  private static final Migration PURSE =
-      Migration.toVersion(2)
+  private static final SchemaChange PURSE =
+      SchemaChange.toVersion(2)
           .renameField(Second.Purse.class, "amount", "cents")
           .addField(Second.Purse.class, "points", 0L);
 
@@ -133,7 +133,7 @@ class PlantedBugsTest {
     return of(machine(empty, next));
   }
 
-  private static MachineSimulation<?> secondRelease(Migration migration, int factor) {
+  private static MachineSimulation<?> secondRelease(SchemaChange migration, int factor) {
     var type =
         MachineType.<Object, Second.Purse>of("planted", new Second.Purse(0, 0))
             .onCommand(Do.class, (s, it, e) -> e.persist(new Did(it.n())).thenReply(now -> 0))
@@ -247,7 +247,7 @@ class PlantedBugsTest {
         bug(
             "a field is renamed without a migration",
             "amount",
-            secondRelease(Migration.toVersion(2), 1)),
+            secondRelease(SchemaChange.toVersion(2), 1)),
         bug("an event gets another meaning", "releases disagree", secondRelease(PURSE, 100)));
   }
 

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.PartitionReader;
-import io.tidemark.record.RecordBatch;
-import io.tidemark.record.RecordBatches;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

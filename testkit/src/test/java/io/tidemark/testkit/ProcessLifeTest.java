@@ -6,6 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.testkit.internal.nodes.ApplicationLaunchSpec;
+import io.tidemark.testkit.internal.nodes.ApplicationNodes;
+import io.tidemark.testkit.internal.nodes.ConditionPoller;
+import io.tidemark.testkit.internal.nodes.TestNodeSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,8 +27,8 @@ class ProcessLifeTest {
 
   @Test
   void no_process_outlives_a_killed_test_not_even_a_paused_one_or_its_child() throws Exception {
-    List<String> command = new ArrayList<>(Application.java());
-    command.addAll(List.of("-cp", Application.of(Doomed.class).classPath()));
+    List<String> command = new ArrayList<>(ApplicationLaunchSpec.java());
+    command.addAll(List.of("-cp", ApplicationLaunchSpec.of(Doomed.class).classPath()));
     command.addAll(List.of(Doomed.class.getName(), dir.toString()));
     Process test = new ProcessBuilder(command).redirectErrorStream(true).start();
     List<ProcessHandle> all = new ArrayList<>();
@@ -35,7 +39,9 @@ class ProcessLifeTest {
 
       test.destroyForcibly();
 
-      await().atMost(Waiting.TIMEOUT).until(() -> all.stream().allMatch(ProcessLifeTest::hasEnded));
+      await()
+          .atMost(ConditionPoller.TIMEOUT)
+          .until(() -> all.stream().allMatch(ProcessLifeTest::hasEnded));
     } finally {
       test.destroyForcibly();
       all.forEach(ProcessHandle::destroyForcibly);
@@ -65,7 +71,7 @@ class ProcessLifeTest {
       nodes.pause(1);
       first.descendants().forEach(ProcessHandle::destroyForcibly);
       first.destroyForcibly();
-      await().atMost(Waiting.TIMEOUT).until(() -> nodes.process(1) != first);
+      await().atMost(ConditionPoller.TIMEOUT).until(() -> nodes.process(1) != first);
       awaitIdle(nodes, 1);
       nodes.check();
       Process second = nodes.process(1);
@@ -75,7 +81,7 @@ class ProcessLifeTest {
       nodes.stop(1);
 
       assertEquals(128 + 15, second.exitValue());
-      await().atMost(Waiting.TIMEOUT).until(() -> hasEnded(child));
+      await().atMost(ConditionPoller.TIMEOUT).until(() -> hasEnded(child));
       assertThrows(IllegalStateException.class, () -> nodes.process(1));
       Files.createDirectories(dir.resolve("node-1/data/logs"));
     } finally {
@@ -86,14 +92,15 @@ class ProcessLifeTest {
 
   private static ApplicationNodes startIdle(Path dir, int count) {
     ApplicationNodes nodes =
-        new ApplicationNodes(dir, count, Application.of(Idle.class), NodeSettings.NONE);
+        new ApplicationNodes(
+            dir, count, ApplicationLaunchSpec.of(Idle.class), TestNodeSettings.NONE);
     nodes.ids().forEach(nodes::start);
     nodes.ids().forEach(id -> awaitIdle(nodes, id));
     return nodes;
   }
 
   private static void awaitIdle(ApplicationNodes nodes, int id) {
-    Waiting.until(
+    ConditionPoller.until(
         "the start", () -> nodes.log(id), log -> log.text().lines().anyMatch("idle"::equals));
   }
 

@@ -24,6 +24,7 @@ import io.tidemark.client.RecordMetadata;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.common.Compression;
 import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -71,7 +72,7 @@ class ProducingExamplesTest {
             .map(order -> new ProducerRecord<>("orders", order.customer(), order))
             .runWith(Producer.plainSink(settings), system);
     // docs: end
-    TestNodes.await(written);
+    InProcessNodes.await(written);
   }
 
   @Test
@@ -89,7 +90,7 @@ class ProducingExamplesTest {
             .map(result -> result.passThrough().waiter() + " knows of " + result.metadata())
             .runWith(Sink.seq(), system);
     // docs: end
-    assertEquals(2, TestNodes.await(results).size());
+    assertEquals(2, InProcessNodes.await(results).size());
   }
 
   @Test
@@ -109,7 +110,7 @@ class ProducingExamplesTest {
                             : Supervision.stop()))
             .runWith(Sink.ignore(), system);
     // docs: end
-    TestNodes.await(written);
+    InProcessNodes.await(written);
   }
 
   @Test
@@ -128,11 +129,11 @@ class ProducingExamplesTest {
                   return failure instanceof BufferExhaustedException ? "too busy" : "try again";
                 });
     // docs: end
-    assertEquals("taken as number", TestNodes.await(answer).substring(0, 15));
+    assertEquals("taken as number", InProcessNodes.await(answer).substring(0, 15));
     // docs: close
     CompletionStage<Done> closed = producer.close();
     // docs: end
-    TestNodes.await(closed);
+    InProcessNodes.await(closed);
   }
 
   @Test
@@ -151,7 +152,7 @@ class ProducingExamplesTest {
             Duration.ofSeconds(150),
             system.scheduler());
     // docs: end
-    assertInstanceOf(ProducerBehavior.Sent.class, TestNodes.await(reply));
+    assertInstanceOf(ProducerBehavior.Sent.class, InProcessNodes.await(reply));
   }
 
   @Test

@@ -9,16 +9,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
-import io.tidemark.cluster.internal.Node;
-import io.tidemark.journal.Storage;
-import io.tidemark.journal.segment.DamagedSegment;
-import io.tidemark.protocol.FetchRequest;
-import io.tidemark.protocol.FetchResponse;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.record.RecordBatch;
-import io.tidemark.record.RecordBatches;
-import io.tidemark.security.Caller;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.journal.segment.DamagedSegment;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.security.Caller;
 import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -73,7 +74,7 @@ class RangeRepairTest {
   private void create(String name, int records, Map<String, String> settings) {
     topic = name;
     TIDEMARK.createTopic(topic, 1, settings);
-    topicId = TestNodes.await(TIDEMARK.client().describeTopic(topic)).topicId();
+    topicId = InProcessNodes.await(TIDEMARK.client().describeTopic(topic)).topicId();
     NODES.forEach(node -> directories.put(node, FlippedBit.directoryOf(TIDEMARK, node)));
     write(0, records);
     TIDEMARK.awaitInSync(topic);
@@ -90,9 +91,9 @@ class RangeRepairTest {
           .mapToObj(n -> ByteBuffer.allocate(RECORD_BYTES).putInt(0, n))
           .map(value -> producer.send(new ProducerRecord<>(topic, 0, value.slice(0, 4), value)))
           .toList()
-          .forEach(TestNodes::await);
+          .forEach(InProcessNodes::await);
     }
-    TestNodes.await(producer.close());
+    InProcessNodes.await(producer.close());
   }
 
   private Path segment(int node, int number) throws IOException {
@@ -208,10 +209,10 @@ class RangeRepairTest {
         Map.of("cleanup-policy", "compact", "min.cleanable.dirty.ratio", "1"));
     write(REPLACED, 0);
     write(REPLACED, 0);
-    TestNodes.await(TIDEMARK.client().admin().compact(topic));
+    InProcessNodes.await(TIDEMARK.client().admin().compact(topic));
     write(REPLACED, 0);
     TIDEMARK.stop(3);
-    TestNodes.await(TIDEMARK.client().admin().compact(topic));
+    InProcessNodes.await(TIDEMARK.client().admin().compact(topic));
     TIDEMARK.restart(3);
     TIDEMARK.awaitInSync(topic);
 
@@ -243,10 +244,10 @@ class RangeRepairTest {
   /** The batches of repairs, and all that the nodes have appended to their logs. */
   private static long receivedBytes() {
     return NODES.stream()
-            .mapToLong(node -> Storage.get(TIDEMARK.node(node)).mender().suppliedBytes())
+            .mapToLong(node -> LocalStorage.get(TIDEMARK.node(node)).mender().suppliedBytes())
             .sum()
         + NODES.stream()
-            .mapToLong(node -> Storage.get(TIDEMARK.node(node)).metrics().bytes())
+            .mapToLong(node -> LocalStorage.get(TIDEMARK.node(node)).metrics().bytes())
             .sum();
   }
 }

@@ -4,7 +4,7 @@ import static io.tidemark.testkit.BackupTest.assertFails;
 import static io.tidemark.testkit.BackupTest.producer;
 import static io.tidemark.testkit.BackupTest.read;
 import static io.tidemark.testkit.BackupTest.settings;
-import static io.tidemark.testkit.TestNodes.await;
+import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -21,23 +21,23 @@ import io.tidemark.client.NewTopic;
 import io.tidemark.client.PartitionReader;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
-import io.tidemark.client.Restore;
+import io.tidemark.client.RestoreOptions;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.client.Transactional;
-import io.tidemark.cluster.internal.Node;
+import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.Backup;
-import io.tidemark.protocol.ControllerRequest;
-import io.tidemark.protocol.CoordinatorRequest;
-import io.tidemark.protocol.FetchRequest;
-import io.tidemark.protocol.FetchResponse;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.ReplicaRequest;
-import io.tidemark.protocol.ReplicaResponse;
-import io.tidemark.protocol.TopicName;
-import io.tidemark.protocol.TransactionRequest;
-import io.tidemark.protocol.TransactionalProducer;
-import io.tidemark.security.Caller;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.replica.CoordinatorRequest;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.TransactionRequest;
+import io.tidemark.internal.security.Caller;
 import io.tidemark.serialization.Deserializer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -150,7 +150,8 @@ class RestoreUnderFaultsTest {
       for (Backup moment : moments) {
         String name = "accounts-" + copies.size();
         await(
-            backups.restore(Restore.from("").at(moment.time()).topic("accounts", name), it -> {}));
+            backups.restore(
+                RestoreOptions.from("").at(moment.time()).topic("accounts", name), it -> {}));
         copies.add(amounts(source, name));
         assertEquals(0, copies.get(copies.size() - 1).stream().mapToLong(it -> it).sum(), name);
       }
@@ -163,7 +164,8 @@ class RestoreUnderFaultsTest {
                 .client()
                 .admin()
                 .backups()
-                .restore(Restore.from(store.toString()).at(moments.get(i).time()), it -> {}));
+                .restore(
+                    RestoreOptions.from(store.toString()).at(moments.get(i).time()), it -> {}));
         copy(target);
 
         List<Integer> expected = copies.get(i);
@@ -197,7 +199,7 @@ class RestoreUnderFaultsTest {
     }
     Path object = BackupTest.objectsOf(store, orders.topicId()).get(0);
     Path away = Files.move(object, store.resolve("away"));
-    Restore restore = Restore.from(store.toString());
+    RestoreOptions restore = RestoreOptions.from(store.toString());
     try (TidemarkTestKit target =
         TidemarkTestKit.singleNode()
             .withSettings("tidemark.replication.retention-check-interval = 100 ms")
@@ -268,7 +270,7 @@ class RestoreUnderFaultsTest {
           .until(() -> BackupTest.objectsOf(store, gone).isEmpty() && !Files.exists(deleted));
       assertFalse(await(admin.backups().list("")).contains(first));
       assertEquals(List.of(), await(admin.backups().verify("", it -> {})).problems());
-      await(admin.backups().restore(Restore.from("").topic("kept", "copy"), it -> {}));
+      await(admin.backups().restore(RestoreOptions.from("").topic("kept", "copy"), it -> {}));
       assertEquals(List.of("public"), read(kit, "copy"));
     }
   }

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.machine.Call;
-import io.tidemark.machine.Calls;
 import io.tidemark.machine.Command;
+import io.tidemark.machine.ExternalCall;
+import io.tidemark.machine.ExternalCalls;
 import io.tidemark.machine.MachineType;
 import java.io.IOException;
 import java.time.Duration;
@@ -34,7 +34,7 @@ class SeveralMachinesTest {
 
   record Note(String text) implements Command<String, Integer> {}
 
-  record Loan(String account) implements Call<Integer> {}
+  record Loan(String account) implements ExternalCall<Integer> {}
 
   record Added(int cents) {}
 
@@ -116,7 +116,7 @@ class SeveralMachinesTest {
   @Test
   void a_failing_call_stays_pending_until_time_passes() {
     kit.withCalls(
-        Calls.on(
+        ExternalCalls.on(
             Loan.class,
             it -> ++attempts < 4 ? failedFuture(new IOException("down")) : completedFuture(7)));
     kit.tell(ACCOUNT, "ada", new Borrow());
@@ -130,7 +130,7 @@ class SeveralMachinesTest {
   @Test
   void the_test_completes_more_calls_than_may_run_at_once() {
     CompletableFuture<Integer> answer = new CompletableFuture<>();
-    kit.withCalls(Calls.on(Loan.class, 2, it -> answer));
+    kit.withCalls(ExternalCalls.on(Loan.class, 2, it -> answer));
     IntStream.range(0, 10).forEach(it -> kit.tell(ACCOUNT, "a" + it, new Borrow()));
     assertFalse(kit.settle());
 
@@ -142,11 +142,12 @@ class SeveralMachinesTest {
 
   @Test
   void stubs_can_be_replaced_after_a_long_outage() {
-    kit.withCalls(Calls.on(Loan.class, 2, it -> new CompletableFuture<>()));
+    kit.withCalls(ExternalCalls.on(Loan.class, 2, it -> new CompletableFuture<>()));
     IntStream.range(0, 5).forEach(it -> kit.tell(ACCOUNT, "a" + it, new Borrow()));
     kit.advance(Duration.ofDays(30));
 
-    kit.withCalls(Calls.on(Loan.class, it -> completedFuture(7))).advance(Duration.ofMinutes(2));
+    kit.withCalls(ExternalCalls.on(Loan.class, it -> completedFuture(7)))
+        .advance(Duration.ofMinutes(2));
 
     assertEquals(5, kit.states(ACCOUNT).size());
   }
@@ -179,7 +180,7 @@ class SeveralMachinesTest {
 
   @Test
   void each_message_and_result_counts_once_under_faults_and_beside_a_periodic_timer() {
-    kit.withCalls(Calls.on(Loan.class, it -> completedFuture(7)))
+    kit.withCalls(ExternalCalls.on(Loan.class, it -> completedFuture(7)))
         .withRule("sum", it -> it.states(ACCOUNT).values().stream().mapToInt(n -> n).sum() == 70)
         .withRule("notes", it -> it.state(DIARY, "all").length() == 10)
         .withSeeds(Integer.getInteger("tidemark.kit.runs", 10))
@@ -199,7 +200,7 @@ class SeveralMachinesTest {
 
   @Test
   void a_stub_that_is_not_idempotent_is_found_and_the_seed_repeats_the_same_steps() {
-    kit.withCalls(Calls.on(Loan.class, it -> completedFuture(++attempts)))
+    kit.withCalls(ExternalCalls.on(Loan.class, it -> completedFuture(++attempts)))
         .withRule("once", it -> attempts == 1);
     Executable test =
         () ->
@@ -278,7 +279,7 @@ class SeveralMachinesTest {
 
   @Test
   void a_call_that_never_ends_fails_a_simulation() {
-    kit.withCalls(Calls.on(Loan.class, it -> new CompletableFuture<>()));
+    kit.withCalls(ExternalCalls.on(Loan.class, it -> new CompletableFuture<>()));
 
     failureOf(
         () -> kit.simulate((run, random) -> run.tell(ACCOUNT, "ada", new Borrow())), "never ends");

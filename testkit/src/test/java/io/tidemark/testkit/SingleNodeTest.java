@@ -19,7 +19,8 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.TopicException;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.protocol.PartitionId;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,7 +44,7 @@ class SingleNodeTest {
   void written_records_are_read_back() {
     TIDEMARK.createTopic("written", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "written")) {
-      TestNodes.await(numbers.write(100));
+      InProcessNodes.await(numbers.write(100));
       numbers.assertAllThere();
     }
   }
@@ -52,14 +53,14 @@ class SingleNodeTest {
   void a_killed_node_restarts_with_its_records_and_the_client_continues() {
     TIDEMARK.createTopic("killed", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "killed")) {
-      TestNodes.await(numbers.write(100));
+      InProcessNodes.await(numbers.write(100));
 
       TIDEMARK.kill(1);
       CompletableFuture<Void> more = numbers.write(10);
       assertFalse(more.isDone());
       TIDEMARK.restart(1);
 
-      TestNodes.await(more);
+      InProcessNodes.await(more);
       numbers.assertAllThere();
     }
   }
@@ -73,17 +74,17 @@ class SingleNodeTest {
   void a_request_for_an_invalid_replica_does_not_affect_other_replicas() {
     TIDEMARK.createTopic("well", 1);
     TidemarkClient client = TIDEMARK.client();
-    TopicDescription none = TestNodes.await(client.describeTopic("none"));
+    TopicDescription none = InProcessNodes.await(client.describeTopic("none"));
 
     CompletionException refused =
         assertThrows(
             CompletionException.class,
-            () -> TestNodes.await(client.admin().describeReplica(none, 0, 1)));
+            () -> InProcessNodes.await(client.admin().describeReplica(none, 0, 1)));
 
     assertInstanceOf(TopicException.class, refused.getCause());
     assertThrows(IllegalArgumentException.class, () -> new PartitionId(null, 0));
     try (Numbers numbers = new Numbers(TIDEMARK, "well")) {
-      TestNodes.await(numbers.write(10));
+      InProcessNodes.await(numbers.write(10));
       numbers.assertAllThere();
     }
   }
@@ -104,8 +105,8 @@ class SingleNodeTest {
 
       kit.heal();
 
-      TestNodes.await(pendingDescription);
-      TestNodes.await(waiting);
+      InProcessNodes.await(pendingDescription);
+      InProcessNodes.await(waiting);
       numbers.assertAllThere();
     }
   }
@@ -122,7 +123,7 @@ class SingleNodeTest {
 
       kit.heal();
 
-      TestNodes.await(pendingDescription);
+      InProcessNodes.await(pendingDescription);
     }
   }
 
@@ -201,13 +202,13 @@ class SingleNodeTest {
     logger.addAppender(appender);
     try {
       ActorRef actors =
-          TestNodes.await(
+          InProcessNodes.await(
               TIDEMARK
                   .node(1)
                   .classicSystem()
                   .actorSelection("/system/tidemark")
                   .resolveOne(Duration.ofSeconds(30)));
-      TestNodes.await(Patterns.gracefulStop(actors, Duration.ofSeconds(30)));
+      InProcessNodes.await(Patterns.gracefulStop(actors, Duration.ofSeconds(30)));
 
       TIDEMARK.stop(1);
       TIDEMARK.restart(1);
@@ -228,13 +229,13 @@ class SingleNodeTest {
   void a_topic_is_ensured_again_after_a_restart_and_the_kits_address_stays_valid() {
     try (TidemarkTestKit kit = TidemarkTestKit.singleNode().start()) {
       TidemarkClient client = TidemarkClient.connect(kit.system(), kit.addresses());
-      UUID created = TestNodes.await(client.ensureTopic(NewTopic.of("orders", 1, 1)));
+      UUID created = InProcessNodes.await(client.ensureTopic(NewTopic.of("orders", 1, 1)));
       kit.stop(1);
       kit.restart(1);
-      TestNodes.await(Tidemark.get(kit.node(1)).whenReady());
+      InProcessNodes.await(Tidemark.get(kit.node(1)).whenReady());
 
-      assertEquals(created, TestNodes.await(client.ensureTopic(NewTopic.of("orders", 1, 1))));
-      assertEquals(List.of(1), TestNodes.await(client.describeCluster()).unfenced());
+      assertEquals(created, InProcessNodes.await(client.ensureTopic(NewTopic.of("orders", 1, 1))));
+      assertEquals(List.of(1), InProcessNodes.await(client.describeCluster()).unfenced());
     }
   }
 }

@@ -2,18 +2,18 @@ package io.tidemark.testkit;
 
 import static io.tidemark.testkit.BackupTest.read;
 import static io.tidemark.testkit.BackupTest.write;
-import static io.tidemark.testkit.TestNodes.await;
+import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.client.TidemarkAdmin;
-import io.tidemark.cluster.internal.Node;
-import io.tidemark.cluster.journal.EventStore;
-import io.tidemark.cluster.journal.Payload;
-import io.tidemark.cluster.journal.StoredEvent;
+import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.StoredEvent;
+import io.tidemark.cluster.internal.journal.store.EventStore;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
-import io.tidemark.supervision.BackgroundFailures;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -5,12 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.typed.ActorSystem;
-import io.tidemark.channel.DataChannels;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.RecordMetadata;
+import io.tidemark.internal.channel.DataChannels;
 import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.internal.nodes.ConditionPoller;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -50,7 +52,7 @@ class TestingExampleTest {
   void by_default_the_followers_and_the_client_have_data_connections_to_the_leader() {
     TIDEMARK.createTopic("replicated", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "replicated")) {
-      TestNodes.await(numbers.write(1));
+      InProcessNodes.await(numbers.write(1));
     }
     int leader = TIDEMARK.leader("replicated", 0);
 
@@ -61,7 +63,7 @@ class TestingExampleTest {
   }
 
   private static void awaitDataConnection(ActorSystem<?> from, int node) {
-    Waiting.until(
+    ConditionPoller.until(
         "a data connection from " + from.address() + " to node " + node,
         () -> DataChannels.get(from).isConnectedTo(TIDEMARK.node(node).address()),
         connected -> connected);

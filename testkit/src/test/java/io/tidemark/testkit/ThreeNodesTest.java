@@ -5,8 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.common.PartitionState;
-import io.tidemark.protocol.GroupRequests;
-import io.tidemark.protocol.TopicName;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.group.GroupRequestRules;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -24,12 +25,12 @@ class ThreeNodesTest {
   void the_leader_is_killed_while_records_are_written() {
     TIDEMARK.createTopic("killed", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "killed")) {
-      TestNodes.await(numbers.write(100));
+      InProcessNodes.await(numbers.write(100));
       int leader = TIDEMARK.leader("killed", 0);
 
       CompletableFuture<Void> more = numbers.write(500);
       TIDEMARK.kill(leader);
-      TestNodes.await(more);
+      InProcessNodes.await(more);
 
       assertNotEquals(leader, TIDEMARK.leader("killed", 0));
       TIDEMARK.restart(leader);
@@ -42,13 +43,13 @@ class ThreeNodesTest {
   void the_leader_is_isolated_and_rejoins() {
     TIDEMARK.createTopic("cut", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "cut")) {
-      TestNodes.await(numbers.write(100));
+      InProcessNodes.await(numbers.write(100));
       int leader = TIDEMARK.leader("cut", 0);
 
       TIDEMARK.isolate(leader);
       CompletableFuture<Void> more = numbers.write(100);
       TIDEMARK.awaitOtherLeader("cut", 0, leader);
-      TestNodes.await(more);
+      InProcessNodes.await(more);
       TIDEMARK.heal();
 
       TIDEMARK.awaitInSync("cut");
@@ -64,7 +65,7 @@ class ThreeNodesTest {
       int leader = TIDEMARK.leader("stopped", 0);
 
       TIDEMARK.stop(leader);
-      TestNodes.await(numbers.write(10));
+      InProcessNodes.await(numbers.write(10));
 
       TIDEMARK.restart(leader);
       TIDEMARK.awaitInSync("stopped");
@@ -78,14 +79,14 @@ class ThreeNodesTest {
   void a_deposed_leader_does_not_make_a_group_reset_its_offsets() {
     TIDEMARK.createTopic("deposed", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "deposed")) {
-      TestNodes.await(numbers.write(10));
+      InProcessNodes.await(numbers.write(10));
       int deposed = TIDEMARK.leader("deposed", 0);
       String group = groupCoordinatedByOtherThan(deposed);
       List<Integer> others =
           IntStream.rangeClosed(1, 3).filter(id -> id != deposed).boxed().toList();
       others.forEach(other -> TIDEMARK.cut(deposed, other));
       TIDEMARK.awaitOtherLeader("deposed", 0, deposed);
-      TestNodes.await(numbers.write(10));
+      InProcessNodes.await(numbers.write(10));
       assertEquals(20, GroupRun.of(TIDEMARK, group, "deposed", 20).size());
 
       List<String> onlyDeposed = List.of(TIDEMARK.remotingAddresses().get(deposed - 1));
@@ -93,9 +94,10 @@ class ThreeNodesTest {
       GroupRun next = new GroupRun(TIDEMARK, client, group, "deposed", 1);
       next.awaitAssigned();
       assertEquals(
-          deposed, TestNodes.await(client.describeTopic("deposed")).partitions().get(0).leader());
+          deposed,
+          InProcessNodes.await(client.describeTopic("deposed")).partitions().get(0).leader());
       TIDEMARK.heal();
-      TestNodes.await(numbers.write(1));
+      InProcessNodes.await(numbers.write(1));
 
       assertEquals(List.of("20"), next.values());
       TIDEMARK.awaitInSync("deposed");
@@ -111,13 +113,14 @@ class ThreeNodesTest {
             .atMost(Duration.ofMinutes(1))
             .until(
                 () ->
-                    TestNodes.await(TIDEMARK.client().describeTopic(TopicName.GROUPS)).partitions(),
+                    InProcessNodes.await(TIDEMARK.client().describeTopic(TopicName.GROUPS))
+                        .partitions(),
                 found -> !found.isEmpty());
     return IntStream.range(0, 100)
         .mapToObj(i -> "group-" + i)
         .filter(
             group ->
-                partitions.get(GroupRequests.partitionOf(group, partitions.size())).leader()
+                partitions.get(GroupRequestRules.partitionOf(group, partitions.size())).leader()
                     != node)
         .findFirst()
         .orElseThrow();

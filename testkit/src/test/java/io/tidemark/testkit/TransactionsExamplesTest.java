@@ -1,6 +1,6 @@
 package io.tidemark.testkit;
 
-import static io.tidemark.testkit.TestNodes.await;
+import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertSame;

@@ -1,6 +1,6 @@
 package io.tidemark.testkit;
 
-import static io.tidemark.testkit.TestNodes.await;
+import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.machine.Command;
@@ -8,6 +8,7 @@ import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
 import io.tidemark.machine.Query;
+import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -79,13 +80,13 @@ class TransfersTest {
   @Test
   void large_messages_reach_a_type_that_starts_later_and_a_kill_repeats_none() {
     MachineSet<Long> payers = everywhere(PAYER);
-    pay(payers, 1, "x".repeat(300_000)).forEach(TestNodes::await);
+    pay(payers, 1, "x".repeat(300_000)).forEach(InProcessNodes::await);
     MachineSet<Long> payees = everywhere(PAYEE);
     awaitResults(payers, 1);
 
     await(pay(payers, EACH, "").get(0));
     TIDEMARK.kill(2);
-    pay(payers, EACH, "").forEach(TestNodes::await);
+    pay(payers, EACH, "").forEach(InProcessNodes::await);
 
     awaitResults(payers, 1 + 2 * EACH);
     for (int i = 0; i < MACHINES; i++) {

@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.client.VoterException;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.log.LogEvent.BatchesAppended;
-import io.tidemark.log.Voter;
-import io.tidemark.log.VotersRecord;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.record.ParsedBatches;
-import io.tidemark.replica.actor.PartitionReplica;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.log.VotersRecord;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.replica.actor.PartitionReplica;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;

@@ -53,7 +53,7 @@ public final class AccountLoad {
     private long dueAt;
     private String owner = "";
     private final Set<String> former = new HashSet<>();
-    private final Incarnations incarnations = new Incarnations();
+    private final DuplicateEntityDetector incarnations = new DuplicateEntityDetector();
     private boolean moves;
     private long backAt;
     private long takenAt;
@@ -93,7 +93,10 @@ public final class AccountLoad {
     this.system = system;
     this.regions =
         nodes.stream()
-            .map(node -> system.actorSelection(Addresses.of(system, node) + Accounts.REGION_PATH))
+            .map(
+                node ->
+                    system.actorSelection(
+                        NodeAddressLookup.of(system, node) + AccountsExtension.REGION_PATH))
             .toList();
     this.pauseNanos = 1_000_000_000L * accounts / rate;
     this.audited = new CountDownLatch(accounts);
@@ -140,7 +143,7 @@ public final class AccountLoad {
           .filter(it -> !it.isAudited)
           .limit(AUDITS_AT_ONCE)
           .filter(it -> it.sentAt == 0 || now - it.sentAt >= AUDIT_RETRY_NANOS)
-          .forEach(it -> send(it, Account.AUDIT, now));
+          .forEach(it -> send(it, AccountEntity.AUDIT, now));
       return;
     }
     // Otherwise the retries of many accounts would keep the nodes from recovering them.
@@ -177,7 +180,7 @@ public final class AccountLoad {
   private synchronized void answered(String[] words, long now) {
     int index = Integer.parseInt(words[0].substring("account-".length()));
     Depositor account = accounts[index];
-    if (words[1].equals(Account.AUDIT)) {
+    if (words[1].equals(AccountEntity.AUDIT)) {
       audited(account, Long.parseLong(words[2]), Long.parseLong(words[3]));
       return;
     }
@@ -302,7 +305,7 @@ public final class AccountLoad {
 
   /** Purges the events of the second account. The checks must notice it. */
   public synchronized void plantLoss() {
-    regions.get(0).tell(accounts[1].id + " " + Account.FORGET, actor);
+    regions.get(0).tell(accounts[1].id + " " + AccountEntity.FORGET, actor);
   }
 
   /** Answers whose balance was lower than what was acknowledged. */

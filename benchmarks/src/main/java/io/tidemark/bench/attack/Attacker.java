@@ -3,9 +3,9 @@ package io.tidemark.bench.attack;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.bench.security.ClusterSecurity;
-import io.tidemark.channel.Port;
-import io.tidemark.protocol.FetchRequest;
-import io.tidemark.protocol.PartitionId;
+import io.tidemark.internal.channel.handshake.PortKind;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.FetchRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
@@ -39,8 +39,8 @@ public final class Attacker implements AutoCloseable {
 
   private final TargetCluster target;
   private final Random random;
-  private final ExtremeRequests requests;
-  private final LeakCounter leaks = new LeakCounter();
+  private final ExtremeRequestGenerator requests;
+  private final DataLeakCounter leaks = new DataLeakCounter();
 
   /** Null without TLS. */
   private final SSLContext tls;
@@ -56,7 +56,7 @@ public final class Attacker implements AutoCloseable {
   public Attacker(TargetCluster target, long seed) throws IOException, GeneralSecurityException {
     this.target = target;
     this.random = new Random(seed);
-    this.requests = new ExtremeRequests(random, target);
+    this.requests = new ExtremeRequestGenerator(random, target);
     this.tls =
         target.security().mode() == ClusterSecurity.Mode.TLS
             ? target.security().tlsOf(ClusterSecurity.GUEST)
@@ -126,7 +126,7 @@ public final class Attacker implements AutoCloseable {
   }
 
   /** Always with the user's credentials, whatever name it claims. */
-  private HostileSocket greet(int node, Port port, String name) throws IOException {
+  private HostileSocket greet(int node, PortKind port, String name) throws IOException {
     HostileSocket socket = connect(target.nodes().portOf(node, port));
     if (tls == null) {
       socket.greet(
@@ -140,7 +140,7 @@ public final class Attacker implements AutoCloseable {
   /** With TLS it claims to be the administrator, which must make no difference. */
   private HostileSocket login(int node) throws IOException {
     return greet(
-        node, Port.CLIENT, tls == null ? ClusterSecurity.GUEST : "CN=" + ClusterSecurity.ADMIN);
+        node, PortKind.CLIENT, tls == null ? ClusterSecurity.GUEST : "CN=" + ClusterSecurity.ADMIN);
   }
 
   private HostileSocket session(int node) throws IOException {
@@ -186,7 +186,8 @@ public final class Attacker implements AutoCloseable {
   private void impersonateNode(int node) throws IOException {
     String claimed =
         target.addressOf(anyNode()).replace("0.1:", random.nextBoolean() ? "0.1:" : "0.2:");
-    HostileSocket socket = greet(node, random.nextBoolean() ? Port.DATA : Port.LIVENESS, claimed);
+    HostileSocket socket =
+        greet(node, random.nextBoolean() ? PortKind.DATA : PortKind.LIVENESS, claimed);
     leaks.collect(socket, true);
     socket.send(
         HostileSocket.frame(
@@ -196,7 +197,7 @@ public final class Attacker implements AutoCloseable {
   }
 
   private void replay(int node) throws IOException {
-    HostileSocket socket = connect(target.nodes().portOf(node, Port.CLIENT));
+    HostileSocket socket = connect(target.nodes().portOf(node, PortKind.CLIENT));
     leaks.collect(socket, true);
     socket.send(session(node).recorded());
   }
@@ -210,7 +211,7 @@ public final class Attacker implements AutoCloseable {
             new FetchRequest(
                 anyNode(), Long.MAX_VALUE, null, 0, 1, forbidden, -1, 0, 0, -1, 0, 1, 0, ""),
             FetchRequest.reader(filled(), -1, 0, 0, 1))) {
-      session(node).send(ExtremeRequests.frameOf(fetch));
+      session(node).send(ExtremeRequestGenerator.frameOf(fetch));
     }
   }
 
@@ -218,7 +219,8 @@ public final class Attacker implements AutoCloseable {
     HostileSocket socket = login(node);
     for (int i = 0; i < 2_000; i++) {
       socket.send(
-          ExtremeRequests.frameOf(FetchRequest.reader(filled(), -1, 0, 0, Integer.MAX_VALUE)));
+          ExtremeRequestGenerator.frameOf(
+              FetchRequest.reader(filled(), -1, 0, 0, Integer.MAX_VALUE)));
     }
   }
 
@@ -226,7 +228,7 @@ public final class Attacker implements AutoCloseable {
     return new PartitionId(target.sandbox(), TargetCluster.FILLED_PARTITION);
   }
 
-  public LeakCounter leaks() {
+  public DataLeakCounter leaks() {
     return leaks;
   }
 

@@ -2,7 +2,7 @@ package io.tidemark.bench.attack;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidemark.channel.Port;
+import io.tidemark.internal.channel.handshake.PortKind;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -71,7 +71,7 @@ final class HostileSocket implements AutoCloseable {
         .array();
   }
 
-  static byte[] hello(Port port, String from) {
+  static byte[] hello(PortKind port, String from) {
     ByteBuffer body = ByteBuffer.allocate(1_000).put("tide\2".getBytes(UTF_8));
     for (String text : List.of(port.toString(), from, "", "nonce")) {
       body.putInt(text.length()).put(text.getBytes(UTF_8));

@@ -1,9 +1,9 @@
 package io.tidemark.bench.attack;
 
 import io.tidemark.bench.security.ClusterSecurity;
-import io.tidemark.channel.Port;
-import io.tidemark.cli.local.ProcessCluster;
-import io.tidemark.testkit.processes.NodeProcesses;
+import io.tidemark.internal.channel.handshake.PortKind;
+import io.tidemark.internal.cli.local.ProcessCluster;
+import io.tidemark.testkit.internal.processes.NodeProcesses;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -32,7 +32,7 @@ public record TargetCluster(
 
   List<Integer> portsOf(int node) {
     List<Integer> ports = new ArrayList<>(List.of(nodes.kafkaPortOf(node)));
-    Stream.of(Port.values()).forEach(port -> ports.add(nodes.portOf(node, port)));
+    Stream.of(PortKind.values()).forEach(port -> ports.add(nodes.portOf(node, port)));
     // Without TLS, Artery has no authentication at all.
     if (security.mode() == ClusterSecurity.Mode.TLS) {
       ports.add(nodes.arteryPortOf(node));

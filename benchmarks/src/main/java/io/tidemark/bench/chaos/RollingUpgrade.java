@@ -1,17 +1,18 @@
 package io.tidemark.bench.chaos;
 
-import static io.tidemark.cli.local.BlockingCalls.await;
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
 
-import io.tidemark.cli.local.Directories;
-import io.tidemark.cli.local.ProcessCluster;
+import io.tidemark.bench.chaos.fault.Nemesis;
 import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.client.TopicException;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.journal.directory.DirectoryIdentity;
-import io.tidemark.protocol.ControllerRequest;
-import io.tidemark.testkit.processes.NodeProcesses;
-import io.tidemark.version.Build;
-import io.tidemark.version.NeededLevel;
+import io.tidemark.internal.cli.local.ProcessCluster;
+import io.tidemark.internal.cli.local.TemporaryDirectories;
+import io.tidemark.internal.journal.directory.DirectoryIdentity;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.internal.version.RequiredFeatureLevel;
+import io.tidemark.testkit.internal.processes.NodeProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,7 +76,7 @@ public final class RollingUpgrade {
     roll(true);
     roll(false);
     roll(true);
-    if (Build.CURRENT.maxLevel() > oldLevel) {
+    if (BuildVersion.CURRENT.maxLevel() > oldLevel) {
       raiseLevel();
       checkThatTheOlderBuildIsRefused(nemesis);
     }
@@ -130,11 +131,11 @@ public final class RollingUpgrade {
   }
 
   private void checkThatTheLevelHolds() throws Exception {
-    if (NeededLevel.of(ControllerRequest.AlterSettings.pauseMoves(true)) > oldLevel) {
+    if (RequiredFeatureLevel.of(ControllerRequest.AlterSettings.pauseMoves(true)) > oldLevel) {
       requireTooEarly(admin().pauseMoves());
     }
     boolean isMixed = !upgraded.isEmpty() && upgraded.size() < nodes.count();
-    if (isMixed && Build.CURRENT.maxLevel() > oldLevel) {
+    if (isMixed && BuildVersion.CURRENT.maxLevel() > oldLevel) {
       requireTooEarly(admin().raiseFeatureLevel());
     }
   }
@@ -151,7 +152,8 @@ public final class RollingUpgrade {
 
   private void raiseLevel() throws Exception {
     int level = await(admin().raiseFeatureLevel());
-    require(level == Build.CURRENT.maxLevel(), "the feature level has risen only to " + level);
+    require(
+        level == BuildVersion.CURRENT.maxLevel(), "the feature level has risen only to " + level);
     await(admin().pauseMoves());
     await(admin().resumeMoves());
     report.accept("the feature level is " + level);
@@ -176,7 +178,7 @@ public final class RollingUpgrade {
 
     Path aside = Files.move(data, data.resolveSibling("data-aside"));
     requireRefusal(1, "the cluster");
-    Directories.delete(data);
+    TemporaryDirectories.delete(data);
     Files.move(aside, data);
     nemesis.excuseShutdown(1);
     choose(1, true);

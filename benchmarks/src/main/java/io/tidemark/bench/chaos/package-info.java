@@ -1,5 +1,5 @@
 /**
- * {@code bench chaos}: loads on real nodes, faults drawn from a seed, and checks of the history.
- * Start with {@code Chaos}. To add a load, implement {@code Load} and list it in {@code Loads}.
+ * {@code bench chaos} runs workloads on real nodes, injects faults that are drawn from a seed, and
+ * then checks the history that the clients saw. Start with {@code ChaosRun}.
  */
 package io.tidemark.bench.chaos;

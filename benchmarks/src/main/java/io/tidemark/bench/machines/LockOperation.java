@@ -6,7 +6,7 @@ import java.util.Optional;
  * The sequential specification of a lock: it has one holder at a time, and its tokens rise. The
  * state is the last token, negated when the lock is free.
  */
-sealed interface LockOperation extends History.Operation {
+sealed interface LockOperation extends OperationHistory.Operation {
   record Acquire(long token) implements LockOperation {
     @Override
     public Optional<Long> after(long state) {

@@ -6,7 +6,7 @@ import java.util.Optional;
  * The sequential specification of a key of the map. The state is its value. No value is written
  * twice, so a value stands for its revision.
  */
-sealed interface MapOperation extends History.Operation {
+sealed interface MapOperation extends OperationHistory.Operation {
   long ABSENT = 0;
 
   record Get(long found) implements MapOperation {

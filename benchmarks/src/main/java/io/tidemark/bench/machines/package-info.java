@@ -1,5 +1,5 @@
 /**
  * Loads for replicated state machines, and the check of their histories. Start with {@code
- * CheckedCallers}.
+ * LinearizabilityLoad}.
  */
 package io.tidemark.bench.machines;

@@ -2,11 +2,11 @@ package io.tidemark.benchmark.micro;
 
 import io.tidemark.benchmark.jmh.MicroBenchmark;
 import io.tidemark.common.Compression;
-import io.tidemark.record.ParsedBatches;
-import io.tidemark.record.Record;
-import io.tidemark.record.RecordBatch;
-import io.tidemark.record.RecordBatchBuilder;
-import io.tidemark.record.RecordBatches;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.record.RecordBatches;
 import java.nio.ByteBuffer;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Param;
@@ -27,7 +27,7 @@ public class BatchBenchmark extends MicroBenchmark {
   @Setup
   public void build() {
     value = ByteBuffer.allocate(valueBytes);
-    produced = Batches.produced(valueBytes);
+    produced = SampleBatches.produced(valueBytes);
     stored = ParsedBatches.stampBuffer(produced, 1_000, 1);
   }
 
@@ -36,7 +36,7 @@ public class BatchBenchmark extends MicroBenchmark {
   public ByteBuffer buildAsProducer() {
     int room = produced.remaining() + produced.remaining() / 8;
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, room);
-    Batches.append(builder, Batches.RECORDS, value);
+    SampleBatches.append(builder, SampleBatches.RECORDS, value);
     return builder.build(0, -1);
   }
 

@@ -4,24 +4,24 @@ import io.tidemark.benchmark.jmh.MicroBenchmark;
 import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
 import io.tidemark.common.PartitionState;
-import io.tidemark.log.LogEvent.BatchesAppended;
-import io.tidemark.log.LogState;
-import io.tidemark.protocol.FetchRequest;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.ProduceRequest;
-import io.tidemark.record.ParsedBatches;
-import io.tidemark.record.RecordBatchBuilder;
-import io.tidemark.replica.PartitionView;
-import io.tidemark.replica.PartitionView.Peer;
-import io.tidemark.replica.ReplicaCore;
-import io.tidemark.replica.ReplicaInput.Asked;
-import io.tidemark.replica.ReplicaInput.LogPersisted;
-import io.tidemark.replica.ReplicaInput.LogRecovered;
-import io.tidemark.replica.ReplicaInput.ViewChanged;
-import io.tidemark.replica.TopicRules;
-import io.tidemark.replication.ReplicaEffect;
-import io.tidemark.replication.ReplicaSettings;
-import io.tidemark.replication.Throttle;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.replica.ReplicaCore;
+import io.tidemark.internal.replica.model.PartitionView;
+import io.tidemark.internal.replica.model.PartitionView.Peer;
+import io.tidemark.internal.replica.model.ReplicaInput.Asked;
+import io.tidemark.internal.replica.model.ReplicaInput.LogPersisted;
+import io.tidemark.internal.replica.model.ReplicaInput.LogRecovered;
+import io.tidemark.internal.replica.model.ReplicaInput.ViewChanged;
+import io.tidemark.internal.replica.model.ReplicaTopicConfig;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,15 +62,15 @@ public class LeaderCoreBenchmark extends MicroBenchmark {
   @Setup
   public void fill() {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 1_024);
-    Batches.append(builder, LONG_BATCH, ByteBuffer.allocate(1));
+    SampleBatches.append(builder, LONG_BATCH, ByteBuffer.allocate(1));
     ByteBuffer batch = builder.build(0, -1);
     while (longLog.endOffset() < LONG_LOG) {
       ByteBuffer next = ParsedBatches.stampBuffer(batch, longLog.endOffset(), EPOCH);
       longLog = longLog.apply(new BatchesAppended(next, 0));
     }
     for (int i = 0; i < BATCHES; i++) {
-      builder.producer(1, (short) 0, i * Batches.RECORDS);
-      Batches.append(builder, Batches.RECORDS, ByteBuffer.allocate(VALUE_BYTES));
+      builder.producer(1, (short) 0, i * SampleBatches.RECORDS);
+      SampleBatches.append(builder, SampleBatches.RECORDS, ByteBuffer.allocate(VALUE_BYTES));
       batches.add(builder.build(0, -1));
     }
     lead();
@@ -94,9 +94,9 @@ public class LeaderCoreBenchmark extends MicroBenchmark {
     replicas.add(0, LEADER);
     PartitionState state =
         new PartitionState(replicas, replicas, List.of(), LEADER, EPOCH, 0, false);
-    TopicRules rules = TopicRules.keepingAll(replicas.size(), 1 << 20);
+    ReplicaTopicConfig rules = ReplicaTopicConfig.keepingAll(replicas.size(), 1 << 20);
     ReplicaCore leader =
-        new ReplicaCore(LEADER, PARTITION, ReplicaSettings.DEFAULT, Throttle.at(0, 2));
+        new ReplicaCore(LEADER, PARTITION, ReplicaSettings.DEFAULT, ReplicationThrottle.at(0, 2));
     leader.on(
         new ViewChanged(new PartitionView(PARTITION, state, BROKER_EPOCH, "", rules, followers)),
         NOW);
@@ -159,7 +159,7 @@ public class LeaderCoreBenchmark extends MicroBenchmark {
   @TearDown(Level.Iteration)
   public void check() {
     if (core.highWatermark() != fetched
-        || alone.highWatermark() != (long) produced * Batches.RECORDS) {
+        || alone.highWatermark() != (long) produced * SampleBatches.RECORDS) {
       throw new IllegalStateException("the steps did not commit what they should");
     }
   }

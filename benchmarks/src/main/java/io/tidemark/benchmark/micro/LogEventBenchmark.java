@@ -1,9 +1,9 @@
 package io.tidemark.benchmark.micro;
 
 import io.tidemark.benchmark.jmh.MicroBenchmark;
-import io.tidemark.log.LogEvent;
-import io.tidemark.log.LogEvent.BatchesAppended;
-import io.tidemark.log.LogSerializer;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.actor.LogSerializer;
 import java.nio.ByteBuffer;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Setup;

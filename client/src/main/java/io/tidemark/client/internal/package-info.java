@@ -1,6 +1,6 @@
 /**
- * The parts that the client's actors share: transports, retries, look-ups and memory limits. They
- * are not API, and the protocol's decisions are in {@code client.core}. Start with {@code
- * BrokerTransport} and {@code RequestRetrier}.
+ * The parts that producers, consumers and readers share, such as spawning actors and the
+ * coordinated shutdown. Nothing in or below this package is API. The protocol's decisions are in
+ * {@code core}, and the ways to reach brokers in {@code transport}.
  */
 package io.tidemark.client.internal;

@@ -1,6 +1,6 @@
 package io.tidemark.cluster.internal;
 
-import io.tidemark.metadata.MetadataImage;
+import io.tidemark.internal.metadata.MetadataImage;
 import java.util.UUID;
 
 /** Gets news of the cluster's nodes, on threads that it must not block. */

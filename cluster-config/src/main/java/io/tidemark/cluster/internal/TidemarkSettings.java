@@ -2,27 +2,27 @@ package io.tidemark.cluster.internal;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
-import io.tidemark.archive.ArchiveSettings;
-import io.tidemark.archive.ObjectStores;
-import io.tidemark.backup.BackupSettings;
-import io.tidemark.channel.Connections;
-import io.tidemark.channel.DataChannels;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.common.StorageException;
-import io.tidemark.controller.ControllerSettings;
-import io.tidemark.controller.HealingSettings;
-import io.tidemark.coordinator.group.GroupSettings;
-import io.tidemark.journal.Storage;
-import io.tidemark.memory.NodeMemory;
-import io.tidemark.metadata.TopicConfig;
-import io.tidemark.protocol.RestoreOrder;
-import io.tidemark.quorum.QuorumMember.Bootstrap;
-import io.tidemark.quorum.QuorumSettings;
-import io.tidemark.replication.ReplicaSettings;
-import io.tidemark.security.Quotas;
-import io.tidemark.security.SecuritySettings;
-import io.tidemark.settings.SettingsReader;
-import io.tidemark.wire.WireSerializer;
+import io.tidemark.internal.archive.ArchiveSettings;
+import io.tidemark.internal.archive.store.ObjectStores;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.channel.ConnectionsExtension;
+import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.controller.ControllerSettings;
+import io.tidemark.internal.controller.healing.HealingSettings;
+import io.tidemark.internal.coordinator.group.GroupSettings;
+import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.memory.MemoryBudgetExtension;
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.quorum.model.QuorumMember.Bootstrap;
+import io.tidemark.internal.quorum.model.QuorumSettings;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.security.ClientQuotas;
+import io.tidemark.internal.security.SecuritySettings;
+import io.tidemark.internal.settings.SettingsReader;
+import io.tidemark.internal.wire.WireSerializer;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.OffsetDateTime;
@@ -84,8 +84,8 @@ public record TidemarkSettings(
     TidemarkClient.checkSettings(config);
     TidemarkSettings settings = from(config);
     DataChannels.checkSettings(config);
-    Connections.checkSettings(config);
-    new Quotas(config);
+    ConnectionsExtension.checkSettings(config);
+    new ClientQuotas(config);
     if (settings.archive() != null) {
       checkStore("tidemark.backup.url", config);
     }
@@ -94,7 +94,7 @@ public record TidemarkSettings(
     }
     SecuritySettings.from(config).checkExposure(config);
     try {
-      Storage.checkSettings(config);
+      LocalStorage.checkSettings(config);
     } catch (StorageException e) {
       throw new IllegalArgumentException(e.getMessage(), e);
     }
@@ -171,8 +171,8 @@ public record TidemarkSettings(
         frame,
         !config.getString(COMPRESSION + ".actor-refs.max").equals("off")
             || !config.getString(COMPRESSION + ".manifests.max").equals("off"),
-        archive(read, NodeMemory.bytesIn(config)),
-        backup(read, NodeMemory.bytesIn(config)),
+        archive(read, MemoryBudgetExtension.bytesIn(config)),
+        backup(read, MemoryBudgetExtension.bytesIn(config)),
         restore(read));
   }
 

@@ -1,6 +1,6 @@
 /**
- * The parts of a node, and {@link io.tidemark.cluster.internal.Node}, which connects them. They
- * bind the broker and the quorum to Akka Cluster, to the disk and to the ports. This package is not
- * API: only Tidemark's own modules use it.
+ * What all parts of a node share: the validated settings, the latest cluster metadata, and the
+ * detection of crashed peers. The parts themselves are in the subpackages. Start at {@code Node} in
+ * the subpackage {@code node}, which creates and connects them.
  */
 package io.tidemark.cluster.internal;

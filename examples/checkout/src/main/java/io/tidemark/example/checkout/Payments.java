@@ -3,8 +3,8 @@ package io.tidemark.example.checkout;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import akka.Done;
-import io.tidemark.machine.Call;
-import io.tidemark.machine.Calls;
+import io.tidemark.machine.ExternalCall;
+import io.tidemark.machine.ExternalCalls;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -12,14 +12,14 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Stands for a payment API. It declines the card "bad", and charges "mute" without an answer. */
 final class Payments {
-  record Charge(String order, String card) implements Call<Boolean> {}
+  record Charge(String order, String card) implements ExternalCall<Boolean> {}
 
-  record Annul(String order) implements Call<Done> {}
+  record Annul(String order) implements ExternalCall<Done> {}
 
   final Map<String, Boolean> charged = new ConcurrentHashMap<>();
 
-  Calls calls() {
-    return Calls.on(Charge.class, this::charge).on(Annul.class, this::annul);
+  ExternalCalls calls() {
+    return ExternalCalls.on(Charge.class, this::charge).on(Annul.class, this::annul);
   }
 
   /** The order's ID is the idempotency key: only the first attempt decides. */

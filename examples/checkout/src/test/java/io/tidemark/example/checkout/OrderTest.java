@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.Done;
 import io.tidemark.example.checkout.Order.Status;
-import io.tidemark.machine.Calls;
+import io.tidemark.machine.ExternalCalls;
 import io.tidemark.machine.MachineType;
 import io.tidemark.testkit.MachineTestKit;
 import java.time.Duration;
@@ -69,9 +69,9 @@ class OrderTest {
 
   @Test
   void an_annulment_that_allows_a_late_charge_is_found() {
-    Function<Payments, Calls> careless =
+    Function<Payments, ExternalCalls> careless =
         payments ->
-            Calls.on(Payments.Charge.class, payments::charge)
+            ExternalCalls.on(Payments.Charge.class, payments::charge)
                 .on(
                     Payments.Annul.class,
                     it -> {
@@ -84,7 +84,8 @@ class OrderTest {
     assertTrue(found.getMessage().contains("are charged' is false"), found::getMessage);
   }
 
-  private static void simulate(MachineType<?, Order> orders, Function<Payments, Calls> stubs) {
+  private static void simulate(
+      MachineType<?, Order> orders, Function<Payments, ExternalCalls> stubs) {
     MachineTestKit.of(orders, Stock.TYPE, Wallet.TYPE)
         .withRule("no money is lost", kit -> sum(kit.states(Wallet.TYPE).values()) == 100)
         .withRule("each order ends", kit -> kit.list(orders, "open").isEmpty())

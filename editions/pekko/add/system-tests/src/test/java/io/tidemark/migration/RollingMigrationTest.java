@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.bench.accounts.AccountLoad;
-import io.tidemark.cli.Main;
-import io.tidemark.cli.local.ProcessCluster;
-import io.tidemark.cli.local.Progress;
+import io.tidemark.internal.cli.Main;
+import io.tidemark.internal.cli.local.ProcessCluster;
+import io.tidemark.internal.cli.console.ProgressBar;
 import io.tidemark.processes.ForkedJava;
 import io.tidemark.processes.Polling;
-import io.tidemark.testkit.processes.NodeProcesses;
+import io.tidemark.testkit.internal.processes.NodeProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -90,7 +90,7 @@ class RollingMigrationTest {
   private List<String> withAccounts(List<String> jvm, String prefix, String settings) {
     List<String> all = new ArrayList<>(jvm);
     all.addAll(List.of("-Xmx256m", settings));
-    all.add("-D" + prefix + ".cluster.downing-provider-class=io.tidemark.entities.EntityFailover");
+    all.add("-D" + prefix + ".cluster.downing-provider-class=io.tidemark.entities.internal.failover.QuorumDowningProvider");
     all.add("-D" + prefix + ".cluster.sharding.rebalance-interval=1s");
     // A busy machine must not look like a fault.
     all.add("-Dtidemark.controller.session-timeout=10s");
@@ -114,7 +114,7 @@ class RollingMigrationTest {
     System.setProperty("config.resource", FROM_AKKA);
     ConfigFactory.invalidateCaches();
     try {
-      return new ProcessCluster(nodes, Progress.onStandardError());
+      return new ProcessCluster(nodes, ProgressBar.onStandardError());
     } finally {
       System.clearProperty("config.resource");
       ConfigFactory.invalidateCaches();

@@ -1,0 +1,58 @@
+package io.tidemark.bench.accounts;
+
+import akka.actor.AbstractExtensionId;
+import akka.actor.Address;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Extension;
+import akka.actor.ExtensionIdProvider;
+import akka.cluster.Cluster;
+import akka.cluster.sharding.ClusterSharding;
+import akka.cluster.sharding.ClusterShardingSettings;
+import akka.cluster.sharding.ShardRegion;
+
+/**
+ * Makes a node host accounts, as an application has sharded entities. Akka loads it where {@code
+ * akka.extensions} names it, as in {@code accounts.conf}.
+ */
+public final class AccountsExtension extends AbstractExtensionId<AccountsExtension.Region>
+    implements ExtensionIdProvider {
+  static final String REGION_PATH = "/system/sharding/account";
+  private static final int SHARDS = 30;
+
+  /** There is nothing to be asked of it. */
+  public static final class Region implements Extension {
+    private Region() {}
+  }
+
+  @Override
+  public AccountsExtension lookup() {
+    return this;
+  }
+
+  @Override
+  public Region createExtension(ExtendedActorSystem system) {
+    Cluster cluster = Cluster.get(system);
+    Address self = cluster.selfAddress();
+    String owner =
+        "%s:%s#%s"
+            .formatted(
+                self.getHost().orElse(""),
+                self.getPort().orElse(0),
+                cluster.selfUniqueAddress().longUid());
+    ClusterSharding sharding = ClusterSharding.get(system);
+    ClusterShardingSettings settings = ClusterShardingSettings.create(system);
+    sharding.start(
+        "account",
+        AccountEntity.props(owner),
+        settings,
+        new ShardRegion.HashCodeMessageExtractor(SHARDS) {
+          @Override
+          public String entityId(Object message) {
+            return message.toString().substring(0, message.toString().indexOf(' '));
+          }
+        },
+        sharding.defaultShardAllocationStrategy(settings),
+        AccountEntity.STOP);
+    return new Region();
+  }
+}

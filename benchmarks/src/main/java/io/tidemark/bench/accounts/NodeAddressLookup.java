@@ -1,0 +1,17 @@
+package io.tidemark.bench.accounts;
+
+import akka.actor.ActorSystem;
+import akka.actor.Address;
+import akka.actor.AddressFromURIString;
+import akka.actor.ExtendedActorSystem;
+
+/** Finds the nodes that host the accounts. */
+public final class NodeAddressLookup {
+  private NodeAddressLookup() {}
+
+  /** The address of another node of the system's cluster. */
+  public static Address of(ActorSystem system, String hostAndPort) {
+    String protocol = ((ExtendedActorSystem) system).provider().getDefaultAddress().protocol();
+    return AddressFromURIString.parse(protocol + "://" + system.name() + "@" + hostAndPort);
+  }
+}

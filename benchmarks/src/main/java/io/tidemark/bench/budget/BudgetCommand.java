@@ -1,0 +1,147 @@
+package io.tidemark.bench.budget;
+
+import io.tidemark.bench.budget.CostMeter.Reading;
+import io.tidemark.bench.harness.BenchCluster;
+import io.tidemark.bench.harness.BenchmarkRunner;
+import io.tidemark.bench.harness.ClusterOptions;
+import io.tidemark.bench.harness.MeasurementWindow;
+import io.tidemark.bench.harness.RunResults;
+import io.tidemark.testkit.internal.faults.FaultInjectionAgent;
+import io.tidemark.testkit.internal.processes.NodeProcesses;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Compares the cost of fixed works with their budgets, in counts rather than times. */
+@Command(
+    name = "budget",
+    description = {
+      "Counts messages, system calls, flushes, wake-ups of threads, allocated bytes and written"
+          + " bytes: for each record of some fixed works, and for an idle minute. It fails when a"
+          + " count exceeds its limit in benchmarks/src/main/resources/budget.txt.",
+      "It needs Linux. The limits hold for the default options."
+    })
+public final class BudgetCommand implements Callable<Integer> {
+  private static final String IDLE = "idle";
+  private static final int IDLE_PARTITIONS = 30;
+  private static final int BACKGROUND_SECONDS = 2;
+
+  /** The cleaner rests 10 s between passes. Those over the last commands are no idle cost. */
+  private static final int SETTLE_SECONDS = 20;
+
+  @Mixin private ClusterOptions cluster;
+
+  @Option(
+      names = "--works",
+      paramLabel = "WORK",
+      split = ",",
+      description = "Only these, for instance lone,batches (default: all).")
+  private List<String> names;
+
+  @Option(
+      names = "--idle-seconds",
+      paramLabel = "S",
+      description = "The idle minute is computed from this time (default: ${DEFAULT-VALUE}).")
+  private int idleSeconds = 60;
+
+  private CostBudget budget;
+
+  @Override
+  public Integer call() throws Exception {
+    cluster.check();
+    List<String> known =
+        new ArrayList<>(BudgetWorkloads.all().stream().map(BudgetWorkload::name).toList());
+    known.add(IDLE);
+    names = cluster.choose("--works", names, known);
+    cluster.require("--idle-seconds", idleSeconds, 1, 3_600);
+    cluster.require(Files.exists(Path.of("/proc/self/io")), "it needs Linux's /proc/self/io");
+    budget = CostBudget.load();
+    Map<String, Object> parameters = new LinkedHashMap<>();
+    parameters.put("works", String.join(",", names));
+    cluster.addTo(parameters);
+    return BenchmarkRunner.execute(cluster, parameters, new CountedNodes(), this::measure);
+  }
+
+  private static final class CountedNodes implements BenchCluster.NodeOptions {
+    @Override
+    public void prepare(NodeProcesses nodes) throws IOException {
+      nodes.withSettings(
+          BudgetWorkloads.all().stream()
+              .map(BudgetWorkload::nodeSettings)
+              .collect(Collectors.joining("\n")));
+    }
+
+    /**
+     * The optimizing compiler removes allocations, at a time of its own choice. The number of cores
+     * sets the size of thread pools.
+     */
+    @Override
+    public List<String> of(NodeProcesses nodes, int id) {
+      return List.of(
+          FaultInjectionAgent.jvmOption(nodes.directoryOf(id)),
+          "-XX:TieredStopAtLevel=1",
+          "-XX:+UseSerialGC",
+          "-XX:ActiveProcessorCount=2");
+    }
+  }
+
+  private RunResults measure(BenchCluster bench) throws Exception {
+    RunResults figures = new RunResults();
+    CostMeter meter = new CostMeter(bench);
+    for (BudgetWorkload work : BudgetWorkloads.all()) {
+      if (names.contains(work.name())) {
+        measure(work, bench, meter, figures);
+      }
+    }
+    if (names.contains(IDLE)) {
+      bench.createTopic(IDLE, IDLE_PARTITIONS);
+      rest(bench, SETTLE_SECONDS);
+      bench.progress().report("idle for " + idleSeconds + " s");
+      Reading idle = meter.measure(() -> rest(bench, idleSeconds));
+      for (CostMetric count : CostMetric.USUAL) {
+        add(figures, IDLE, count, 60 * idle.perSecond(count));
+      }
+    }
+    return figures;
+  }
+
+  private void measure(BudgetWorkload work, BenchCluster bench, CostMeter meter, RunResults figures)
+      throws Exception {
+    work.prepare(bench.processes());
+    bench.progress().report("counting " + work.name());
+    work.warmUp();
+    List<Reading> rounds = new ArrayList<>();
+    for (int i = 0; i < work.rounds(); i++) {
+      rounds.add(meter.measure(work::run));
+    }
+    // The followers still have to learn the last high watermark, and files are being prepared.
+    rest(bench, 1);
+    Reading background = meter.measure(() -> rest(bench, BACKGROUND_SECONDS));
+    for (CostMetric count : work.counts()) {
+      double[] values =
+          rounds.stream().mapToDouble(it -> it.perOperation(count, background)).toArray();
+      add(figures, work.name(), count, MeasurementWindow.median(values));
+    }
+  }
+
+  private static long rest(BenchCluster bench, int seconds) throws InterruptedException {
+    bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds));
+    return 0;
+  }
+
+  private void add(RunResults figures, String work, CostMetric count, double value) {
+    int decimals = value >= 1_000 ? 0 : value >= 1 ? 2 : 4;
+    figures.add(work + "." + count, work + ": " + count, value, decimals);
+    budget.check(work, count, value).ifPresent(fault -> figures.faultIf(true, fault));
+  }
+}

@@ -1,0 +1,40 @@
+package io.tidemark.bench.budget;
+
+import io.tidemark.internal.cli.local.ProcessCluster;
+import java.util.List;
+
+/**
+ * A fixed amount of work whose cost is counted. It usually has one request in flight at a time.
+ * Otherwise the speed of the machine would decide how many operations share a message or a flush.
+ */
+public interface BudgetWorkload {
+  /** Its name in {@code budget.txt}. */
+  String name();
+
+  /** Settings that each node needs, in HOCON. */
+  default String nodeSettings() {
+    return "";
+  }
+
+  default List<CostMetric> counts() {
+    return CostMetric.USUAL;
+  }
+
+  /** The median of this many runs counts, so that a rare event such as a snapshot does not. */
+  default int rounds() {
+    return 3;
+  }
+
+  default void warmUp() throws Exception {
+    run();
+  }
+
+  void prepare(ProcessCluster cluster) throws Exception;
+
+  /**
+   * Does the work once, usually in about a second.
+   *
+   * @return the number of operations, by which the counts are divided
+   */
+  long run() throws Exception;
+}

@@ -1,0 +1,83 @@
+package io.tidemark.bench.budget;
+
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
+
+import io.tidemark.internal.cli.local.ProcessCluster;
+import io.tidemark.machine.MachineRef;
+import io.tidemark.machine.MachineSet;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
+
+/**
+ * Sends commands to 1,000 counters of {@link SequentialCommandWorkload} in turns, with 256 in
+ * flight.
+ */
+final class ConcurrentCommandWorkload implements BudgetWorkload {
+  private static final int IN_FLIGHT = 256;
+  private static final int COUNTERS = 1_000;
+  private static final int WARM_UP_COMMANDS = 70_000;
+
+  /** They write more than the cleaner rests for. */
+  private static final int COMMANDS = 1_500_000;
+
+  private List<MachineRef<Long>> counters;
+
+  @Override
+  public String name() {
+    return "commands";
+  }
+
+  @Override
+  public List<CostMetric> counts() {
+    return List.of(
+        CostMetric.OPERATIONS_PER_FLUSH, CostMetric.LOG_BYTES, CostMetric.ALL_ALLOCATED_BYTES);
+  }
+
+  /** A median would leave out the cleaner's passes. */
+  @Override
+  public int rounds() {
+    return 1;
+  }
+
+  @Override
+  public void prepare(ProcessCluster cluster) throws Exception {
+    MachineSet<Long> set = SequentialCommandWorkload.connect(cluster);
+    counters = IntStream.range(0, COUNTERS).mapToObj(it -> set.refFor("key-" + it)).toList();
+    await(counters.get(0).ask(new SequentialCommandWorkload.Add(1)));
+  }
+
+  @Override
+  public void warmUp() throws InterruptedException {
+    send(WARM_UP_COMMANDS);
+  }
+
+  @Override
+  public long run() throws InterruptedException {
+    send(COMMANDS);
+    return COMMANDS;
+  }
+
+  private void send(int commands) throws InterruptedException {
+    Semaphore window = new Semaphore(IN_FLIGHT);
+    AtomicReference<Throwable> failed = new AtomicReference<>();
+    for (int i = 0; i < commands && failed.get() == null; i++) {
+      window.acquire();
+      counters
+          .get(i % COUNTERS)
+          .ask(new SequentialCommandWorkload.Add(1))
+          .whenComplete(
+              (sum, failure) -> {
+                if (failure != null) {
+                  failed.set(failure);
+                }
+                window.release();
+              });
+    }
+    window.acquire(IN_FLIGHT);
+    if (failed.get() != null) {
+      throw new IllegalStateException("a command failed: " + failed.get(), failed.get());
+    }
+  }
+}

@@ -1,0 +1,75 @@
+package io.tidemark.bench.budget;
+
+import io.tidemark.bench.harness.BenchCluster;
+import io.tidemark.bench.harness.HostStatistics;
+import io.tidemark.bench.harness.JvmCounters;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.Callable;
+
+/** Counts what an action costs a cluster whose nodes have the agent. It needs Linux. */
+final class CostMeter {
+  /** The counts of an action that took this long. */
+  record Reading(Map<CostMetric, Long> counts, double seconds, long operations) {
+    double perSecond(CostMetric count) {
+      return counts.get(count) / seconds;
+    }
+
+    /** Without the heartbeats and timers of that time, of which a slower machine has more. */
+    double perOperation(CostMetric count, Reading background) {
+      if (count == CostMetric.OPERATIONS_PER_FLUSH) {
+        return BenchCluster.IDS.size() / perOperation(CostMetric.FLUSHES, background);
+      }
+      return Math.max(0, counts.get(count) - background.perSecond(count) * seconds) / operations;
+    }
+  }
+
+  private final BenchCluster bench;
+
+  /** Keeps the last value of threads that have ended, so that the sum never shrinks. */
+  private final Map<String, Long> sleepsByThread = new HashMap<>();
+
+  CostMeter(BenchCluster bench) {
+    this.bench = bench;
+  }
+
+  /**
+   * @param action returns the number of its operations
+   */
+  Reading measure(Callable<Long> action) throws Exception {
+    Map<CostMetric, Long> before = readNodes();
+    long allocated = JvmCounters.now().allocatedBytes();
+    long start = System.nanoTime();
+    long operations = action.call();
+    double seconds = (System.nanoTime() - start) / 1e9;
+    allocated = JvmCounters.now().allocatedBytes() - allocated;
+    Map<CostMetric, Long> counts = readNodes();
+    counts.replaceAll((count, after) -> after - before.get(count));
+    counts.put(CostMetric.CLIENT_ALLOCATED_BYTES, allocated);
+    counts.put(CostMetric.ALL_ALLOCATED_BYTES, counts.get(CostMetric.ALLOCATED_BYTES) + allocated);
+    return new Reading(counts, seconds, operations);
+  }
+
+  private Map<CostMetric, Long> readNodes() throws Exception {
+    Map<CostMetric, Long> sums = new EnumMap<>(CostMetric.class);
+    for (int id : BenchCluster.IDS) {
+      long pid = bench.nodes().process(id).pid();
+      JvmCounters counts = bench.processCountsOf(id, false);
+      sums.merge(CostMetric.MESSAGES, counts.messages(), Long::sum);
+      sums.merge(CostMetric.FLUSHES, counts.flushes(), Long::sum);
+      sums.merge(CostMetric.ALLOCATED_BYTES, counts.allocatedBytes(), Long::sum);
+      sums.merge(
+          CostMetric.LOG_BYTES,
+          bench.countsOf(id, false).bytes() / BenchCluster.IDS.size(),
+          Long::sum);
+      sums.merge(CostMetric.SYSTEM_CALLS, HostStatistics.systemCalls(pid), Long::sum);
+      sums.merge(CostMetric.WRITTEN_BYTES, HostStatistics.bytesPassed(pid), Long::sum);
+      HostStatistics.sleepsByThread(pid)
+          .forEach((thread, n) -> sleepsByThread.merge(thread, n, Math::max));
+    }
+    sums.put(
+        CostMetric.WAKE_UPS, sleepsByThread.values().stream().mapToLong(Long::longValue).sum());
+    return sums;
+  }
+}

@@ -1,0 +1,73 @@
+package io.tidemark.bench.budget;
+
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
+
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.RecordMetadata;
+import io.tidemark.internal.cli.local.ProcessCluster;
+import io.tidemark.serialization.Serializer;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+
+/** Writes records of 1 KiB to one partition, in batches of a fixed size, one after the other. */
+final class ProduceWorkload implements BudgetWorkload {
+  static final int RECORD_BYTES = 1_024;
+
+  private final String name;
+  private final int batches;
+  private final int recordsPerBatch;
+  private final byte[] value = new byte[RECORD_BYTES];
+  private Producer<ByteBuffer, ByteBuffer> producer;
+
+  private ProduceWorkload(String name, int batches, int recordsPerBatch) {
+    this.name = name;
+    this.batches = batches;
+    this.recordsPerBatch = recordsPerBatch;
+  }
+
+  static ProduceWorkload lone() {
+    return new ProduceWorkload("lone", 600, 1);
+  }
+
+  /** A run fills a segment file and two write-ahead files, so that each run pays for new ones. */
+  static ProduceWorkload batches(String name) {
+    return new ProduceWorkload(name, 264, 245);
+  }
+
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public void prepare(ProcessCluster cluster) throws Exception {
+    await(cluster.client().createTopic(name, 1, cluster.nodes().count(), Map.of()));
+    cluster.awaitInSync("topic ready", name);
+    // Only the flush sends a batch: it is never full, and never lingers long enough.
+    producer =
+        Producer.create(
+            ProducerSettings.create(
+                    cluster.client(),
+                    Serializer.byteBuffer(),
+                    (String to, ByteBuffer shared) -> shared)
+                .withBatchSize(256 << 10)
+                .withLinger(Duration.ofSeconds(10)));
+  }
+
+  @Override
+  public long run() throws Exception {
+    for (int batch = 0; batch < batches; batch++) {
+      CompletionStage<RecordMetadata> last = null;
+      for (int i = 0; i < recordsPerBatch; i++) {
+        last = producer.send(new ProducerRecord<>(name, 0, null, ByteBuffer.wrap(value)));
+      }
+      await(producer.flush());
+      await(last);
+    }
+    return (long) batches * recordsPerBatch;
+  }
+}

@@ -1,0 +1,51 @@
+package io.tidemark.bench.chaos;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Measures how long starting nodes wait for a processor. A start is about 4 s of work for the main
+ * thread. On overbooked cores, that thread competes with each thread of the loads and the other
+ * nodes, and takes 20 times as long. The time in which it is blocked does not count here.
+ */
+final class StartupCpuWaitMeter {
+  private final Path proc;
+  private final Map<Long, Long> before = new HashMap<>();
+  private long longest;
+
+  /**
+   * @param proc Linux's {@code /proc}; without it, no node counts as waiting
+   */
+  StartupCpuWaitMeter(Path proc) {
+    this.proc = proc;
+  }
+
+  /** The longest wait of a process since the first call with it, in nanoseconds. */
+  long longestWait(List<Long> pids) {
+    for (long pid : pids) {
+      long waited = waitOfMainThread(pid);
+      if (waited >= 0) {
+        longest = Math.max(longest, waited - before.computeIfAbsent(pid, it -> waited));
+      }
+    }
+    return longest;
+  }
+
+  /** −1 if it is unknown. Linux lists the launcher's thread first, and then the main thread. */
+  private long waitOfMainThread(long pid) {
+    try (Stream<Path> threads = Files.list(proc.resolve(pid + "/task"))) {
+      Path main = threads.filter(it -> !it.endsWith(Long.toString(pid))).findFirst().orElse(null);
+      return main == null
+          ? -1
+          : Long.parseLong(Files.readString(main.resolve("schedstat")).split(" ")[1]);
+    } catch (IOException | UncheckedIOException e) {
+      return -1;
+    }
+  }
+}

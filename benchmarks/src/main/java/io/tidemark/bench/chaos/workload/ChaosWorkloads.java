@@ -1,0 +1,20 @@
+package io.tidemark.bench.chaos.workload;
+
+import java.util.List;
+
+/** The loads of {@code bench chaos}. */
+public final class ChaosWorkloads {
+  private ChaosWorkloads() {}
+
+  public static List<ChaosWorkload> all() {
+    return List.of(
+        new NativeClientWorkload(),
+        new ConsumerGroupWorkload(),
+        new KafkaClientWorkload(),
+        new TransactionWorkload(),
+        new CompactionWorkload(),
+        new MachineWorkload(),
+        new TransferWorkload(),
+        new EntityWorkload());
+  }
+}

@@ -1,0 +1,64 @@
+package io.tidemark.bench.chaos.workload;
+
+import io.tidemark.bench.accounts.AccountLoad;
+import io.tidemark.internal.cli.local.ProcessCluster;
+
+/**
+ * Deposits into sharded entities on the replicated journal. The latency is that of a deposit, with
+ * its retries.
+ */
+final class EntityWorkload implements ChaosWorkload {
+  private static final int ACCOUNTS = 30;
+  private static final int DEPOSITS_PER_SECOND = 30;
+
+  private ProcessCluster cluster;
+  private OperationTimeline timeline;
+  private AccountLoad deposits;
+
+  @Override
+  public String name() {
+    return "entities";
+  }
+
+  @Override
+  public String nodeSettings() {
+    return "include required(classpath(\"accounts.conf\"))";
+  }
+
+  @Override
+  public void start(ProcessCluster started, OperationTimeline times) {
+    cluster = started;
+    timeline = times;
+    deposits =
+        new AccountLoad(
+            cluster.system().classicSystem(),
+            cluster.nodes().addresses(),
+            ACCOUNTS,
+            DEPOSITS_PER_SECOND);
+    deposits.onDeposit(timeline::succeeded);
+  }
+
+  /** Waits for some answers of the first owner, which a fault could otherwise end before. */
+  @Override
+  public void plant() throws Exception {
+    deposits.plantSecondOwner();
+    cluster.awaitTopic("two owners", null, any -> deposits.concurrentAnswers() >= 3);
+    cluster.awaitTopic("a lost deposit", null, any -> plantLoss());
+  }
+
+  private boolean plantLoss() {
+    deposits.plantLoss();
+    return deposits.lostSoFar() > 0;
+  }
+
+  @Override
+  public void stopAndCheck(ViolationLog findings) throws InterruptedException {
+    AccountLoad.Audit audit = deposits.stop();
+    for (long i = 0; i < deposits.failedPersists(); i++) {
+      timeline.failed("a write or a recovery of an entity");
+    }
+    findings.add(ViolationKind.LOST, audit.lost());
+    findings.add(ViolationKind.DUPLICATES, audit.duplicates());
+    findings.add(ViolationKind.OVERLAP, deposits.concurrentAnswers());
+  }
+}

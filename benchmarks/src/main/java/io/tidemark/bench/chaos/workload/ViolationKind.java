@@ -1,0 +1,34 @@
+package io.tidemark.bench.chaos.workload;
+
+/** The kinds of broken promises. Each is a figure of the report, and must be 0. */
+public enum ViolationKind {
+  LOST("lost", "acknowledged, and lost"),
+  DUPLICATES("duplicates", "stored twice"),
+  REORDERED("reordered", "stored or delivered out of order"),
+  UNEXPECTED("unexpected", "read, but aborted or not in the log"),
+  MISSED("missed", "never delivered to the consumer"),
+  PARTIAL("partial", "transactions in only some partitions"),
+  STALE("stale", "keys with an outdated value"),
+  DIVERGED("diverged", "partitions whose replicas differ"),
+  OVERLAP("overlap", "work of an entity's former owner"),
+  NOT_LINEARIZABLE("notLinearizable", "keys or locks that are not linearizable"),
+  HEALTHY_NODES_ENDED("healthyNodesEnded", "healthy nodes that ended"),
+  STUCK("stuck", "not recovered, or not readable");
+
+  private final String field;
+  private final String label;
+
+  ViolationKind(String field, String label) {
+    this.field = field;
+    this.label = label;
+  }
+
+  /** Its name in JSON. */
+  public String field() {
+    return field;
+  }
+
+  public String label() {
+    return label;
+  }
+}

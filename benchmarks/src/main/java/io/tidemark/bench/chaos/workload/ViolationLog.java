@@ -1,0 +1,47 @@
+package io.tidemark.bench.chaos.workload;
+
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+
+/** The broken promises of one load, or of the cluster. Thread-safe. */
+public final class ViolationLog {
+  private final Map<ViolationKind, Long> counts = new EnumMap<>(ViolationKind.class);
+  private final Map<ViolationKind, String> examples = new EnumMap<>(ViolationKind.class);
+
+  /**
+   * @param count may be 0
+   */
+  public void add(ViolationKind check, long count) {
+    add(check, count, "");
+  }
+
+  /** The same with a case to begin the search with. Only the first one is kept. */
+  public synchronized void add(ViolationKind check, long count, String example) {
+    if (count > 0) {
+      counts.merge(check, count, Long::sum);
+      examples.putIfAbsent(check, example.isEmpty() ? "" : "; first: " + example);
+    }
+  }
+
+  synchronized void addAll(ViolationLog other) {
+    other.counts.forEach((check, count) -> counts.merge(check, count, Long::sum));
+    other.examples.forEach(examples::putIfAbsent);
+  }
+
+  public synchronized long count(ViolationKind check) {
+    return counts.getOrDefault(check, 0L);
+  }
+
+  /** One line for each check that has failed. */
+  public synchronized List<String> describe() {
+    List<String> lines = new ArrayList<>();
+    counts.forEach(
+        (check, count) ->
+            lines.add(
+                "%s %s (%s)%s"
+                    .formatted(check.field(), count, check.label(), examples.get(check))));
+    return lines;
+  }
+}

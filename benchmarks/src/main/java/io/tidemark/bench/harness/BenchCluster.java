@@ -1,0 +1,288 @@
+package io.tidemark.bench.harness;
+
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.bench.harness.NodeCounters.Counts;
+import io.tidemark.bench.security.ClusterSecurity;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.internal.cli.console.ProgressBar;
+import io.tidemark.internal.cli.local.ProcessCluster;
+import io.tidemark.internal.cli.local.TemporaryDirectories;
+import io.tidemark.testkit.internal.processes.NodeProcesses;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** The cluster of one run: three nodes and a client, and nothing of it is left behind. */
+public final class BenchCluster {
+  /** One run against a new cluster. */
+  public interface Benchmark {
+    RunResults run(BenchCluster cluster) throws Exception;
+  }
+
+  public static final int NODES = 3;
+  public static final List<Integer> IDS = List.of(1, 2, 3);
+
+  private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long LOOK_MILLIS = 50;
+  private static final int TAIL_LINES = 15;
+
+  /** The options of each node's JVM. */
+  public interface NodeOptions {
+    List<String> of(NodeProcesses nodes, int id);
+
+    /** Runs before the first node starts. */
+    default void prepare(NodeProcesses nodes) throws IOException {}
+  }
+
+  private final Path dir;
+  private final ProgressBar progress;
+  private final NodeProcesses nodes;
+  private final ClusterSecurity security;
+  private final Thread cleaner = new Thread(this::cleanUp, "bench-clean-up");
+  private final AtomicBoolean cleaned = new AtomicBoolean();
+  private ProcessCluster cluster;
+  private int questions;
+
+  private BenchCluster(
+      ClusterOptions options, ClusterSecurity.Mode mode, NodeOptions settings, ProgressBar progress)
+      throws IOException, GeneralSecurityException {
+    this.progress = progress;
+    this.dir = Files.createTempDirectory(options.parent(), "tidemark-bench");
+    this.security = new ClusterSecurity(mode, dir);
+    this.nodes =
+        new NodeProcesses(
+            dir,
+            NODES,
+            new NodeProcesses.Launch(options.main(), id -> jvmOptions(options, settings, id)));
+    settings.prepare(nodes);
+  }
+
+  /**
+   * Starts it, measures, and removes it.
+   *
+   * @param settings of the nodes, as JVM options
+   */
+  public static RunResults run(
+      ClusterOptions options, NodeOptions settings, ProgressBar progress, Benchmark benchmark)
+      throws Exception {
+    return run(
+        new BenchCluster(options, options.security(), settings, progress), progress, benchmark);
+  }
+
+  /** The same with management ports, and so with all metrics. */
+  public static RunResults runWithHttp(
+      ClusterOptions options, List<String> settings, ProgressBar progress, Benchmark benchmark)
+      throws Exception {
+    BenchCluster bench =
+        new BenchCluster(options, options.security(), (nodes, id) -> settings, progress);
+    bench.nodes.withHttp();
+    return run(bench, progress, benchmark);
+  }
+
+  /** The same with TLS, whatever the options say. */
+  public static RunResults runWithTls(
+      ClusterOptions options, List<String> settings, ProgressBar progress, Benchmark benchmark)
+      throws Exception {
+    return run(
+        new BenchCluster(options, ClusterSecurity.Mode.TLS, (nodes, id) -> settings, progress),
+        progress,
+        benchmark);
+  }
+
+  private static RunResults run(BenchCluster bench, ProgressBar progress, Benchmark benchmark)
+      throws Exception {
+    Runtime.getRuntime().addShutdownHook(bench.cleaner);
+    try {
+      bench.cluster =
+          new ProcessCluster(bench.nodes, progress, bench.security.ofClient(ClusterSecurity.ADMIN));
+      bench.cluster.awaitNodes();
+      return benchmark.run(bench);
+    } catch (Exception e) {
+      if (bench.cleaned.get()) {
+        // Interrupted: the process ends when everything is cleaned up, and this is no news.
+        new CountDownLatch(1).await();
+      }
+      bench.showLogs();
+      throw e;
+    } finally {
+      bench.close();
+    }
+  }
+
+  private List<String> jvmOptions(ClusterOptions options, NodeOptions settings, int id) {
+    List<String> all = new ArrayList<>(List.of("-Xms1g", "-Xmx1g"));
+    all.add("-Dtidemark.replication.flush=" + options.flush());
+    all.add("-Dtidemark.storage.metrics=" + NodeCounters.class.getName());
+    all.add("-D" + NodeCounters.FILE + "=" + countersOf(id));
+    all.addAll(security.nodeOptions());
+    all.addAll(settings.of(nodes, id));
+    all.addAll(options.nodeOptions());
+    return all;
+  }
+
+  private Path countersOf(int id) {
+    return dir.resolve("counters-" + id);
+  }
+
+  public TidemarkClient client() {
+    return cluster.client();
+  }
+
+  public ProcessCluster processes() {
+    return cluster;
+  }
+
+  public NodeProcesses nodes() {
+    return nodes;
+  }
+
+  public ClusterSecurity security() {
+    return security;
+  }
+
+  public ProgressBar progress() {
+    return progress;
+  }
+
+  /** A topic with a replica on each node, when all of them are in sync. */
+  public TopicDescription createTopic(String name, int partitions) throws Exception {
+    return createTopic(name, partitions, "delete");
+  }
+
+  public TopicDescription createTopic(String name, int partitions, String cleanupPolicy)
+      throws Exception {
+    Map<String, String> configs =
+        Map.of("min-insync-replicas", "2", "cleanup-policy", cleanupPolicy);
+    await(client().createTopic(name, partitions, NODES, configs));
+    return cluster.awaitInSync("topic ready", name);
+  }
+
+  /** Lets time pass while the nodes run. */
+  public void pauseUntil(long nanoTime) throws InterruptedException {
+    for (long left; (left = nanoTime - System.nanoTime()) > 0; ) {
+      cluster.checkNodes();
+      TimeUnit.NANOSECONDS.sleep(Math.min(left, TimeUnit.MILLISECONDS.toNanos(LOOK_MILLIS)));
+    }
+  }
+
+  /**
+   * What a node has counted since it was started.
+   *
+   * @param collect whether it collects its garbage first
+   */
+  public Counts countsOf(int id, boolean collect) throws Exception {
+    return Counts.parse(ask(id, collect).get(1));
+  }
+
+  /** The same for its process as a whole. */
+  public JvmCounters processCountsOf(int id, boolean collect) throws Exception {
+    return JvmCounters.parse(ask(id, collect).get(2));
+  }
+
+  private List<String> ask(int id, boolean collect) throws Exception {
+    String question = (collect ? NodeCounters.COLLECT : "ask") + " " + ++questions;
+    nodes.process(id).getOutputStream().write((question + "\n").getBytes(UTF_8));
+    nodes.process(id).getOutputStream().flush();
+    long until = System.nanoTime() + ANSWER_NANOS;
+    while (System.nanoTime() < until) {
+      cluster.checkNodes();
+      List<String> answer =
+          Files.exists(countersOf(id)) ? Files.readAllLines(countersOf(id)) : List.of("");
+      if (answer.get(0).equals(question)) {
+        return answer;
+      }
+      TimeUnit.MILLISECONDS.sleep(1);
+    }
+    throw new IllegalStateException(
+        String.format(
+            Locale.ROOT,
+            "node %d does not tell what it has counted; %,d MB are free below %s",
+            id,
+            Files.getFileStore(dir).getUsableSpace() / 1_000_000,
+            dir.getParent()));
+  }
+
+  /** The size of a node's files that have this text in their paths. */
+  public long diskBytesOf(int id, String text) {
+    return sizeOf(nodes.dataOf(id).toFile(), text);
+  }
+
+  /** A file that was just deleted counts as empty. */
+  private static long sizeOf(File file, String text) {
+    File[] children = file.listFiles();
+    if (children == null) {
+      return file.getPath().contains(text) ? file.length() : 0;
+    }
+    return List.of(children).stream().mapToLong(it -> sizeOf(it, text)).sum();
+  }
+
+  /** The metrics of a node with a management port, in the format of Prometheus. */
+  public String metricsOf(int id) throws IOException {
+    try (InputStream in =
+        URI.create("http://" + nodes.httpOf(id) + "/metrics").toURL().openStream()) {
+      return new String(in.readAllBytes(), UTF_8);
+    }
+  }
+
+  /** What went wrong is in the nodes' logs, which go with their directories. */
+  private void showLogs() {
+    OptionalInt ended = nodes.exitedNode();
+    if (ended.isPresent()) {
+      showLog(ended.getAsInt(), " ended by itself; the end of what it printed:");
+    } else {
+      IDS.forEach(id -> showLog(id, " printed in the end:"));
+    }
+  }
+
+  private void showLog(int id, String what) {
+    progress.report("node " + id + what);
+    try {
+      List<String> lines = Files.readAllLines(nodes.logOf(id));
+      lines
+          .subList(Math.max(0, lines.size() - TAIL_LINES), lines.size())
+          .forEach(line -> progress.report("  " + line));
+    } catch (IOException e) {
+      progress.report("  its log cannot be read: " + e);
+    }
+  }
+
+  private void close() {
+    cleanUp();
+    try {
+      Runtime.getRuntime().removeShutdownHook(cleaner);
+    } catch (IllegalStateException e) {
+      // It runs, or has run, itself: the process is being ended.
+      return;
+    }
+  }
+
+  private void cleanUp() {
+    if (!cleaned.compareAndSet(false, true)) {
+      return;
+    }
+    if (cluster != null) {
+      cluster.system().terminate();
+    }
+    nodes.discard();
+    try {
+      TemporaryDirectories.delete(dir);
+    } catch (IOException e) {
+      progress.report("cannot remove " + dir + ": " + e);
+    }
+  }
+}

@@ -1,0 +1,52 @@
+package io.tidemark.bench.harness;
+
+import java.util.Map;
+import picocli.CommandLine.Option;
+
+/** How long it is done. */
+public final class DurationOptions {
+  private static final int MAX_SECONDS = 3_600;
+
+  @Option(
+      names = "--seconds",
+      paramLabel = "S",
+      description = "How long it is measured (default: ${DEFAULT-VALUE}).")
+  private int seconds;
+
+  @Option(
+      names = "--warmup",
+      paramLabel = "S",
+      description =
+          "How long the same is done before it is measured, for the JIT compilers (default:"
+              + " ${DEFAULT-VALUE}).")
+  private int warmup;
+
+  DurationOptions() {
+    this(15, 20);
+  }
+
+  /** With other defaults. */
+  public DurationOptions(int warmup, int seconds) {
+    this.warmup = warmup;
+    this.seconds = seconds;
+  }
+
+  /** Call it first. */
+  public void check(ClusterOptions cluster) {
+    cluster.require("--seconds", seconds, 1, MAX_SECONDS);
+    cluster.require("--warmup", warmup, 0, MAX_SECONDS);
+  }
+
+  public void addTo(Map<String, Object> parameters) {
+    parameters.put("seconds", seconds);
+    parameters.put("warmup", warmup);
+  }
+
+  public int seconds() {
+    return seconds;
+  }
+
+  public int warmup() {
+    return warmup;
+  }
+}

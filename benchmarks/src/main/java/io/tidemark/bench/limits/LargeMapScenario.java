@@ -1,0 +1,53 @@
+package io.tidemark.bench.limits;
+
+import io.tidemark.machine.Machines;
+import io.tidemark.recipes.ReplicatedMap;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/** Random values in one map or in many. Each is read back, and compared. */
+public final class LargeMapScenario implements LargeStateScenario {
+  private static final int IN_FLIGHT = 128;
+
+  private final RetryingRequestRunner calls;
+  private final List<ReplicatedMap<ByteBuffer>> maps;
+  private final int values;
+  private final int valueBytes;
+
+  public LargeMapScenario(
+      Machines machines, RetryingRequestRunner calls, int maps, int values, int valueBytes) {
+    this.calls = calls;
+    this.maps = LargeStateMachinesExtension.maps(machines, maps);
+    this.values = values;
+    this.valueBytes = valueBytes;
+  }
+
+  private ByteBuffer value(int number) {
+    byte[] bytes = new byte[valueBytes];
+    new SplittableRandom(number).nextBytes(bytes);
+    return ByteBuffer.wrap(bytes);
+  }
+
+  @Override
+  public void fill() throws InterruptedException {
+    calls.run("puts", values, IN_FLIGHT, i -> maps.get(i % maps.size()).put("key-" + i, value(i)));
+  }
+
+  @Override
+  public void check() throws InterruptedException {
+    calls.run(
+        "gets",
+        values,
+        IN_FLIGHT,
+        i ->
+            maps.get(i % maps.size())
+                .get("key-" + i)
+                .thenAccept(
+                    it ->
+                        RetryingRequestRunner.require(
+                            it.isPresent() && it.get().value().equals(value(i)),
+                            "key-%s has lost its value",
+                            i)));
+  }
+}

@@ -1,0 +1,211 @@
+package io.tidemark.bench.limits;
+
+import io.tidemark.bench.harness.BenchCluster;
+import io.tidemark.bench.harness.BenchmarkRunner;
+import io.tidemark.bench.harness.ClusterOptions;
+import io.tidemark.bench.harness.JvmCounters;
+import io.tidemark.bench.harness.RunResults;
+import io.tidemark.bench.machines.WalletsExtension;
+import io.tidemark.machine.Machines;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Shows that large states work in small heaps, also after a restart. */
+@Command(
+    name = "limits",
+    description = {
+      "Fills nodes that have heaps of 512 MiB and the default settings, and checks their answers."
+          + " Then it kills all nodes, starts them, and checks again.",
+      "It fails when an answer is wrong, a node ends, or many maps take over 20 threads more than one.",
+      "Messages must leave the heap and the compacted log flat."
+    })
+public final class LimitsCommand implements Callable<Integer> {
+  private static final Map<String, Integer> FULL_SIZES =
+      Map.of(
+          "keys",
+          10_000_000,
+          "timers",
+          1_000_000,
+          "map",
+          2_048,
+          "maps",
+          200,
+          "messages",
+          10_000_000);
+  private static final int MAX_MORE_THREADS = 20;
+  private static final int VALUES_PER_MIB = 32;
+  private static final int VALUES_PER_MAP = 20;
+
+  /** Three replicas, with an event in Base64, and room for the cleaner. */
+  private static final double DISK_BYTES_PER_MIB = 8 << 20;
+
+  @Mixin private ClusterOptions cluster;
+
+  @Option(
+      names = "--part",
+      required = true,
+      paramLabel = "PART",
+      description = "keys (idempotency keys), timers, map, maps or messages.")
+  private String part;
+
+  @Option(
+      names = "--size",
+      paramLabel = "N",
+      description =
+          "Default: 10,000,000 keys or messages; 1,000,000 timers; a map of 2,048 MiB; 200 maps.")
+  private Integer size;
+
+  @Option(
+      names = "--due",
+      paramLabel = "SECONDS",
+      description =
+          "When the timers fire. The filling must end before (default: 30, and 1"
+              + " more for each 10,000 timers).")
+  private Integer dueSeconds;
+
+  @Option(
+      names = "--machines",
+      paramLabel = "N",
+      description = "Machines that share the timers (default: 10,000).")
+  private int timerMachines = 10_000;
+
+  @Option(
+      names = "--bytes",
+      paramLabel = "N",
+      description = "More bytes in each timer's command (default: 0).")
+  private int timerBytes;
+
+  /** The maps that a node runs from its next start on. */
+  private int maps = 1;
+
+  @Override
+  public Integer call() throws Exception {
+    cluster.check();
+    cluster.require(
+        FULL_SIZES.containsKey(part),
+        "--part " + part + "; allowed: keys, timers, map, maps, messages");
+    size = size == null ? FULL_SIZES.get(part) : size;
+    cluster.require("--size", size, 1, 100 * FULL_SIZES.get(part));
+    dueSeconds = dueSeconds == null ? 30 + size / 10_000 : dueSeconds;
+    cluster.require("--due", dueSeconds, 1, 86_400);
+    cluster.require("--machines", timerMachines, 1, 10_000_000);
+    cluster.require("--bytes", timerBytes, 0, 500_000);
+    if (part.equals("map")) {
+      cluster.requireSpace("--size " + size, size * DISK_BYTES_PER_MIB);
+    }
+    Map<String, Object> parameters = new LinkedHashMap<>();
+    parameters.put("part", part);
+    parameters.put("size", size);
+    cluster.addTo(parameters);
+    return BenchmarkRunner.execute(cluster, parameters, (nodes, id) -> jvmOptions(), this::measure);
+  }
+
+  private List<String> jvmOptions() {
+    return List.of(
+        "-Xms512m",
+        "-Xmx512m",
+        // A full collection may otherwise leave 5 % of the old generation as garbage.
+        "-XX:MarkSweepDeadRatio=0",
+        "-XX:+ExitOnOutOfMemoryError",
+        "-Dakka.extensions.0=" + LargeStateMachinesExtension.class.getName(),
+        "-Dakka.extensions.1=" + WalletsExtension.class.getName(),
+        "-D" + LargeStateMachinesExtension.MAPS + "=" + maps);
+  }
+
+  private RunResults measure(BenchCluster bench) throws Exception {
+    Machines machines =
+        Machines.connect(bench.processes().system(), bench.nodes().clientAddresses());
+    RetryingRequestRunner calls = new RetryingRequestRunner(bench.processes(), bench.progress());
+    RunResults figures = new RunResults();
+    long start = System.nanoTime();
+    // Pools start their threads on demand, so the first count follows some calls.
+    LargeStateScenario warmUp = new LargeMapScenario(machines, calls, 1, 1_000, Long.BYTES);
+    warmUp.fill();
+    warmUp.check();
+    long threadsBefore = note(bench, "empty", start, figures);
+    if (part.equals("maps")) {
+      maps = size;
+      restart(bench);
+    }
+
+    start = System.nanoTime();
+    LargeStateScenario state = create(bench, machines, calls, figures);
+    state.fill();
+    state.check();
+    long threads = note(bench, "filled", start, figures);
+
+    start = System.nanoTime();
+    restart(bench);
+    state.check();
+    long more = Math.max(threads, note(bench, "restarted", start, figures)) - threadsBefore;
+    state.finish();
+    maps = 1;
+    return figures
+        .add("repeated", "calls that failed, and were repeated", calls.repeated(), 0)
+        .faultIf(
+            part.equals("maps") && more > MAX_MORE_THREADS,
+            "%s maps take %s more threads; allowed: %s".formatted(size, more, MAX_MORE_THREADS));
+  }
+
+  private LargeStateScenario create(
+      BenchCluster bench, Machines machines, RetryingRequestRunner calls, RunResults figures) {
+    return switch (part) {
+      case "keys" -> new ManyIdempotencyKeysScenario(machines, calls, size);
+      case "timers" ->
+          new ManyTimersScenario(
+              machines,
+              calls,
+              new ManyTimersScenario.Size(size, timerMachines, timerBytes),
+              dueSeconds);
+      case "map" ->
+          new LargeMapScenario(
+              machines, calls, 1, size * VALUES_PER_MIB, (1 << 20) / VALUES_PER_MIB);
+      case "maps" -> new LargeMapScenario(machines, calls, size, size * VALUES_PER_MAP, 100);
+      case "messages" -> new ManyMessagesScenario(bench, figures, size);
+      default -> throw new IllegalArgumentException("unknown part " + part);
+    };
+  }
+
+  private static void restart(BenchCluster bench) throws Exception {
+    bench.nodes().killAll();
+    bench.nodes().startAll();
+    bench.processes().awaitNodes();
+  }
+
+  /** Adds the highest values of any node, and returns that of the threads. */
+  private static long note(BenchCluster bench, String phase, long start, RunResults figures)
+      throws Exception {
+    double seconds = (System.nanoTime() - start) / 1e9;
+    long heap = 0;
+    long threads = 0;
+    long disk = 0;
+    for (int id : BenchCluster.IDS) {
+      JvmCounters counts = bench.processCountsOf(id, true);
+      heap = Math.max(heap, counts.heapBytes() >> 20);
+      threads = Math.max(threads, counts.threads());
+      disk = Math.max(disk, bench.diskBytesOf(id, "") >> 20);
+    }
+    bench
+        .progress()
+        .report(
+            String.format(
+                Locale.ROOT,
+                "%s: %.0f s, %d MiB of heap, %d threads",
+                phase,
+                seconds,
+                heap,
+                threads));
+    figures
+        .add(phase + "Seconds", phase + ": time with the check, s", seconds, 0)
+        .add(phase + "HeapMiB", phase + ": most heap of a node, MiB", heap, 0)
+        .add(phase + "Threads", phase + ": most threads of a node", threads, 0)
+        .add(phase + "DiskMiB", phase + ": most disk space of a node, MiB", disk, 0);
+    return threads;
+  }
+}

@@ -1,0 +1,88 @@
+package io.tidemark.bench.machines;
+
+import akka.actor.AbstractExtensionId;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Extension;
+import akka.actor.ExtensionIdProvider;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Adapter;
+import io.tidemark.bench.callers.RemoteCallers;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineSet;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Machines;
+import io.tidemark.machine.Query;
+import io.tidemark.recipes.Locks;
+import io.tidemark.recipes.ReplicatedMap;
+import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.Serializer;
+import java.nio.ByteBuffer;
+
+/**
+ * Makes a node run counters, a map and locks. Akka loads it where {@code akka.extensions} names it.
+ */
+public final class BenchMachinesExtension
+    extends AbstractExtensionId<BenchMachinesExtension.Started> implements ExtensionIdProvider {
+  /** The system property with the partitions of the counters, and of the map. */
+  public static final String PARTITIONS = "bench.machines.partitions";
+
+  /** The system property with the port of {@link RemoteCallers}, if callers run on the nodes. */
+  public static final String CALLERS_PORT = "bench.machines.callers-port";
+
+  /** For a node that runs them. */
+  public static final String SETTINGS =
+      "akka.extensions += \"" + BenchMachinesExtension.class.getName() + "\"";
+
+  public record Add(long n) implements Command<Long, Long> {}
+
+  public record Get() implements Query<Long, Long> {}
+
+  public record Added(long n) {}
+
+  /** There is nothing to be asked of it. */
+  public static final class Started implements Extension {
+    private Started() {}
+  }
+
+  public static MachineType<Added, Long> counters(int partitions) {
+    return MachineType.<Added, Long>of("counter", 0L)
+        .onCommand(
+            Add.class,
+            (sum, add, effect) -> effect.persist(new Added(add.n())).thenReply(after -> after))
+        .onQuery(Get.class, (sum, get) -> sum)
+        .onEvent(Added.class, (sum, added) -> sum + added.n())
+        .withPartitions(partitions);
+  }
+
+  /** Each value begins with a number. */
+  public static ReplicatedMap<ByteBuffer> map(Machines machines, int partitions) {
+    return ReplicatedMap.of(
+        machines, "bench", partitions, Serializer.byteBuffer(), Deserializer.byteBuffer());
+  }
+
+  /**
+   * @param bytes at least 8
+   */
+  public static ByteBuffer value(long number, int bytes) {
+    return ByteBuffer.allocate(bytes).putLong(0, number);
+  }
+
+  @Override
+  public BenchMachinesExtension lookup() {
+    return this;
+  }
+
+  @Override
+  public Started createExtension(ExtendedActorSystem classic) {
+    ActorSystem<?> system = Adapter.toTyped(classic);
+    int partitions = Integer.getInteger(PARTITIONS, 3);
+    MachineSet<Long> counters = Machines.get(system).init(counters(partitions));
+    Integer port = Integer.getInteger(CALLERS_PORT);
+    if (port != null) {
+      RemoteCallers.serve(port, new ShopService(Machines.get(system), counters, partitions));
+    }
+    map(Machines.get(system), partitions);
+    Locks.get(system);
+    return new Started();
+  }
+}

@@ -1,0 +1,180 @@
+package io.tidemark.bench.machines;
+
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
+
+import io.tidemark.bench.machines.WalletsExtension.Wallet;
+import io.tidemark.internal.cli.local.BlockingRequests;
+import io.tidemark.internal.cli.local.ProcessCluster;
+import io.tidemark.machine.MachineRef;
+import io.tidemark.machine.MachineSet;
+import io.tidemark.machine.Machines;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/**
+ * Callers that each move coins between two {@link WalletsExtension} of their own. A transfer counts
+ * only when a query has shown its arrival.
+ */
+public final class WalletTransferLoad {
+  private static final long STOP_MILLIS = 120_000;
+  private static final Executor LATER =
+      CompletableFuture.delayedExecutor(10, TimeUnit.MILLISECONDS, Runnable::run);
+
+  public enum Mode {
+    /** A caller awaits only each 32nd arrival, so that its queries cost little. */
+    RATE(32),
+    /** A caller awaits each arrival. */
+    LATENCY(1),
+    /** A caller also awaits the message's result, and that of a call. */
+    RECEIPTS(1);
+
+    private final int series;
+
+    Mode(int series) {
+      this.series = series;
+    }
+  }
+
+  /** Is told of each transfer that has arrived. Any thread calls it. */
+  public interface Observer {
+    /**
+     * @param startedAt by {@link System#nanoTime}, of the first transfer of its series
+     */
+    void arrived(int caller, long startedAt);
+  }
+
+  public record Faults(long lost, long duplicates) {
+    public Faults plus(Faults other) {
+      return new Faults(lost + other.lost, duplicates + other.duplicates);
+    }
+  }
+
+  private final MachineSet<Wallet> wallets;
+  private final Mode mode;
+  private final Observer observer;
+  private final Consumer<String> failures;
+  private final List<Caller> callers;
+  private volatile boolean stopped;
+
+  /**
+   * @param failures gets the reason of each failed call, which is then repeated
+   */
+  public WalletTransferLoad(
+      ProcessCluster cluster, Mode mode, int count, Observer observer, Consumer<String> failures) {
+    this.wallets =
+        Machines.connect(cluster.system(), cluster.nodes().clientAddresses())
+            .init(WalletsExtension.TYPE);
+    this.mode = mode;
+    this.observer = observer;
+    this.failures = failures;
+    this.callers = IntStream.range(0, count).mapToObj(Caller::new).toList();
+  }
+
+  /** Also continues after {@link #stopAndCheck}. */
+  public void start() {
+    stopped = false;
+    for (Caller it : callers) {
+      it.ended = new CompletableFuture<>();
+      it.beginSeries();
+    }
+  }
+
+  /** Makes one coin get lost, and one arrive twice. */
+  public void plant() throws Exception {
+    await(wallets.refFor("planted").ask(new WalletsExtension.Credit(2)));
+    await(wallets.refFor("planted").ask(new WalletsExtension.Credit(2)));
+  }
+
+  /** A coin that does not arrive within two minutes counts as lost. */
+  public Faults stopAndCheck() throws Exception {
+    stopped = true;
+    BlockingRequests.awaitQuietly(
+        CompletableFuture.allOf(
+            callers.stream().map(it -> it.ended).toArray(CompletableFuture<?>[]::new)),
+        STOP_MILLIS);
+    Faults all = check(wallets.refFor("planted"), 0);
+    for (Caller it : callers) {
+      all = all.plus(check(it.payee, it.paid));
+      all = all.plus(check(it.payer, mode == Mode.RECEIPTS ? it.paid : 0));
+    }
+    return all;
+  }
+
+  private static Faults check(MachineRef<Wallet> wallet, long coins) throws Exception {
+    Wallet found = await(wallet.ask(new WalletsExtension.Get()));
+    return new Faults(found.skipped() + Math.max(0, coins - found.arrived()), found.repeated());
+  }
+
+  private <R> void untilAnswered(Supplier<CompletionStage<R>> call, Consumer<R> then) {
+    call.get()
+        .whenComplete(
+            (reply, failure) -> {
+              if (failure == null) {
+                then.accept(reply);
+              } else {
+                failures.accept(failure.toString());
+                LATER.execute(() -> untilAnswered(call, then));
+              }
+            });
+  }
+
+  /** Random IDs use all lanes. Numbered ones would pair the same partitions again and again. */
+  private MachineRef<Wallet> newWallet() {
+    return wallets.refFor(Long.toString(ThreadLocalRandom.current().nextLong(1L << 50), 36));
+  }
+
+  private final class Caller {
+    private final int number;
+    private final MachineRef<Wallet> payer = newWallet();
+    private final MachineRef<Wallet> payee = newWallet();
+    private CompletableFuture<Void> ended;
+    private long startedAt;
+    private volatile long paid;
+
+    Caller(int number) {
+      this.number = number;
+    }
+
+    void beginSeries() {
+      startedAt = System.nanoTime();
+      if (stopped) {
+        ended.complete(null);
+      } else {
+        pay(paid + 1);
+      }
+    }
+
+    private void pay(long coin) {
+      untilAnswered(
+          () -> payer.ask(new WalletsExtension.Pay(payee.id(), coin, mode == Mode.RECEIPTS)),
+          reply -> {
+            paid = coin;
+            if (coin % mode.series == 0) {
+              LATER.execute(this::awaitArrival);
+            } else {
+              pay(coin + 1);
+            }
+          });
+    }
+
+    private void awaitArrival() {
+      untilAnswered(
+          () -> (mode == Mode.RECEIPTS ? payer : payee).ask(new WalletsExtension.Get()),
+          wallet -> {
+            if (wallet.arrived() < paid) {
+              LATER.execute(this::awaitArrival);
+            } else {
+              IntStream.range(0, mode.series).forEach(it -> observer.arrived(number, startedAt));
+              beginSeries();
+            }
+          });
+    }
+  }
+}

@@ -1,0 +1,95 @@
+package io.tidemark.bench.machines;
+
+import akka.actor.AbstractExtensionId;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Extension;
+import akka.actor.ExtensionIdProvider;
+import akka.actor.typed.javadsl.Adapter;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.Effect;
+import io.tidemark.machine.Effects;
+import io.tidemark.machine.ExternalCall;
+import io.tidemark.machine.ExternalCalls;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Machines;
+import io.tidemark.machine.Query;
+import java.util.concurrent.CompletableFuture;
+
+/** Makes a node run wallets that send numbered coins. {@code akka.extensions} names it. */
+public final class WalletsExtension extends AbstractExtensionId<Extension>
+    implements ExtensionIdProvider {
+  /** Has no effect if it is repeated. */
+  record Pay(String to, long coin, boolean withReceipt) implements Command<Wallet, Long> {}
+
+  record Credit(long coin) implements Command<Wallet, Long> {}
+
+  /** Its result causes a call, whose result the payer counts. */
+  record CreditWithReceipt(long coin) implements Command<Wallet, Long> {}
+
+  record Print(long coin) implements ExternalCall<Long> {}
+
+  record Get() implements Query<Wallet, Wallet> {}
+
+  sealed interface Event {}
+
+  record Paid(long coin) implements Event {}
+
+  /** A coin at the payee, or its receipt at the payer. */
+  record Arrived(long coin) implements Event {}
+
+  /** Coins are numbered from 1. One that was overtaken counts as skipped, and as repeated. */
+  record Wallet(long paid, long arrived, long skipped, long repeated) {
+    Wallet afterPayment(Paid it) {
+      return new Wallet(it.coin(), arrived, skipped + it.coin() - paid - 1, repeated);
+    }
+
+    Wallet afterArrival(Arrived it) {
+      return it.coin() > arrived
+          ? new Wallet(paid, it.coin(), skipped + it.coin() - arrived - 1, repeated)
+          : new Wallet(paid, arrived, skipped, repeated + 1);
+    }
+  }
+
+  static final MachineType<Event, Wallet> TYPE =
+      MachineType.<Event, Wallet>of("wallet", new Wallet(0, 0, 0, 0))
+          .onCommand(Pay.class, WalletsExtension::pay)
+          .onCommand(Credit.class, (wallet, it, effect) -> credit(it.coin(), effect))
+          .onCommand(CreditWithReceipt.class, (wallet, it, effect) -> credit(it.coin(), effect))
+          .onResult(
+              CreditWithReceipt.class,
+              (wallet, sent, coin, effect) -> effect.none().call("receipt", new Print(coin)))
+          .onResult(Print.class, (wallet, sent, coin, effect) -> effect.persist(new Arrived(coin)))
+          .onQuery(Get.class, (wallet, get) -> wallet)
+          .onEvent(Paid.class, Wallet::afterPayment)
+          .onEvent(Arrived.class, Wallet::afterArrival);
+
+  public static final String TOPIC = TYPE.topic();
+
+  private static Effect<Event, Wallet, Long> pay(
+      Wallet wallet, Pay it, Effects<Event, Wallet> effect) {
+    if (it.coin() <= wallet.paid()) {
+      return effect.reply(wallet.paid());
+    }
+    Command<Wallet, Long> credit =
+        it.withReceipt() ? new CreditWithReceipt(it.coin()) : new Credit(it.coin());
+    return effect.persist(new Paid(it.coin())).send(TYPE, it.to(), credit).thenReply(Wallet::paid);
+  }
+
+  private static Effect<Event, Wallet, Long> credit(long coin, Effects<Event, Wallet> effect) {
+    return effect.persist(new Arrived(coin)).thenReply(after -> coin);
+  }
+
+  @Override
+  public WalletsExtension lookup() {
+    return this;
+  }
+
+  @Override
+  public Extension createExtension(ExtendedActorSystem classic) {
+    Machines.get(Adapter.toTyped(classic))
+        .init(
+            TYPE,
+            ExternalCalls.on(Print.class, it -> CompletableFuture.completedFuture(it.coin())));
+    return new Extension() {};
+  }
+}

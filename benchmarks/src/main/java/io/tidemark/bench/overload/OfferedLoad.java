@@ -1,0 +1,107 @@
+package io.tidemark.bench.overload;
+
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
+
+import io.tidemark.bench.harness.AckRecorder;
+import io.tidemark.bench.workload.SendSchedule;
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.entities.CallRefusedException;
+import io.tidemark.machine.MachineException;
+import java.time.Duration;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.IntStream;
+
+/** The calls of {@code bench overload} to one kind of counters. */
+final class OfferedLoad {
+  private static final int IN_FLIGHT = 256;
+  private static final long SECOND = 1_000_000_000;
+
+  /** The results of the calls of one phase, so far. */
+  static final class Phase {
+    final AckRecorder inTime = new AckRecorder(1);
+    final AckRecorder refused = new AckRecorder(1);
+    long offered;
+  }
+
+  private final SlowCountersExtension.Target target;
+  private final Duration timeout;
+  private final LongAdder answered = new LongAdder();
+  private final LongAdder refused = new LongAdder();
+  private long made;
+
+  OfferedLoad(SlowCountersExtension.Target target, Duration timeout) {
+    this.target = target;
+    this.timeout = timeout;
+  }
+
+  /** Returns the answers a second in a closed loop. */
+  double capacity(int seconds) throws InterruptedException {
+    Phase phase = new Phase();
+    Semaphore room = new Semaphore(IN_FLIGHT);
+    long begin = System.nanoTime();
+    while (System.nanoTime() - begin < seconds * SECOND) {
+      room.acquire();
+      call(phase, System.nanoTime(), room::release);
+    }
+    room.acquire(IN_FLIGHT);
+    return phase.inTime.acknowledged() * 1e9 / (System.nanoTime() - begin);
+  }
+
+  /** An open loop. It returns at its end, without waiting for results. */
+  Phase offer(double perSecond, int seconds) throws InterruptedException {
+    Phase phase = new Phase();
+    long begin = System.nanoTime();
+    for (long now = begin; now - begin < seconds * SECOND; now = System.nanoTime()) {
+      long due = SendSchedule.intendedAt(begin, perSecond, phase.offered);
+      if (due <= now) {
+        call(phase, due, () -> {});
+      } else {
+        TimeUnit.MILLISECONDS.sleep(1);
+      }
+    }
+    return phase;
+  }
+
+  private void call(Phase phase, long since, Runnable ended) {
+    made++;
+    phase.offered++;
+    target
+        .add(ThreadLocalRandom.current().nextInt(SlowCountersExtension.COUNT), timeout)
+        .whenComplete(
+            (sum, failure) -> {
+              long now = System.nanoTime();
+              if (failure == null) {
+                answered.increment();
+                if (now - since <= timeout.toNanos()) {
+                  phase.inTime.acknowledged(0, since, now);
+                }
+              } else if (isRefusal(FailureCauses.cause(failure))) {
+                refused.increment();
+                phase.refused.acknowledged(0, since, now);
+              }
+              ended.run();
+            });
+  }
+
+  private static boolean isRefusal(Throwable cause) {
+    return cause instanceof CallRefusedException
+        || cause instanceof MachineException it && !it.isOutcomeUnknown();
+  }
+
+  /** Calls each counter. Returns whether all answered calls have run, and no refused one. */
+  boolean sumsAreRight() throws Exception {
+    long ran = 0;
+    for (var sum :
+        IntStream.range(0, SlowCountersExtension.COUNT)
+            .mapToObj(it -> target.add(it, Duration.ofSeconds(60)))
+            .toList()) {
+      ran += await(sum);
+      made++;
+      answered.increment();
+    }
+    return ran >= answered.sum() && ran <= made - refused.sum();
+  }
+}

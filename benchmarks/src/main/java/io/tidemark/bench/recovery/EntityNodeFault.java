@@ -1,0 +1,85 @@
+package io.tidemark.bench.recovery;
+
+import io.tidemark.bench.harness.BenchCluster;
+import io.tidemark.testkit.internal.faults.NodeFaults;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+
+/** How a node with entities fails, and comes back. */
+enum EntityNodeFault {
+  /** The process is killed. */
+  KILL {
+    @Override
+    void injectFault(BenchCluster bench, Map<Integer, NodeFaults> faults, int node)
+        throws InterruptedException {
+      bench.nodes().kill(node);
+    }
+
+    @Override
+    void end(BenchCluster bench, Map<Integer, NodeFaults> faults, int node) throws IOException {
+      bench.nodes().start(node);
+    }
+  },
+
+  /** The node stops in order, as in a rolling restart. */
+  STOP {
+    @Override
+    void injectFault(BenchCluster bench, Map<Integer, NodeFaults> faults, int node)
+        throws InterruptedException {
+      bench.nodes().stop(node);
+    }
+
+    @Override
+    void end(BenchCluster bench, Map<Integer, NodeFaults> faults, int node) throws Exception {
+      KILL.end(bench, faults, node);
+    }
+  },
+
+  /** The node and the others cannot reach each other; this process and the store reach all. */
+  CUT {
+    @Override
+    void injectFault(BenchCluster bench, Map<Integer, NodeFaults> faults, int node) {
+      List<Integer> ports = bench.nodes().portsOf(node);
+      faults.forEach(
+          (id, other) -> {
+            if (id != node) {
+              faults.get(node).cutLink(ports, other, bench.nodes().portsOf(id));
+              other.cutLink(bench.nodes().portsOf(id), faults.get(node), ports);
+            }
+          });
+    }
+
+    @Override
+    void end(BenchCluster bench, Map<Integer, NodeFaults> faults, int node) {
+      faults.values().forEach(NodeFaults::heal);
+    }
+  },
+
+  /** The process is stopped for 10 s, and continues. */
+  SUSPEND {
+    private static final long NANOS = 10_000_000_000L;
+
+    @Override
+    void injectFault(BenchCluster bench, Map<Integer, NodeFaults> faults, int node)
+        throws Exception {
+      bench.nodes().pause(node);
+      struckAt = System.nanoTime();
+    }
+
+    @Override
+    void end(BenchCluster bench, Map<Integer, NodeFaults> faults, int node) throws Exception {
+      bench.pauseUntil(struckAt + NANOS);
+      bench.nodes().resume(node);
+    }
+  };
+
+  /** One node fails at a time. */
+  long struckAt;
+
+  abstract void injectFault(BenchCluster bench, Map<Integer, NodeFaults> faults, int node)
+      throws Exception;
+
+  /** The node can come back. */
+  abstract void end(BenchCluster bench, Map<Integer, NodeFaults> faults, int node) throws Exception;
+}

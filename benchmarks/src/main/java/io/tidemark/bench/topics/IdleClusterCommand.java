@@ -1,0 +1,128 @@
+package io.tidemark.bench.topics;
+
+import io.tidemark.bench.harness.BenchCluster;
+import io.tidemark.bench.harness.BenchmarkRunner;
+import io.tidemark.bench.harness.ClusterOptions;
+import io.tidemark.bench.harness.DurationOptions;
+import io.tidemark.bench.harness.HostStatistics;
+import io.tidemark.bench.harness.MeasurementWindow;
+import io.tidemark.bench.harness.ResourceUsage;
+import io.tidemark.bench.harness.ResourceUsageDelta;
+import io.tidemark.bench.harness.RunResults;
+import io.tidemark.testkit.internal.processes.NodeProcesses;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Measures the cost of an idle cluster. */
+@Command(
+    name = "idle",
+    description = {
+      "Makes a topic, writes nothing, and reports the CPU seconds a minute that each node takes, and"
+          + " its heap after a garbage collection."
+    })
+public final class IdleClusterCommand implements Callable<Integer> {
+  private static final String TOPIC = "idle";
+  private static final int MAX_PARTITIONS = 5_000;
+  private static final double MINUTE = 60;
+  private static final double MIB = 1 << 20;
+  private static final int PAIRS = 5;
+  private static final List<String> JVM = List.of("-XX:-UseDynamicNumberOfCompilerThreads");
+
+  @Mixin private ClusterOptions cluster;
+  @Mixin private DurationOptions time;
+
+  @Option(
+      names = "--partitions",
+      paramLabel = "N",
+      description = "With a replica on each node (default: ${DEFAULT-VALUE}).")
+  private int partitions = 100;
+
+  @Option(
+      names = "--against-plain",
+      description =
+          "Compares five times with a cluster without Tidemark, not counting compilers. It needs Linux.")
+  private boolean againstPlain;
+
+  @Override
+  public Integer call() throws Exception {
+    cluster.check();
+    time.check(cluster);
+    cluster.require("--partitions", partitions, 1, MAX_PARTITIONS);
+    Map<String, Object> parameters = new LinkedHashMap<>();
+    parameters.put("partitions", partitions);
+    time.addTo(parameters);
+    cluster.addTo(parameters);
+    return BenchmarkRunner.execute(cluster, parameters, JVM, this::measure);
+  }
+
+  private RunResults measure(BenchCluster bench) throws Exception {
+    bench.createTopic(TOPIC, partitions);
+    return againstPlain ? compare(bench) : measureIdle(bench, time, new RunResults());
+  }
+
+  /** Both clusters run at the same time, so they meet the same machine. */
+  private RunResults compare(BenchCluster bench) throws Exception {
+    List<String> jvm = Stream.concat(JVM.stream(), cluster.nodeOptions().stream()).toList();
+    RunResults figures = new RunResults();
+    double[] ratios = new double[PAIRS];
+    try (NodeProcesses plain =
+        PlainAkkaNode.start(bench.nodes().directoryOf(1).resolveSibling("plain"), jvm)) {
+      bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.warmup()));
+      for (int pair = 1; pair <= PAIRS; pair++) {
+        double ours = secondsOf(bench.nodes());
+        double theirs = secondsOf(plain);
+        bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.seconds()));
+        ours = (secondsOf(bench.nodes()) - ours) * MINUTE / time.seconds();
+        theirs = (secondsOf(plain) - theirs) * MINUTE / time.seconds();
+        ratios[pair - 1] = ours / theirs;
+        figures
+            .add("tidemark" + pair, "CPU seconds a minute of a node, pair " + pair, ours, 2)
+            .add("plain" + pair, "the same without Tidemark", theirs, 2);
+      }
+    }
+    return figures.add("ratio", "median ratio", MeasurementWindow.median(ratios), 2);
+  }
+
+  private static double secondsOf(NodeProcesses nodes) throws IOException {
+    double seconds = 0;
+    for (int id : BenchCluster.IDS) {
+      seconds += HostStatistics.secondsWithoutCompilers(nodes.process(id));
+    }
+    return seconds / BenchCluster.NODES;
+  }
+
+  static RunResults measureIdle(BenchCluster bench, DurationOptions time, RunResults figures)
+      throws Exception {
+    bench.progress().report("settling for " + time.warmup() + " s");
+    bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.warmup()));
+    bench.progress().report("measuring for " + time.seconds() + " s");
+    ResourceUsage before = ResourceUsage.of(bench);
+    bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.seconds()));
+    ResourceUsageDelta used = ResourceUsageDelta.between(before, ResourceUsage.of(bench));
+    for (int id : BenchCluster.IDS) {
+      double minutes = time.seconds() / MINUTE;
+      figures.add(
+          "node" + id + "CpuSecondsPerMinute",
+          "CPU seconds a minute, node " + id,
+          used.nodes().get(id - 1).cpu() / minutes,
+          2);
+    }
+    for (int id : BenchCluster.IDS) {
+      figures.add(
+          "node" + id + "HeapMiB",
+          "MiB of heap in use, node " + id,
+          bench.countsOf(id, true).heapBytes() / MIB,
+          1);
+    }
+    return figures.add(
+        "othersCpuPercent", "CPU share of other processes, %", used.othersPercent(), 1);
+  }
+}

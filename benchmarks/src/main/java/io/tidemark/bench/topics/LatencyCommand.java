@@ -1,0 +1,90 @@
+package io.tidemark.bench.topics;
+
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
+
+import io.tidemark.bench.harness.AckRecorder;
+import io.tidemark.bench.harness.BenchCluster;
+import io.tidemark.bench.harness.BenchmarkRunner;
+import io.tidemark.bench.harness.ClusterOptions;
+import io.tidemark.bench.harness.DurationOptions;
+import io.tidemark.bench.harness.MeasurementWindow;
+import io.tidemark.bench.harness.RepeatedMeasurement;
+import io.tidemark.bench.harness.RunResults;
+import io.tidemark.bench.workload.InFlightLimit;
+import io.tidemark.bench.workload.LoadOptions;
+import io.tidemark.bench.workload.RecordCountCheck;
+import io.tidemark.bench.workload.RecordWriter;
+import io.tidemark.bench.workload.SendSchedule;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** How long acknowledgements take at a rate that the cluster can take. */
+@Command(
+    name = "latency",
+    description = {
+      "Writes at a fixed rate, whatever becomes of the records before (an open loop), and reports how"
+          + " long acknowledgements took from the time at which each record was to be sent: one"
+          + " that waited behind a slow one counts with its whole wait.",
+      "The producer's linger, 5 ms by default, is part of it; --linger 0 shows the cluster's own"
+          + " share."
+    })
+public final class LatencyCommand implements Callable<Integer> {
+  private static final int MAX_RATE = 10_000_000;
+
+  @Mixin private ClusterOptions cluster;
+  @Mixin private LoadOptions load = new LoadOptions(8);
+  @Mixin private DurationOptions time;
+  @Mixin private RepeatedMeasurement turns;
+
+  @Option(
+      names = "--rate",
+      paramLabel = "N",
+      description = "Records a second, to all partitions together (default: ${DEFAULT-VALUE}).")
+  private int rate = 1_000;
+
+  private int topics;
+
+  @Override
+  public Integer call() throws Exception {
+    cluster.check();
+    load.check(cluster);
+    time.check(cluster);
+    cluster.require("--rate", rate, 1, MAX_RATE);
+    Map<String, Object> parameters = new LinkedHashMap<>();
+    parameters.put("rate", rate);
+    load.addTo(parameters);
+    time.addTo(parameters);
+    cluster.addTo(parameters);
+    return BenchmarkRunner.execute(
+        cluster, parameters, List.of(), turns.of(cluster, parameters, this::measure));
+  }
+
+  private RunResults measure(BenchCluster bench) throws Exception {
+    String topic = "latency-" + ++topics;
+    bench.createTopic(topic, load.partitions());
+    AckRecorder tally = new AckRecorder(load.partitions());
+    InFlightLimit inFlight = load.inFlightLimit(1);
+    RecordWriter writer =
+        new RecordWriter(
+            load.target(bench.client(), topic),
+            tally,
+            inFlight,
+            SendSchedule.atRate(inFlight, rate, System.nanoTime()),
+            RecordWriter.Key.NONE);
+    MeasurementWindow window =
+        MeasurementWindow.measure(bench, tally, time.warmup(), time.seconds());
+    await(writer.stop());
+    RunResults figures = new RunResults();
+    window.addLatencies(figures);
+    window.addThroughput(figures, load.size());
+    window.used().addTo(figures, window.records());
+    RecordCountCheck.of(bench, topic, tally).addTo(figures, load.acks(), tally);
+    await(bench.client().admin().deleteTopic(topic));
+    return figures;
+  }
+}

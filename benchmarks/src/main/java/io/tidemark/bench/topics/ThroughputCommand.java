@@ -1,0 +1,109 @@
+package io.tidemark.bench.topics;
+
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
+
+import io.tidemark.bench.harness.AckRecorder;
+import io.tidemark.bench.harness.BenchCluster;
+import io.tidemark.bench.harness.BenchmarkRunner;
+import io.tidemark.bench.harness.ClusterOptions;
+import io.tidemark.bench.harness.DurationOptions;
+import io.tidemark.bench.harness.MeasurementWindow;
+import io.tidemark.bench.harness.RepeatedMeasurement;
+import io.tidemark.bench.harness.RunResults;
+import io.tidemark.bench.workload.InFlightLimit;
+import io.tidemark.bench.workload.LoadOptions;
+import io.tidemark.bench.workload.RecordCountCheck;
+import io.tidemark.bench.workload.RecordWriter;
+import io.tidemark.bench.workload.SendSchedule;
+import io.tidemark.client.Producer;
+import io.tidemark.common.Acks;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** As much as the cluster takes. */
+@Command(
+    name = "throughput",
+    description = {
+      "Writes as fast as the cluster acknowledges, with 32 MiB on their way (a closed loop), and"
+          + " reports how many records were acknowledged in each second.",
+      "Latencies are those of a full queue; for others see bench latency. Records are counted at"
+          + " the end, by their offsets. Each node needs disk space for all that is written."
+    })
+public final class ThroughputCommand implements Callable<Integer> {
+  private static final int MAX_PRODUCERS = 16;
+
+  @Mixin private ClusterOptions cluster;
+  @Mixin private LoadOptions load = new LoadOptions(8);
+  @Mixin private DurationOptions time;
+  @Mixin private RepeatedMeasurement turns;
+
+  @Option(
+      names = "--producers",
+      paramLabel = "N",
+      description =
+          "How many share the 32 MiB, each with its own thread (default: ${DEFAULT-VALUE}).")
+  private int producers = 1;
+
+  @Option(
+      names = "--commit-interval",
+      paramLabel = "MS",
+      description = "Writes in transactions, and commits this often (default: no transactions).")
+  private int commitMs;
+
+  private int topics;
+
+  @Override
+  public Integer call() throws Exception {
+    cluster.check();
+    load.check(cluster);
+    time.check(cluster);
+    cluster.require("--producers", producers, 1, MAX_PRODUCERS);
+    cluster.require("--commit-interval", commitMs, 0, load.acks() == Acks.ALL ? 10_000 : 0);
+    Map<String, Object> parameters = new LinkedHashMap<>();
+    load.addTo(parameters);
+    time.addTo(parameters);
+    parameters.put("producers", producers);
+    parameters.put("commitInterval", commitMs);
+    cluster.addTo(parameters);
+    return BenchmarkRunner.execute(
+        cluster, parameters, List.of(), turns.of(cluster, parameters, this::measure));
+  }
+
+  private RunResults measure(BenchCluster bench) throws Exception {
+    String topic = "throughput-" + ++topics;
+    bench.createTopic(topic, load.partitions());
+    AckRecorder tally = new AckRecorder(load.partitions());
+    List<RecordWriter> writers = new ArrayList<>();
+    for (int i = 0; i < producers; i++) {
+      var settings =
+          load.settings(bench.client()).withTransactionalId(commitMs == 0 ? "" : "bench-" + i);
+      InFlightLimit inFlight = load.inFlightLimit(producers);
+      writers.add(
+          new RecordWriter(
+              new RecordWriter.Target(
+                  Producer.create(settings), topic, load.size(), commitMs * 1_000_000L),
+              tally,
+              inFlight,
+              SendSchedule.closedLoop(inFlight),
+              RecordWriter.Key.NONE));
+    }
+    MeasurementWindow window =
+        MeasurementWindow.measure(bench, tally, time.warmup(), time.seconds());
+    for (RecordWriter writer : writers) {
+      await(writer.stop());
+    }
+    RunResults figures = new RunResults();
+    window.addThroughput(figures, load.size());
+    window.addLatencies(figures);
+    window.used().addTo(figures, window.records());
+    RecordCountCheck.of(bench, topic, tally).addTo(figures, load.acks(), tally);
+    await(bench.client().admin().deleteTopic(topic));
+    return figures;
+  }
+}

@@ -1,0 +1,35 @@
+package io.tidemark.internal.log.index;
+
+import io.tidemark.benchmark.jmh.MicroBenchmark;
+import org.openjdk.jmh.annotations.Benchmark;
+import org.openjdk.jmh.annotations.Setup;
+
+/** Where in the journal to begin to read, in the index of a log of 256 GiB. */
+public class OffsetIndexBenchmark extends MicroBenchmark {
+  private static final int POINTS = 4_096;
+  private static final int SPAN = 1_000;
+
+  private LogLayout layout = LogLayout.EMPTY;
+  private long offset;
+
+  @Setup
+  public void fill() {
+    for (int i = 0; i < POINTS; i++) {
+      int bytes = (int) LogLayout.LARGEST_SPAN;
+      layout = layout.append((long) i * SPAN, i + 1L, bytes, new MaxTimestamp(i, i));
+    }
+  }
+
+  /** Another offset each time, so that branches are not foretold. */
+  @Benchmark
+  public long byOffset() {
+    offset = (offset + 1_234_567) % ((long) POINTS * SPAN);
+    return layout.placeOf(offset).from();
+  }
+
+  @Benchmark
+  public long byTime() {
+    offset = (offset + 1_234_567) % ((long) POINTS * SPAN);
+    return layout.offsetForTimestamp(offset / SPAN);
+  }
+}

@@ -1,0 +1,114 @@
+package io.tidemark.client;
+
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.Header;
+import io.tidemark.serialization.SerializationException;
+import io.tidemark.serialization.Serializer;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Handles the records of one stream that cannot be deserialized: logs them, and writes them to the
+ * dead-letter topic. Not thread-safe.
+ */
+final class BadRecordHandler {
+  private static final Logger LOG = LoggerFactory.getLogger(LoggerNames.CONSUMER);
+
+  /** Limits the rate of log lines, because a topic may have very many such records. */
+  private static final long LOG_NANOS = 1_000_000_000;
+
+  /** An exception may quote the whole value. */
+  private static final int MAX_REASON_LENGTH = 1_000;
+
+  private final ConsumerSettings<?, ?> settings;
+  private @Nullable Producer<ByteBuffer, ByteBuffer> deadLetters;
+  private long loggedAt = System.nanoTime() - LOG_NANOS;
+  private long unlogged;
+
+  BadRecordHandler(ConsumerSettings<?, ?> settings) {
+    this.settings = settings;
+  }
+
+  void skipped(SerializationException failure) {
+    log("Skipped a record", failure);
+  }
+
+  /**
+   * Completes when the record is written unchanged to the dead-letter topic. Headers contain its
+   * origin, if there is room for them.
+   */
+  CompletionStage<RecordMetadata> send(
+      ConsumerRecord<ByteBuffer, ByteBuffer> record, SerializationException failure) {
+    log("Sending a record to dead-letter topic " + settings.deadLetterTopic(), failure);
+    if (deadLetters == null) {
+      deadLetters =
+          Producer.create(
+              ProducerSettings.create(
+                      settings.client(), Serializer.byteBuffer(), Serializer.byteBuffer())
+                  .withAcks(Acks.ALL));
+    }
+    List<Header> headers = new ArrayList<>(record.headers());
+    headers.add(header("tidemark.topic", record.topic()));
+    headers.add(header("tidemark.partition", record.partition()));
+    headers.add(header("tidemark.offset", record.offset()));
+    headers.add(header("tidemark.timestamp", record.timestamp()));
+    headers.add(header("tidemark.failure", reasonOf(failure)));
+    Producer<ByteBuffer, ByteBuffer> producer = deadLetters;
+    return producer
+        .send(letter(record, headers))
+        .exceptionallyCompose(
+            thrown ->
+                FailureCauses.cause(thrown) instanceof ProducerException it
+                        && it.error() == ErrorCode.MESSAGE_TOO_LARGE
+                    ? producer.send(letter(record, record.headers()))
+                    : CompletableFuture.failedFuture(thrown));
+  }
+
+  /** With an old record's timestamp, the retention would delete the letter at once. */
+  private ProducerRecord<ByteBuffer, ByteBuffer> letter(
+      ConsumerRecord<ByteBuffer, ByteBuffer> record, List<Header> headers) {
+    return new ProducerRecord<>(
+        settings.deadLetterTopic(),
+        ProducerRecord.ANY_PARTITION,
+        ProducerRecord.SEND_TIME,
+        record.key(),
+        record.value(),
+        headers);
+  }
+
+  private static String reasonOf(SerializationException failure) {
+    String reason = String.valueOf(failure.getMessage());
+    return reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH));
+  }
+
+  private static Header header(String name, Object value) {
+    return new Header(name, StandardCharsets.UTF_8.encode(value.toString()));
+  }
+
+  private void log(String action, SerializationException failure) {
+    long now = System.nanoTime();
+    if (now - loggedAt < LOG_NANOS) {
+      unlogged++;
+      return;
+    }
+    String more = unlogged == 0 ? "" : "; " + unlogged + " similar failures since the last message";
+    LOG.warn("{}: {}{}", action, reasonOf(failure), more);
+    loggedAt = now;
+    unlogged = 0;
+  }
+
+  void close() {
+    if (deadLetters != null) {
+      deadLetters.close();
+    }
+  }
+}

@@ -1,0 +1,183 @@
+package io.tidemark.client;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import io.tidemark.client.internal.transport.ClusterNodes;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.CompactRequest;
+import io.tidemark.internal.protocol.replica.CompactResponse;
+import io.tidemark.internal.wire.BrokerMessage.DescribeReplica;
+import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks one replica for a pass of compaction. A pass can take minutes, so the time limit applies to
+ * the replica's descriptions: they show that it still runs.
+ */
+final class CompactionRequestActor extends AbstractBehavior<Object> {
+  /**
+   * @param committed the pass must cover the records below it, so a follower must first have them
+   */
+  record Target(String topic, PartitionId partition, int broker, long committed) {}
+
+  private record Tick() {}
+
+  private static final Duration TICK = Duration.ofMillis(200);
+  private static final Duration LONGEST_PASS = Duration.ofHours(1);
+  private static final long FIRST_RESEND_NANOS = Duration.ofSeconds(5).toNanos();
+
+  private final Target target;
+  private final ClusterNodes nodes;
+  private final Duration timeout;
+  private final CompletableFuture<CompactionResult.Replica> result;
+  private final ActorRef<Object> self;
+
+  private final long origin = System.nanoTime();
+  private String obstacle = "its broker does not answer";
+  private @Nullable String address;
+  private long readyAt;
+  private long sendAt;
+  private boolean isRefused;
+
+  private CompactionRequestActor(
+      ActorContext<Object> context,
+      Target target,
+      ClusterNodes nodes,
+      Duration timeout,
+      CompletableFuture<CompactionResult.Replica> result) {
+    super(context);
+    this.target = target;
+    this.nodes = nodes;
+    this.timeout = timeout;
+    this.result = result;
+    this.self = context.getSelf();
+  }
+
+  static Behavior<Object> create(
+      Target target,
+      ClusterNodes nodes,
+      Duration timeout,
+      CompletableFuture<CompactionResult.Replica> result) {
+    return Behaviors.withTimers(
+        timers -> {
+          timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK);
+          return Behaviors.setup(
+              it -> new CompactionRequestActor(it, target, nodes, timeout, result));
+        });
+  }
+
+  @Override
+  public Receive<Object> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(Tick.class, tick -> onTick())
+        .onMessage(TopicDescribed.class, this::onTopic)
+        .onMessage(ReplicaMessage.Described.class, this::onReplica)
+        .onMessage(ReplicaMessage.Reply.class, it -> onAnswer((CompactResponse) it.response()))
+        .onSignal(PostStop.class, it -> fail(ErrorCode.REQUEST_TIMED_OUT, "the client has ended"))
+        .build();
+  }
+
+  private Behavior<Object> onTick() {
+    if (now() > LONGEST_PASS.toNanos()) {
+      return fail(ErrorCode.REQUEST_TIMED_OUT, "the pass has not ended in an hour; it continues");
+    }
+    if (now() - readyAt > timeout.toNanos()) {
+      return skip(obstacle);
+    }
+
+    nodes.describeShared(target.topic(), self.narrow());
+    return this;
+  }
+
+  private Behavior<Object> onTopic(TopicDescribed topic) {
+    address = topic.brokers().get(target.broker());
+    if (!target.partition().topicId().equals(topic.topicId())) {
+      obstacle = "the topic was deleted";
+    } else if (address == null || !topic.unfenced().contains(target.broker())) {
+      return skip("its broker is down");
+    } else if (!hasReplica(topic)) {
+      return skip("it was moved to another broker");
+    } else {
+
+      nodes.tell(address, new DescribeReplica(target.partition(), self.narrow()));
+    }
+    return this;
+  }
+
+  private boolean hasReplica(TopicDescribed topic) {
+    int partition = target.partition().partition();
+    // The answering broker may not know an added partition yet.
+    return partition >= topic.partitions().size()
+        || topic.partitions().get(partition).replicas().contains(target.broker());
+  }
+
+  private Behavior<Object> onReplica(ReplicaMessage.Described replica) {
+    if (replica.failure() != null) {
+      obstacle = "it is offline: " + replica.failure();
+    } else if (replica.highWatermark() < target.committed()) {
+      obstacle = "it is behind its leader";
+    } else {
+      // A replica that keeps refusing must not extend its time.
+      readyAt = isRefused ? readyAt : now();
+      isRefused = false;
+      sendIfDue();
+    }
+    return this;
+  }
+
+  /** A request can be lost. A repeated one joins the running pass. */
+  private void sendIfDue() {
+    if (now() >= sendAt) {
+      sendAt = 2 * now() + FIRST_RESEND_NANOS;
+
+      var request = new CompactRequest(target.partition(), -1);
+      nodes.tellReplica(address, new ReplicaMessage.Ask(0, request, self.narrow()));
+    }
+  }
+
+  private Behavior<Object> onAnswer(CompactResponse answer) {
+    if (answer.error() == ErrorCode.NONE) {
+      return end(answer.freedBytes(), answer.remainingBytes(), null);
+    }
+    // The replica gets a new cleanup policy a moment after the controller.
+    if (!answer.error().isRetriable() && answer.error() != ErrorCode.INVALID_CONFIG) {
+      return fail(answer.error(), answer.message());
+    }
+    obstacle = answer.error() + ": " + answer.message();
+    isRefused = true;
+    sendAt = 0;
+    return this;
+  }
+
+  private Behavior<Object> skip(String reason) {
+    return end(0, 0, reason);
+  }
+
+  private Behavior<Object> end(long freed, long remaining, @Nullable String skipped) {
+    int partition = target.partition().partition();
+    result.complete(
+        new CompactionResult.Replica(partition, target.broker(), freed, remaining, skipped));
+    return Behaviors.stopped();
+  }
+
+  private Behavior<Object> fail(ErrorCode error, String reason) {
+    String text =
+        "partition %s on broker %s was not compacted: %s"
+            .formatted(target.partition().partition(), target.broker(), reason);
+    result.completeExceptionally(new TopicException(error, target.topic(), text));
+    return Behaviors.stopped();
+  }
+
+  private long now() {
+    return System.nanoTime() - origin;
+  }
+}

@@ -1,0 +1,115 @@
+package io.tidemark.client;
+
+import akka.pattern.Patterns;
+import akka.stream.javadsl.Sink;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Where a group with {@code offset-reset = latest} begins. Its first start in a topic commits the
+ * ends of all partitions at once. So a partition without an offset was added later, and all its
+ * records are new. Thread-safe.
+ */
+final class InitialGroupOffsets {
+  private static final Logger LOG = LoggerFactory.getLogger(LoggerNames.CONSUMER);
+  private static final Duration BACK_OFF = Duration.ofSeconds(1);
+  private static final int PARALLELISM = 16;
+
+  private final ConsumerSettings<?, ?> settings;
+  private final TidemarkClient client;
+
+  /** The feeds of a topic share one search. */
+  private final Map<UUID, CompletableFuture<Map<Integer, Long>>> searches =
+      new ConcurrentHashMap<>();
+
+  InitialGroupOffsets(ConsumerSettings<?, ?> settings) {
+    this.settings = settings;
+    this.client = settings.client();
+  }
+
+  /** The group's offsets by partition. Like a feed, it outlasts an outage of the topic. */
+  CompletionStage<Map<Integer, Long>> of(String topic, UUID id, BooleanSupplier isStopped) {
+    searches.values().removeIf(CompletableFuture::isDone);
+    return searches
+        .computeIfAbsent(id, it -> search(topic, id).toCompletableFuture())
+        .exceptionallyCompose(
+            thrown -> {
+              Throwable failure = FailureCauses.cause(thrown);
+              if (isStopped.getAsBoolean() || !mayPass(failure)) {
+                return CompletableFuture.failedFuture(failure);
+              }
+              LOG.warn(
+                  "consumer group '{}' is waiting: {}; it keeps trying",
+                  settings.groupId(),
+                  failure.getMessage());
+              return Patterns.after(BACK_OFF, client.system(), () -> of(topic, id, isStopped));
+            });
+  }
+
+  private static boolean mayPass(Throwable failure) {
+    return (failure instanceof ReadException read
+            && read.error() != ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+        || (failure instanceof TopicException topic
+            && topic.error() != ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+  }
+
+  private CompletionStage<Map<Integer, Long>> search(String topic, UUID id) {
+    return client
+        .groups()
+        .committedOffsets(settings.groupId())
+        .thenCompose(
+            all -> {
+              Map<Integer, Long> found =
+                  all.stream()
+                      .filter(it -> it.partition().topicId().equals(id))
+                      .collect(
+                          Collectors.toMap(
+                              it -> it.partition().partition(), CommittedOffset::offset));
+              // The commit of another member may come first.
+              return found.isEmpty()
+                  ? commitEnds(topic, id).thenCompose(done -> search(topic, id))
+                  : CompletableFuture.completedFuture(found);
+            });
+  }
+
+  private CompletionStage<GroupResponse.Done> commitEnds(String topic, UUID id) {
+    return client
+        .describeTopic(topic)
+        .thenCompose(described -> ends(topic, id, described))
+        .thenApply(ends -> CommitOffsets.first(settings.groupId(), ends))
+        .thenCompose(commit -> client.groups().ask(commit, GroupResponse.Done.class));
+  }
+
+  private CompletionStage<List<CommittedOffset>> ends(
+      String topic, UUID id, TopicDescription described) {
+    if (!id.equals(described.topicId())) {
+      throw new TopicException(ErrorCode.UNKNOWN_TOPIC_ID, topic, "it was created again");
+    }
+    return Source.range(0, described.partitions().size() - 1)
+        .mapAsync(PARALLELISM, i -> end(topic, new PartitionId(id, i)))
+        .runWith(Sink.seq(), client.system());
+  }
+
+  private CompletionStage<CommittedOffset> end(String topic, PartitionId partition) {
+    return client
+        .reader(topic, partition.partition(), settings.isolation())
+        .thenCompose(reader -> reader.latest().whenComplete((end, failure) -> reader.close()))
+        .thenApply(end -> new CommittedOffset(partition, end, -1));
+  }
+}

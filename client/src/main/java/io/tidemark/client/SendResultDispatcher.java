@@ -1,0 +1,103 @@
+package io.tidemark.client;
+
+import io.tidemark.client.internal.core.producer.OutgoingRecord;
+import io.tidemark.client.internal.core.producer.ProducerEffect.Settled;
+import io.tidemark.client.internal.producer.ProducerMemoryLimiter;
+import io.tidemark.internal.dispatch.ElasticThreadPool;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Passes the results of one topic's records to the application's threads. A record keeps its memory
+ * until its turn, which bounds the results that wait. Thread-safe.
+ */
+final class SendResultDispatcher {
+  private static final Logger LOG = LoggerFactory.getLogger(LoggerNames.PRODUCER);
+
+  private final ElasticThreadPool pool;
+  private final ElasticThreadPool.TaskQueue stages;
+  private final ElasticThreadPool.TaskQueue callbacks;
+  private final ProducerMemoryLimiter memory;
+  private volatile boolean hasCallbacks;
+
+  SendResultDispatcher(
+      ElasticThreadPool pool, ElasticThreadPool.TaskQueue stages, ProducerMemoryLimiter memory) {
+    this.pool = pool;
+    this.stages = stages;
+    this.callbacks = pool.newOrderedLane();
+    this.memory = memory;
+  }
+
+  void report(
+      Settled records, IntFunction<@Nullable RecordMetadata> written, @Nullable Throwable failure) {
+    List<Runnable> batch = new ArrayList<>();
+    boolean anyCallback = false;
+    for (int i = 0; i < records.callbacks().size(); i++) {
+      if (records.callbacks().get(i) instanceof PendingSend stage) {
+        stage.settle(written.apply(i), failure, bytesOf(records, i));
+        if (pool.isRunning(stage.caller)) {
+          pool.urgent().execute(stage);
+        } else {
+          batch.add(stage);
+        }
+      } else {
+        anyCallback = true;
+      }
+    }
+    stages.drain(batch);
+    if (anyCallback) {
+      hasCallbacks = true;
+      callbacks.execute(() -> callAll(records, written, failure));
+    }
+  }
+
+  void fail(OutgoingRecord record, Throwable failure) {
+    report(new Settled(List.of(record.callback), record.bytes), i -> null, failure);
+  }
+
+  /** Completes a flush after the earlier results. */
+  void flushed(CompletableFuture<Void> flush) {
+    Runnable complete = () -> flush.complete(null);
+    if (hasCallbacks) {
+      callbacks.execute(() -> stages.execute(complete));
+    } else {
+      stages.execute(complete);
+    }
+  }
+
+  /**
+   * An empty buffer means that every callback has returned. The memory is released before the next
+   * callback, which may need it to send again.
+   */
+  private void callAll(
+      Settled records, IntFunction<@Nullable RecordMetadata> written, @Nullable Throwable failure) {
+    for (int i = 0; i < records.callbacks().size(); i++) {
+      if (records.callbacks().get(i) instanceof SendCallback callback) {
+        call(callback, written.apply(i), failure);
+        memory.release(bytesOf(records, i));
+      }
+    }
+  }
+
+  private static long bytesOf(Settled records, int index) {
+    int count = records.callbacks().size();
+    return records.reservedBytes() / count + (index == 0 ? records.reservedBytes() % count : 0);
+  }
+
+  static void call(
+      SendCallback callback, @Nullable RecordMetadata written, @Nullable Throwable failure) {
+    try {
+      callback.onCompletion(written, failure);
+    } catch (Throwable e) {
+      LOG.error(
+          "a send callback threw an exception for the result {}; the producer continues",
+          String.valueOf(failure == null ? written : failure),
+          e);
+    }
+  }
+}

@@ -1,0 +1,39 @@
+package io.tidemark.client;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The offsets of one partition in one transaction. They must continue the committed ones without a
+ * gap, because the commit of an offset passes all records before it.
+ */
+final class TransactionOffsetRange {
+  private final PartitionOffset first;
+  private PartitionOffset last;
+  private @Nullable PartitionOffset misplaced;
+
+  TransactionOffsetRange(PartitionOffset first) {
+    this.first = first;
+    this.last = first;
+  }
+
+  void add(PartitionOffset next) {
+    if (misplaced == null && next.number != last.number && next.number != last.number + 1) {
+      misplaced = next;
+    }
+    last = next;
+  }
+
+  /** Null if it may be committed. Call it when the previous transaction has ended. */
+  @Nullable RuntimeException failure() {
+    PartitionOffset wrong = first.number == first.counts.committed + 1 ? misplaced : first;
+    return wrong == null
+        ? null
+        : new IllegalStateException(
+            "offset %s does not follow the one sent before it, so a commit would skip or repeat records. Send each message's offset once, in order. To filter a message out, use message.produce(List.of())"
+                .formatted(wrong));
+  }
+
+  void committed() {
+    last.counts.committed = last.number;
+  }
+}

@@ -1,0 +1,130 @@
+package io.tidemark.client;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Props;
+import io.tidemark.client.internal.core.producer.TransactionCore;
+import io.tidemark.client.internal.core.producer.TransactionEffect;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
+
+/** Runs the transactions of one producer, one after the other. Thread-safe. */
+final class TransactionRunner {
+  private static final int MAX_WAITING = 10_000;
+  private static final TransactionEffect STOPPED =
+      new TransactionEffect.Unknown(ErrorCode.REQUEST_TIMED_OUT, "the actor system has ended");
+
+  private final String id;
+  private final ActorRef<TransactionActor.Command> actor;
+  private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+  private final AtomicInteger waiting = new AtomicInteger();
+  private volatile CompletableFuture<TransactionEffect> call = new CompletableFuture<>();
+  private CompletionStage<?> last = CompletableFuture.completedFuture(null);
+  private boolean closed;
+
+  TransactionRunner(ProducerSettings<?, ?> settings) {
+    this.id = settings.transactionalId();
+    this.actor =
+        settings
+            .client()
+            .system()
+            .systemActorOf(
+                ActorFailurePolicy.OWNER_DECIDES.supervise(
+                    TransactionActor.create(settings, stopped)),
+                "tidemark-transactions-" + UUID.randomUUID(),
+                Props.empty());
+    stopped.thenRun(() -> call.complete(STOPPED));
+  }
+
+  synchronized CompletionStage<TransactionResult> run(Transaction<?, ?> transaction) {
+    if (closed || waiting.get() >= MAX_WAITING) {
+      String reason =
+          closed
+              ? "the producer is closed"
+              : MAX_WAITING + " transactions are waiting; wait for their results";
+      ErrorCode error = closed ? ErrorCode.PRODUCER_CLOSED : ErrorCode.INVALID_REQUEST;
+      return write(transaction, new TransactionEffect.Aborted(error, reason));
+    }
+    waiting.incrementAndGet();
+    CompletionStage<TransactionResult> result =
+        last.thenCompose(previous -> ask(TransactionCore::begin))
+            .thenCompose(begun -> write(transaction, begun));
+    last = result;
+    return result.whenComplete((ended, failure) -> waiting.decrementAndGet());
+  }
+
+  private CompletionStage<TransactionResult> write(
+      Transaction<?, ?> transaction, TransactionEffect begin) {
+    TransactionalProducer producer =
+        begin instanceof TransactionEffect.Begun begun ? begun.producer() : null;
+    if (producer == null) {
+      transaction.fail(failureOf(begin));
+    }
+    return transaction
+        .write(producer)
+        .thenCompose(written -> end(transaction))
+        .thenApply(transaction::ended);
+  }
+
+  private CompletionStage<TransactionResult> end(Transaction<?, ?> transaction) {
+    Throwable failure = transaction.failure();
+    List<GroupRequest.CommitOffsets> commits = failure == null ? transaction.commits() : List.of();
+    if (!transaction.hasRecords() && commits.isEmpty()) {
+      return CompletableFuture.completedFuture(
+          failure == null
+              ? new TransactionResult.Committed()
+              : new TransactionResult.Aborted(failure));
+    }
+    if (failure == null) {
+      return ask((core, now) -> core.commit(commits, now)).thenApply(this::resultOf);
+    }
+    // The coordinator's error says more than a record's, such as who has fenced this producer.
+    return ask(TransactionCore::abort)
+        .thenApply(this::failureOf)
+        .thenApply(
+            own -> new TransactionResult.Aborted(own.error() == ErrorCode.NONE ? failure : own));
+  }
+
+  private TransactionResult resultOf(TransactionEffect effect) {
+    if (effect instanceof TransactionEffect.Committed) {
+      return new TransactionResult.Committed();
+    } else if (effect instanceof TransactionEffect.Aborted) {
+      return new TransactionResult.Aborted(failureOf(effect));
+    } else if (effect instanceof TransactionEffect.Unknown) {
+      return new TransactionResult.Unknown(failureOf(effect));
+    }
+    throw new IllegalArgumentException("unexpected result of a commit: " + effect);
+  }
+
+  private TransactionException failureOf(TransactionEffect effect) {
+    TransactionEffect.Failure failure = (TransactionEffect.Failure) effect;
+    return new TransactionException(failure.error(), id, failure.reason());
+  }
+
+  private CompletionStage<TransactionEffect> ask(
+      BiFunction<TransactionCore, Long, List<TransactionEffect>> input) {
+    CompletableFuture<TransactionEffect> answer = new CompletableFuture<>();
+    call = answer;
+    actor.tell(new TransactionActor.Call(input, answer));
+    if (stopped.isDone()) {
+      answer.complete(STOPPED);
+    }
+    return answer;
+  }
+
+  /** Refuses further transactions, and completes when the earlier ones have ended. */
+  synchronized CompletionStage<Void> close() {
+    if (!closed) {
+      closed = true;
+      last.thenRun(() -> actor.tell(new TransactionActor.Close()));
+    }
+    return last.thenRun(() -> {});
+  }
+}

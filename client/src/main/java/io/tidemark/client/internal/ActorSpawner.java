@@ -1,0 +1,90 @@
+package io.tidemark.client.internal;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.Props;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import io.tidemark.internal.dispatch.ApplicationDispatcher;
+import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Spawns a client's actors. Thread-safe.
+ *
+ * <p>It uses no ask timeout, because a long pause of the JVM would then fail a healthy consumer.
+ * Spawning fails only when the actor system terminates.
+ */
+public final class ActorSpawner {
+  private record Spawn<T>(
+      Behavior<T> behavior, Props props, CompletableFuture<ActorRef<T>> started) {
+    void in(ActorContext<?> context) {
+      started.complete(context.spawnAnonymous(behavior, props));
+    }
+  }
+
+  private final String systemName;
+  private final Props props;
+  private final ElasticThreadPool.TaskQueue results;
+  private final ActorRef<Spawn<?>> parent;
+  private final Set<CompletableFuture<?>> pending = ConcurrentHashMap.newKeySet();
+  private volatile boolean hasEnded;
+
+  public ActorSpawner(ActorSystem<?> system, String name) {
+    this(system, name, Props.empty());
+  }
+
+  /**
+   * @param props of the spawned actors
+   */
+  public ActorSpawner(ActorSystem<?> system, String name, Props props) {
+    this.systemName = system.name();
+    this.props = props;
+    this.results = ApplicationDispatcher.pool(system).newLane();
+    Behavior<Spawn<?>> behavior =
+        Behaviors.receive(
+            (context, spawn) -> {
+              spawn.in(context);
+              return Behaviors.same();
+            },
+            (context, signal) -> {
+              if (signal instanceof PostStop) {
+                hasEnded = true;
+                pending.forEach(this::fail);
+              }
+              return Behaviors.same();
+            });
+    this.parent =
+        system.systemActorOf(ActorFailurePolicy.FAIL_NODE.supervise(behavior), name, Props.empty());
+  }
+
+  public <T> CompletionStage<ActorRef<T>> spawn(Behavior<T> behavior) {
+    return spawn(behavior, props);
+  }
+
+  @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
+  public <T> CompletionStage<ActorRef<T>> spawn(Behavior<T> behavior, Props own) {
+    CompletableFuture<ActorRef<T>> started = new CompletableFuture<>();
+    pending.add(started);
+    started.whenComplete((actor, failure) -> pending.remove(started));
+    if (hasEnded) {
+      fail(started);
+    } else {
+      parent.tell(new Spawn<>(behavior, own, started));
+    }
+    // On another thread, because the application's code must not block the parent.
+    return results.deliver(started.copy());
+  }
+
+  private void fail(CompletableFuture<?> start) {
+    start.completeExceptionally(
+        new IllegalStateException(
+            "actor system '%s' is terminated or shutting down".formatted(systemName)));
+  }
+}

@@ -1,0 +1,61 @@
+package io.tidemark.client.internal;
+
+import akka.Done;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * A client's part of the coordinated shutdown. Consumers leave their groups first, because their
+ * last records may need producers. Then producers write what was sent. Thread-safe.
+ */
+public final class ClientShutdown {
+  /** How long consumers wait for their last commits. The whole phase has 5 s by default. */
+  public static final int DRAIN_MS = 2_000;
+
+  private static final int LEAVE_MS = 500;
+
+  private final Set<Supplier<CompletionStage<Done>>> consumers = ConcurrentHashMap.newKeySet();
+  private final Set<Supplier<CompletionStage<Done>>> producers = ConcurrentHashMap.newKeySet();
+  private volatile boolean hasBegun;
+
+  public void addConsumer(Runnable leave, CompletionStage<Done> ended) {
+    Supplier<CompletionStage<Done>> close =
+        () -> {
+          leave.run();
+          return ended;
+        };
+    consumers.add(close);
+    ended.thenRun(() -> consumers.remove(close));
+    // A stream that restarts must not take partitions again.
+    if (hasBegun) {
+      leave.run();
+    }
+  }
+
+  public void addProducer(Supplier<CompletionStage<Done>> close) {
+    producers.add(close);
+  }
+
+  public void removeProducer(Supplier<CompletionStage<Done>> close) {
+    producers.remove(close);
+  }
+
+  public CompletionStage<Done> run() {
+    hasBegun = true;
+    return closeAll(consumers)
+        .completeOnTimeout(Done.getInstance(), DRAIN_MS + LEAVE_MS, TimeUnit.MILLISECONDS)
+        .thenCompose(left -> closeAll(producers));
+  }
+
+  private static CompletableFuture<Done> closeAll(Set<Supplier<CompletionStage<Done>>> open) {
+    return CompletableFuture.allOf(
+            open.stream()
+                .map(close -> close.get().toCompletableFuture())
+                .toArray(CompletableFuture[]::new))
+        .thenApply(closed -> Done.getInstance());
+  }
+}

@@ -1,0 +1,60 @@
+package io.tidemark.client.internal;
+
+import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.RecordPart;
+import io.tidemark.serialization.SerializationException;
+import io.tidemark.serialization.Serializer;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serializes and deserializes a record's key or value. Null stays null, and any exception becomes a
+ * {@link SerializationException} with the record's position.
+ */
+public final class KeyValueSerialization {
+  private KeyValueSerialization() {}
+
+  /**
+   * @param partition −1 when no partition was chosen
+   * @throws SerializationException with the serializer's exception as its cause
+   */
+  public static <T> @Nullable ByteBuffer serialize(
+      RecordPart part, Serializer<? super T> with, String topic, int partition, @Nullable T data) {
+    if (data == null) {
+      return null;
+    }
+    try {
+      return Objects.requireNonNull(with.serialize(topic, data), "the serializer returned null");
+    } catch (Throwable e) {
+      throw new SerializationException(part, topic, partition, -1, e);
+    }
+  }
+
+  /**
+   * @param data the deserializer may change its position
+   * @throws SerializationException with the deserializer's exception as its cause
+   */
+  public static <T> @Nullable T deserialize(
+      RecordPart part,
+      Deserializer<? extends T> with,
+      String topic,
+      int partition,
+      long offset,
+      @Nullable ByteBuffer data) {
+    if (data == null) {
+      return null;
+    }
+    try {
+      return with.deserialize(topic, data);
+    } catch (Exception e) {
+      throw new SerializationException(part, topic, partition, offset, e);
+    } catch (Throwable e) {
+      // A missing class or a full heap does not show that the record is bad, so nobody may skip it.
+      throw new IllegalStateException(
+          "the deserializer has failed at offset %s of %s-%s: %s"
+              .formatted(offset, topic, partition, e),
+          e);
+    }
+  }
+}

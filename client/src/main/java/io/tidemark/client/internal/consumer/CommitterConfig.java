@@ -1,0 +1,35 @@
+package io.tidemark.client.internal.consumer;
+
+import com.typesafe.config.Config;
+import io.tidemark.internal.settings.SettingsReader;
+import java.time.Duration;
+
+/** The validated values of {@code tidemark.committer}. They can be checked without a client. */
+public final class CommitterConfig {
+  public static final String CONFIG_PATH = "tidemark.committer";
+
+  private static final String PATH = CONFIG_PATH + ".";
+
+  private final int maxBatch;
+  private final Duration maxInterval;
+
+  /**
+   * @param config the settings below {@link #CONFIG_PATH}
+   * @throws IllegalArgumentException when a setting is wrong
+   */
+  public CommitterConfig(Config config) {
+    SettingsReader read = new SettingsReader(config.atPath(CONFIG_PATH));
+    this.maxBatch = read.number(PATH + "max-batch", 1, 1_000_000);
+    this.maxInterval =
+        Duration.ofMillis(
+            read.millis(PATH + "max-interval", Duration.ofMillis(1), Duration.ofHours(1)));
+  }
+
+  public int maxBatch() {
+    return maxBatch;
+  }
+
+  public Duration maxInterval() {
+    return maxInterval;
+  }
+}

@@ -1,0 +1,112 @@
+package io.tidemark.client.internal.consumer;
+
+import akka.Done;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Limits the memory for records that a consumer of many partitions has fetched and not emitted yet.
+ * The fuller it is, the less each fetch asks for. When it is full, only partitions without fetched
+ * records may fetch.
+ *
+ * <p>A partition without fetched records may always fetch. Otherwise, one blocked stream could
+ * block all others forever. So the limit can be exceeded by one answer per partition, and each
+ * answer has at least one batch.
+ */
+public final class FetchMemoryLimiter {
+  /** A smaller fetch is not worth a request. */
+  private static final int LEAST_BYTES = 64 << 10;
+
+  private final long limit;
+  private final AtomicLong held = new AtomicLong();
+  private final AtomicInteger partitions = new AtomicInteger();
+
+  public FetchMemoryLimiter(long limit) {
+    this.limit = limit;
+  }
+
+  long held() {
+    return held.get();
+  }
+
+  /** Creates the share of one partition. */
+  public Share open() {
+    partitions.incrementAndGet();
+    return new Share();
+  }
+
+  /** The fetched records of one partition. Thread-safe. */
+  public final class Share {
+    private record Answer(long lastOffset, int bytes) {}
+
+    /** In log order; guarded by this. */
+    private final Deque<Answer> waiting = new ArrayDeque<>();
+
+    private CompletableFuture<Done> emptied = CompletableFuture.completedFuture(Done.getInstance());
+    private boolean closed;
+
+    /** The last offset of the oldest answer. Lower offsets need no lock. */
+    private volatile long oldestEnd = Long.MAX_VALUE;
+
+    /**
+     * The size of the next fetch.
+     *
+     * @param most the maximum, used when there are few partitions
+     * @param answers maximum number of fetched answers per partition
+     */
+    public int fetchBytes(int most, int answers) {
+      long equal = limit / ((long) answers * Math.max(1, partitions.get()));
+      return (int) Math.min(most, Math.max(LEAST_BYTES, equal));
+    }
+
+    /**
+     * Completes when the next fetch may start: immediately, or when this partition has no fetched
+     * records left.
+     */
+    public synchronized CompletionStage<Done> mayFetch() {
+      return held.get() < limit ? CompletableFuture.completedFuture(Done.getInstance()) : emptied;
+    }
+
+    public synchronized void fetched(long lastOffset, int bytes) {
+      if (closed) {
+        return;
+      }
+      if (waiting.isEmpty()) {
+        emptied = new CompletableFuture<>();
+        oldestEnd = lastOffset;
+      }
+      waiting.add(new Answer(lastOffset, bytes));
+      held.addAndGet(bytes);
+    }
+
+    /** Records that all records up to this offset have been emitted. */
+    public void markEmitted(long offset) {
+      if (offset >= oldestEnd) {
+        release(offset);
+      }
+    }
+
+    private synchronized void release(long offset) {
+      while (!waiting.isEmpty() && waiting.peek().lastOffset() <= offset) {
+        held.addAndGet(-waiting.remove().bytes());
+      }
+      oldestEnd = waiting.isEmpty() ? Long.MAX_VALUE : waiting.peek().lastOffset();
+      if (waiting.isEmpty()) {
+        emptied.complete(Done.getInstance());
+      }
+    }
+
+    /** Releases the memory. The partition emits no further records. */
+    public synchronized void close() {
+      if (!closed) {
+        closed = true;
+        release(Long.MAX_VALUE);
+        partitions.decrementAndGet();
+      }
+    }
+  }
+}

@@ -1,0 +1,9 @@
+/**
+ * The parts of a consumer that do not depend on the public API: validated settings, the memory
+ * limit for fetched records, and the bookkeeping for commits. {@code ConsumerActor} in {@code
+ * io.tidemark.client} puts them to use. Start with {@code FetchMemoryLimiter}.
+ */
+@NullMarked
+package io.tidemark.client.internal.consumer;
+
+import org.jspecify.annotations.NullMarked;

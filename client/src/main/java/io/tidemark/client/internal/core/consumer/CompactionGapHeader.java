@@ -1,0 +1,37 @@
+package io.tidemark.client.internal.core.consumer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.common.Header;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A reader adds this header to a record of machines if it has skipped offsets next to it. These
+ * topics have no transactions, so only compaction causes that. The header is never stored.
+ */
+public final class CompactionGapHeader {
+  private static final String NAME = "tidemark.gap";
+
+  private CompactionGapHeader() {}
+
+  /** The record is the only one in this range of offsets, whose end is exclusive. */
+  public static List<Header> addTo(List<Header> headers, int partition, long from, long until) {
+    String text =
+        "compaction has left one record of the offsets %s to %s in partition %s"
+            .formatted(from, until - 1, partition);
+    List<Header> all = new ArrayList<>(headers);
+    all.add(new Header(NAME, UTF_8.encode(text)));
+    return List.copyOf(all);
+  }
+
+  /** Describes the gap; null for none. */
+  public static String textIn(List<Header> headers) {
+    for (Header header : headers) {
+      if (header.key().equals(NAME) && header.value() != null) {
+        return UTF_8.decode(header.value().duplicate()).toString();
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,544 @@
+package io.tidemark.client.internal.core.consumer;
+
+import io.tidemark.client.internal.core.consumer.GroupMemberEffect.CommitFailed;
+import io.tidemark.client.internal.core.consumer.GroupMemberEffect.Committed;
+import io.tidemark.client.internal.core.consumer.GroupMemberEffect.FindCoordinator;
+import io.tidemark.client.internal.core.consumer.GroupMemberEffect.Left;
+import io.tidemark.client.internal.core.consumer.GroupMemberEffect.Lost;
+import io.tidemark.client.internal.core.consumer.GroupMemberEffect.Rejected;
+import io.tidemark.client.internal.core.consumer.GroupMemberEffect.Revoke;
+import io.tidemark.client.internal.core.consumer.GroupMemberEffect.Send;
+import io.tidemark.client.internal.core.consumer.GroupMemberEffect.Start;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
+import io.tidemark.internal.protocol.group.GroupRequest.Heartbeat;
+import io.tidemark.internal.protocol.group.GroupRequest.Leave;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.group.GroupResponse.Assigned;
+import io.tidemark.internal.protocol.group.GroupResponse.AssignedPartition;
+import io.tidemark.internal.protocol.group.GroupResponse.Failed;
+import io.tidemark.internal.retry.RequestIdGenerator;
+import io.tidemark.internal.retry.RetryState;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * A consumer's membership in its group. It joins, sends heartbeats, starts reading assigned
+ * partitions, and commits offsets. It returns a revoked partition after its records are processed
+ * and committed. A pure core.
+ *
+ * <p>States: joining (generation 0) → member. It joins again when the coordinator no longer knows
+ * it. From any state it can change to leaving, and then to left.
+ *
+ * <p>Invariants: at most one heartbeat and one commit are outstanding. The member no longer reads
+ * partitions that its heartbeats do not list as held, and never commits offsets for them.
+ */
+public final class GroupMemberCore {
+  private static final long NANOS_PER_MS = 1_000_000;
+  private static final long LONGEST_ANSWER_NANOS = 2_000 * NANOS_PER_MS;
+  private static final long BACK_OFF_NANOS = 100 * NANOS_PER_MS;
+  private static final long LOOK_UP_NANOS = 200 * NANOS_PER_MS;
+
+  /** Outlasts the fail-over from a coordinator whose disk hangs, which takes up to 6 s. */
+  private static final long GOODBYE_NANOS = 8_000 * NANOS_PER_MS;
+
+  private static final class Reading {
+    private boolean revoked;
+    private long releaseAt = Long.MAX_VALUE;
+
+    /**
+     * The position after the last emitted record; null while reading, or when no commit must be
+     * awaited.
+     */
+    private CommittedOffset end;
+
+    private boolean stopped;
+  }
+
+  private final GroupMemberSettings settings;
+  private final Map<PartitionId, Reading> held = new LinkedHashMap<>();
+  private final PendingCommits commits = new PendingCommits();
+  private int coordinator = -1;
+  private int coordinatorEpoch = -1;
+  private long lookUpAt;
+  private int generation = Heartbeat.JOIN;
+  private long version;
+  private final RequestIdGenerator ids = new RequestIdGenerator(1);
+  private final RetryState heartbeat = new RetryState(ids);
+  private final RetryState committing = new RetryState(ids);
+  private final RetryState goodbye = new RetryState(ids);
+
+  /** The last one that was sent. */
+  private CommitOffsets commit;
+
+  private long commitSequence;
+
+  /** The error of the last commit; empty after a success. */
+  private String lastRefusal = "";
+
+  private boolean transactional;
+  private boolean leaving;
+  private long leaveAt = Long.MAX_VALUE;
+  private boolean left;
+  private long drainsEndAt = Long.MAX_VALUE;
+
+  /** Since when a request has waited without any answer from the coordinator. */
+  private long waitsSince = Long.MAX_VALUE;
+
+  public GroupMemberCore(GroupMemberSettings settings) {
+    this.settings = settings;
+  }
+
+  /**
+   * Creates a member whose offsets transactions commit. It ends rather than read a record twice, as
+   * both results could be committed (KIP-447).
+   */
+  public static GroupMemberCore transactional(GroupMemberSettings settings) {
+    GroupMemberCore member = new GroupMemberCore(settings);
+    member.transactional = true;
+    return member;
+  }
+
+  /** A commit without offsets that identifies this membership to the coordinator. */
+  public CommitOffsets membership() {
+    return new CommitOffsets(
+        settings.groupId(), settings.memberId(), generation, version, 0, List.of());
+  }
+
+  public List<GroupMemberEffect> committedByTransaction(List<CommittedOffset> offsets, long now) {
+    offsets.forEach(commits::committedByTransaction);
+    return timePassed(now);
+  }
+
+  /** 0 while it is not a member. */
+  public int generation() {
+    return generation;
+  }
+
+  /** The partitions that it has and need not revoke. */
+  public Set<PartitionId> reading() {
+    Set<PartitionId> all = new HashSet<>();
+    held.forEach(
+        (partition, reading) -> {
+          if (!reading.revoked) {
+            all.add(partition);
+          }
+        });
+    return all;
+  }
+
+  /**
+   * @param broker the leader of the group's partition; −1 for none
+   * @param leaderEpoch its leader epoch
+   */
+  public List<GroupMemberEffect> coordinatorFound(int broker, int leaderEpoch, long now) {
+    List<GroupMemberEffect> out = new ArrayList<>();
+    if (leaderEpoch > coordinatorEpoch) {
+      coordinator = broker;
+      coordinatorEpoch = leaderEpoch;
+      heartbeat.end(now);
+      if (committing.isOpen()) {
+        takeBack(out);
+      }
+      committing.retryAt(now);
+      goodbye.retryAt(now);
+    }
+    return step(now, out);
+  }
+
+  public List<GroupMemberEffect> timePassed(long now) {
+    return step(now, new ArrayList<>());
+  }
+
+  /** Adds a partition that the consumer selected itself, until the consumer leaves. */
+  public void hold(PartitionId partition) {
+    held.putIfAbsent(partition, new Reading());
+  }
+
+  /**
+   * Reading of a revoked partition has stopped.
+   *
+   * @param end the position after the last emitted record; null when no commit must be awaited
+   */
+  public List<GroupMemberEffect> stopped(PartitionId partition, CommittedOffset end, long now) {
+    Reading reading = held.get(partition);
+    if (reading != null) {
+      reading.stopped = true;
+      reading.end = end;
+    }
+    return step(now, new ArrayList<>());
+  }
+
+  /**
+   * @param token returned in {@link Committed} or {@link CommitFailed}. Offsets of partitions that
+   *     the member no longer has are not committed, because their new members read these records
+   *     again
+   */
+  public List<GroupMemberEffect> commit(long token, List<CommittedOffset> offsets, long now) {
+    List<GroupMemberEffect> out = new ArrayList<>();
+    List<CommittedOffset> own = new ArrayList<>();
+    for (CommittedOffset offset : offsets) {
+      if (settings.isAlone() || held.containsKey(offset.partition())) {
+        own.add(offset);
+      }
+    }
+    if (!commits.add(token, own, now + settings.commitTimeoutMs() * NANOS_PER_MS)) {
+      out.add(new Committed(token));
+    }
+    return step(now, out);
+  }
+
+  /** The group's offset lies beyond the log's end, so the next commit may be lower. */
+  public void forgetCommitted(PartitionId partition) {
+    commits.forget(partition);
+  }
+
+  /** From this time on, no revoked partition waits for commits, whatever the drain timeout is. */
+  public void endDrainsAt(long time) {
+    drainsEndAt = time;
+  }
+
+  /** Revokes all partitions and then leaves the group. */
+  public List<GroupMemberEffect> leave(long now) {
+    List<GroupMemberEffect> out = new ArrayList<>();
+    if (!leaving) {
+      leaving = true;
+      leaveAt = now + settings.drainTimeoutMs() * NANOS_PER_MS;
+      held.forEach((partition, reading) -> revoke(partition, reading, now, out));
+    }
+    return step(now, out);
+  }
+
+  private void revoke(
+      PartitionId partition, Reading reading, long now, List<GroupMemberEffect> out) {
+    if (!reading.revoked) {
+      reading.revoked = true;
+      reading.releaseAt = now + settings.drainTimeoutMs() * NANOS_PER_MS;
+      out.add(new Revoke(partition));
+    }
+  }
+
+  public List<GroupMemberEffect> answered(long requestId, GroupResponse response, long now) {
+    List<GroupMemberEffect> out = new ArrayList<>();
+    if (left) {
+      return out;
+    }
+    waitsSince = Long.MAX_VALUE;
+    if (heartbeat.awaits(requestId)) {
+      heartbeat.end(now);
+      heartbeatAnswered(response, now, out);
+    } else if (committing.awaits(requestId)) {
+      committing.end(committing.dueAt());
+      commitAnswered(response, now, out);
+    } else if (goodbye.awaits(requestId) && response.error().isRetriable()) {
+      goodbye.retryAt(now + BACK_OFF_NANOS);
+    } else if (goodbye.awaits(requestId)) {
+      left(out);
+    }
+    return step(now, out);
+  }
+
+  private void heartbeatAnswered(GroupResponse response, long now, List<GroupMemberEffect> out) {
+    if (response instanceof Assigned assigned) {
+      if (assigned.generation() < generation) {
+        // The answer comes from an old coordinator that does not know about its successor yet.
+        retry(ErrorCode.NOT_COORDINATOR, now, out);
+        return;
+      }
+      generation = assigned.generation();
+      int pace = assigned.settled() && held.values().stream().noneMatch(it -> it.revoked) ? 1 : 5;
+      heartbeat.retryAt(now + settings.heartbeatIntervalMs() * NANOS_PER_MS / pace);
+      if (assigned.partitions() != null && assigned.version() > version) {
+        version = assigned.version();
+        take(assigned.partitions(), now, out);
+      }
+      return;
+    }
+    refused((Failed) response, now, out);
+  }
+
+  private void take(List<AssignedPartition> partitions, long now, List<GroupMemberEffect> out) {
+    Set<PartitionId> targetPartitions = new HashSet<>();
+    for (AssignedPartition each : partitions) {
+      targetPartitions.add(each.partition());
+      if (!held.containsKey(each.partition()) && !leaving) {
+        held.put(each.partition(), new Reading());
+        commits.begin(new CommittedOffset(each.partition(), each.offset(), each.leaderEpoch()));
+        out.add(new Start(commits.startOf(each)));
+      }
+    }
+    held.forEach(
+        (partition, reading) -> {
+          if (!targetPartitions.contains(partition)) {
+            revoke(partition, reading, now, out);
+          }
+        });
+    heartbeat.retryAt(now);
+  }
+
+  private void refused(Failed failure, long now, List<GroupMemberEffect> out) {
+    if (failure.error() == ErrorCode.UNKNOWN_MEMBER_ID && !transactional) {
+      loseAll(out);
+    } else if (failure.error().isRetriable()) {
+      retry(failure.error(), now, out);
+    } else {
+      failCommits(commits.refused(), failure, out);
+      loseAll(out);
+      out.add(new Rejected(failure.error(), failure.message()));
+      left(out);
+    }
+  }
+
+  private void retry(ErrorCode error, long now, List<GroupMemberEffect> out) {
+    if (!heartbeat.isOpen()) {
+      heartbeat.retryAt(now + BACK_OFF_NANOS);
+    }
+    if (!committing.isOpen()) {
+      committing.retryAt(now + BACK_OFF_NANOS);
+    }
+    if (error == ErrorCode.NOT_COORDINATOR) {
+      lookUp(now, out);
+    }
+  }
+
+  /** Stops reading all partitions immediately, because other members may already have them. */
+  private void loseAll(List<GroupMemberEffect> out) {
+    held.keySet().forEach(partition -> out.add(new Lost(partition)));
+    held.clear();
+    generation = Heartbeat.JOIN;
+    version = 0;
+    heartbeat.end(0);
+    takeBack(out);
+  }
+
+  /**
+   * Prepares to repeat the commit in progress, without partitions that the member no longer has.
+   */
+  private void takeBack(List<GroupMemberEffect> out) {
+    committing.end(committing.dueAt());
+    commits.notCommitted();
+    dropUnassigned(out);
+  }
+
+  private void dropUnassigned(List<GroupMemberEffect> out) {
+    if (!settings.isAlone()) {
+      commits
+          .drop(partition -> !held.containsKey(partition))
+          .forEach(token -> out.add(new Committed(token)));
+    }
+  }
+
+  private void commitAnswered(GroupResponse response, long now, List<GroupMemberEffect> out) {
+    lastRefusal = response instanceof Failed failure ? failure.message() : "";
+    if (response.error() == ErrorCode.NONE) {
+      committing.retryAt(now);
+      commits.committed().forEach(token -> out.add(new Committed(token)));
+      return;
+    }
+    takeBack(out);
+    if (response.error() == ErrorCode.ILLEGAL_GENERATION) {
+      committing.retryAt(now + BACK_OFF_NANOS);
+      if (!heartbeat.isOpen()) {
+        heartbeat.retryAt(now);
+      }
+    } else if (response.error() == ErrorCode.UNKNOWN_MEMBER_ID && settings.isAlone()) {
+      failCommits(commits.refused(), (Failed) response, out);
+    } else {
+      refused((Failed) response, now, out);
+    }
+  }
+
+  private static void failCommits(List<Long> tokens, Failed failure, List<GroupMemberEffect> out) {
+    tokens.forEach(token -> out.add(new CommitFailed(token, failure.error(), failure.message())));
+  }
+
+  /** Runs all actions that are due, in the order in which they depend on each other. */
+  private List<GroupMemberEffect> step(long now, List<GroupMemberEffect> out) {
+    if (left) {
+      return out;
+    }
+    failCommits(
+        commits.overdue(now),
+        new Failed(
+            ErrorCode.REQUEST_TIMED_OUT,
+            "the group's coordinator did not accept the commit within %s ms: %s"
+                .formatted(settings.commitTimeoutMs(), lastFailure())),
+        out);
+    expireUnanswered(now, out);
+    release(now, out);
+    if (coordinator < 0) {
+      lookUp(now, out);
+    }
+    sendCommit(now, out);
+    sendHeartbeat(now, out);
+    sendLeave(now, out);
+    watchCoordinator(now, out);
+    return out;
+  }
+
+  /** A dead coordinator has a successor long before a request to it times out. */
+  private void watchCoordinator(long now, List<GroupMemberEffect> out) {
+    boolean waits = !left && (heartbeat.isOpen() || committing.isOpen() || goodbye.isOpen());
+    waitsSince = waits ? Math.min(waitsSince, now) : Long.MAX_VALUE;
+    if (waits && now - waitsSince >= LOOK_UP_NANOS) {
+      lookUp(now, out);
+    }
+  }
+
+  private String lastFailure() {
+    if (coordinator < 0) {
+      return "no coordinator found; check that the brokers run and can be reached";
+    }
+    return lastRefusal.isEmpty()
+        ? "broker %s does not answer".formatted(coordinator)
+        : "broker %s answered: %s".formatted(coordinator, lastRefusal);
+  }
+
+  private void expireUnanswered(long now, List<GroupMemberEffect> out) {
+    boolean unanswered = heartbeat.isLate(now);
+    if (committing.isLate(now)) {
+      if (commits.isInFlight(commit.offsets())) {
+        out.add(new Send(committing.send(now + answerNanos()), coordinator, commit));
+      } else {
+        takeBack(out);
+      }
+      unanswered = true;
+    }
+    if (unanswered) {
+      lookUp(now, out);
+    }
+  }
+
+  private void release(long now, List<GroupMemberEffect> out) {
+    Set<PartitionId> free = new HashSet<>();
+    held.forEach(
+        (partition, reading) -> {
+          if (reading.stopped
+              && (isDrained(reading) || now >= Math.min(reading.releaseAt, drainsEndAt))) {
+            free.add(partition);
+          }
+        });
+    // An undrained partition must not return to this member, so it leaves with all at once.
+    boolean undrained = transactional && !free.stream().map(held::get).allMatch(this::isDrained);
+    if (undrained && !leaving) {
+      String reason =
+          "no transaction committed the last records of a revoked partition within the drain timeout";
+      out.add(new Rejected(ErrorCode.REQUEST_TIMED_OUT, reason));
+      out.addAll(leave(now));
+    } else if (!free.isEmpty() && !(transactional && leaving && free.size() < held.size())) {
+      held.keySet().removeAll(free);
+      dropUnassigned(out);
+      if (!heartbeat.isOpen()) {
+        heartbeat.retryAt(now);
+      }
+    }
+  }
+
+  private boolean isDrained(Reading reading) {
+    return reading.end == null || commits.isCommitted(reading.end);
+  }
+
+  /** Short enough that one lost heartbeat does not end the session. */
+  private long answerNanos() {
+    return Math.min(LONGEST_ANSWER_NANOS, settings.sessionTimeoutMs() * NANOS_PER_MS / 3);
+  }
+
+  private void lookUp(long now, List<GroupMemberEffect> out) {
+    if (now >= lookUpAt) {
+      lookUpAt = now + LOOK_UP_NANOS;
+      out.add(new FindCoordinator());
+    }
+  }
+
+  private void sendCommit(long now, List<GroupMemberEffect> out) {
+    boolean may = settings.isAlone() || generation != Heartbeat.JOIN;
+    if (may
+        && coordinator >= 0
+        && !committing.isOpen()
+        && commits.hasNext()
+        && committing.isDue(now)) {
+      commit =
+          new CommitOffsets(
+              settings.groupId(),
+              settings.memberId(),
+              generation,
+              version,
+              ++commitSequence,
+              commits.send());
+      out.add(new Send(committing.send(now + answerNanos()), coordinator, commit));
+    }
+  }
+
+  private void sendHeartbeat(long now, List<GroupMemberEffect> out) {
+    if (!heartbeat.isDue(now)) {
+      return;
+    }
+    if (settings.isAlone() || coordinator < 0 || goodbye.isOpen() || (leaving && held.isEmpty())) {
+      heartbeat.end(now);
+    } else {
+      out.add(
+          new Send(
+              heartbeat.send(now + answerNanos()),
+              coordinator,
+              new Heartbeat(
+                  settings.groupId(),
+                  settings.memberId(),
+                  generation,
+                  version,
+                  List.copyOf(held.keySet()),
+                  settings.topics(),
+                  settings.sessionTimeoutMs())));
+    }
+  }
+
+  /**
+   * Repeats the request until a coordinator has taken it. Otherwise nobody would read the member's
+   * partitions until its session has ended, and each new coordinator starts that session anew.
+   */
+  private void sendLeave(long now, List<GroupMemberEffect> out) {
+    if (goodbye.isOpen()) {
+      repeatLeave(now, out);
+    } else if (leaving
+        && held.isEmpty()
+        && (commits.isIdle() || now >= Math.min(leaveAt, drainsEndAt))) {
+      if (settings.isAlone() || coordinatorEpoch < 0) {
+        left(out);
+      } else {
+        leaveAt = now + GOODBYE_NANOS;
+        askToLeave(now, out);
+      }
+    }
+  }
+
+  private void repeatLeave(long now, List<GroupMemberEffect> out) {
+    if (now >= leaveAt) {
+      left(out);
+    } else if (goodbye.isDue(now)) {
+      lookUp(now, out);
+      askToLeave(now, out);
+    }
+  }
+
+  private void askToLeave(long now, List<GroupMemberEffect> out) {
+    long id = goodbye.send(now + answerNanos() / 2);
+    if (coordinator >= 0) {
+      out.add(new Send(id, coordinator, new Leave(settings.groupId(), settings.memberId())));
+    }
+  }
+
+  private void left(List<GroupMemberEffect> out) {
+    left = true;
+    failCommits(
+        commits.refused(),
+        new Failed(
+            ErrorCode.REQUEST_TIMED_OUT, "the consumer ended before the offset was committed"),
+        out);
+    out.add(new Left());
+  }
+}

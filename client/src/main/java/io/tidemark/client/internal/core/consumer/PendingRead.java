@@ -1,0 +1,32 @@
+package io.tidemark.client.internal.core.consumer;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
+import io.tidemark.internal.record.RecordBatches;
+import java.nio.ByteBuffer;
+
+/** What the caller of a {@link ReaderCore} waits for. */
+sealed interface PendingRead {
+  record Records(long offset, int lastEpoch, int maxBytes) implements PendingRead {
+    /**
+     * If a replica's answer does not begin at the requested offset, the replica has lost these
+     * records, and others may have them.
+     */
+    FetchResponse withoutGap(FetchResponse response) {
+      ByteBuffer whole = RecordBatches.upToGap(response.records(), offset);
+      FetchResponse.CurrentLeader leader = response.currentLeader();
+      if (whole.remaining() == response.records().remaining()) {
+        return response;
+      }
+      return whole.hasRemaining()
+          ? response.withRecords(whole)
+          : FetchResponse.failed(
+              ErrorCode.KAFKA_STORAGE_ERROR, leader.leaderId(), leader.leaderEpoch());
+    }
+  }
+
+  record Offset(Position position, long timestamp) implements PendingRead {}
+
+  record Deletion(long offset) implements PendingRead {}
+}

@@ -1,0 +1,502 @@
+package io.tidemark.client.internal.core.consumer;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
+import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.retry.RequestIdGenerator;
+import io.tidemark.internal.retry.RetryState;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * The pure core of a reader of one partition. It follows the partition's leader. It has one request
+ * at a time: the caller asks for the next records after it has processed the last ones.
+ *
+ * <p>A reader with a rack is sent by the leader to a closer replica if one is in sync (KIP-392). If
+ * that replica cannot answer, the reader asks the leader; only the leader can decide that an offset
+ * is out of range. If the leader's disk fails, the reader tries the other replicas.
+ *
+ * <p>Invariant: the reader never asks a leader with an older epoch than it has read, or than its
+ * group has committed (KIP-320). A deposed leader may still answer, but its log may end earlier.
+ */
+public class ReaderCore {
+  private static final long LOOK_UP_NANOS = 200_000_000;
+
+  /** A reader looks for a new leader only after this time without an answer, or after an error. */
+  private static final long LATE_NANOS = 100_000_000;
+
+  private static final long BACK_OFF_NANOS = 50_000_000;
+  private static final int MAX_WAIT_MS = 500;
+  private static final long ANSWER_NANOS = 2_000_000_000;
+
+  /** Longer than a cluster needs for a fail-over. */
+  private static final long COMPLAIN_NANOS = 5_000_000_000L;
+
+  /**
+   * How long a missing partition is tolerated, because a topic may be created after its readers
+   * start.
+   */
+  private static final long MISSING_NANOS = 30_000_000_000L;
+
+  /** After this time, the leader is asked again for the closest in-sync replica. */
+  private static final long PREFERENCE_NANOS = 30_000_000_000L;
+
+  /** How long the leader is used after a closer replica could not answer. */
+  private static final long LEADER_ONLY_NANOS = 10_000_000_000L;
+
+  private final int partition;
+  private final int onlyBroker;
+  private final String rack;
+  private IsolationLevel isolation = IsolationLevel.READ_UNCOMMITTED;
+  private int preferred = -1;
+  private long preferredUntil;
+  private long leaderOnlyUntil;
+
+  /** Replicas that could not return the wanted records after the leader's disk failed. */
+  private final Set<Integer> unable = new HashSet<>();
+
+  private PendingRead pendingRead;
+  private UUID topicId;
+  private PartitionState state;
+
+  /** The topic that the caller's position came from; null before it has one. */
+  private UUID readFrom;
+
+  /**
+   * Whether the topic was created again since the last read, so that the caller's offsets are old.
+   */
+  private boolean recreated;
+
+  /** Metadata of an older leader epoch is ignored. */
+  private int leastEpoch = -1;
+
+  /** When brokers first reported that the partition does not exist; −1 while it exists. */
+  private long missingSince = -1;
+
+  private final RetryState request = new RetryState(new RequestIdGenerator(1));
+  private int askedBroker;
+  private long lookUpAt;
+  private long pendingSince;
+
+  /** Counts across calls that were given up; −1 after a result. */
+  private long unansweredSince = -1;
+
+  private boolean describedInThisCall;
+  private boolean complained;
+
+  /** Whether any broker has answered. */
+  private boolean hasReceivedResponse;
+
+  /** The error in the last answer. */
+  private ErrorCode lastError = ErrorCode.NONE;
+
+  /**
+   * @param onlyBroker the replica to read from; −1 for the leader
+   * @param rack the reader's rack; empty to read from the leader
+   */
+  public ReaderCore(int partition, int onlyBroker, String rack) {
+    this.partition = partition;
+    this.onlyBroker = onlyBroker;
+    this.rack = rack;
+  }
+
+  /**
+   * @param lastEpoch leader epoch of the record before the offset; −1 when unknown
+   */
+  public List<ReaderEffect> read(long offset, int lastEpoch, int maxBytes, long now) {
+    if (readFrom != null && !readFrom.equals(topicId)) {
+      readFrom = null;
+      return List.of(new ReaderEffect.OutOfRange(offset));
+    }
+    notBefore(lastEpoch);
+    pendingRead = new PendingRead.Records(offset, lastEpoch, maxBytes);
+    return step(now);
+  }
+
+  /**
+   * Records that this leader epoch was read or committed, here or by others. Leaders of older
+   * epochs are then ignored.
+   */
+  public void notBefore(int leaderEpoch) {
+    leastEpoch = Math.max(leastEpoch, leaderEpoch);
+    if (state != null && isLeaderEpochStale()) {
+      request.end(request.dueAt());
+    }
+  }
+
+  public void setIsolation(IsolationLevel level) {
+    isolation = level;
+  }
+
+  /** Ends the current call if the topic was created again. Call it before passing on its epochs. */
+  public void topicIs(UUID id) {
+    if (topicId != null && !topicId.equals(id)) {
+      cancelRead();
+      leastEpoch = -1;
+      recreated = true;
+    }
+  }
+
+  public int leastEpoch() {
+    return leastEpoch;
+  }
+
+  /**
+   * @param timestamp only for {@link Position#AT_TIME}, in ms since the epoch
+   */
+  public List<ReaderEffect> find(Position position, long timestamp, long now) {
+    pendingRead = new PendingRead.Offset(position, timestamp);
+    return step(now);
+  }
+
+  /** Deletes the records before the offset; −1 deletes all committed records. */
+  public List<ReaderEffect> deleteBefore(long offset, long now) {
+    if (recreated) {
+      return List.of(new ReaderEffect.OutOfRange(offset));
+    }
+    pendingRead = new PendingRead.Deletion(offset);
+    return step(now);
+  }
+
+  private List<ReaderEffect> step(long now) {
+    List<ReaderEffect> out = new ArrayList<>();
+    request.end(now);
+    pendingSince = now;
+    unansweredSince = unansweredSince < 0 ? now : unansweredSince;
+    describedInThisCall = false;
+    lastError = ErrorCode.NONE;
+    unable.clear();
+    send(now, out);
+    return out;
+  }
+
+  /** Drops the current request, because the caller no longer waits. */
+  public void cancelRead() {
+    pendingRead = null;
+    request.end(RetryState.NEVER);
+  }
+
+  private void settled() {
+    pendingRead = null;
+    unansweredSince = -1;
+    complained = false;
+  }
+
+  private void send(long now, List<ReaderEffect> out) {
+    if (pendingRead == null || !request.isDue(now)) {
+      return;
+    }
+    int broker = broker(now);
+    if (broker < 0) {
+      lookUp(now, out);
+      return;
+    }
+    if (broker != askedBroker) {
+      request.end(now);
+    }
+    askedBroker = broker;
+    long requestId = request.send(now + ANSWER_NANOS + MAX_WAIT_MS * 1_000_000L);
+    out.add(new ReaderEffect.Send(requestId, broker, request(broker, now)));
+  }
+
+  private ReplicaRequest<?> request(int broker, long now) {
+    PartitionId id = new PartitionId(topicId, partition);
+    int epoch = state.leaderEpoch();
+    if (pendingRead instanceof PendingRead.Records records) {
+      return FetchRequest.reader(id, epoch, records.offset(), MAX_WAIT_MS, records.maxBytes())
+          .after(broker == state.leader() ? records.lastEpoch() : -1)
+          .in(now >= leaderOnlyUntil && broker == state.leader() ? rack : "")
+          .with(isolation);
+    } else if (pendingRead instanceof PendingRead.Offset offset) {
+      return new ListOffsetsRequest(id, epoch, offset.position(), offset.timestamp(), isolation);
+    } else if (pendingRead instanceof PendingRead.Deletion deletion) {
+      return new DeleteRecordsRequest(id, epoch, deletion.offset());
+    }
+    throw new IllegalStateException("unknown request " + pendingRead);
+  }
+
+  private boolean isLeaderEpochStale() {
+    return state.leaderEpoch() < leastEpoch;
+  }
+
+  private int broker(long now) {
+    if (state == null || isLeaderEpochStale()) {
+      return -1;
+    }
+    if (isFixed()) {
+      return state.replicas().contains(onlyBroker) ? onlyBroker : -1;
+    }
+    boolean isPreferred =
+        preferred >= 0 && now < preferredUntil && pendingRead instanceof PendingRead.Records;
+    return isPreferred ? preferred : state.leader();
+  }
+
+  /**
+   * Only records can be read from a specific replica. Requests for offsets always go to the leader.
+   */
+  private boolean isFixed() {
+    return onlyBroker >= 0 && pendingRead instanceof PendingRead.Records;
+  }
+
+  private boolean askedPreferred() {
+    return preferred >= 0 && askedBroker == preferred;
+  }
+
+  private void dropPreferred(long now) {
+    if (!unable.isEmpty()) {
+      unable.add(preferred);
+    }
+    preferred = -1;
+    leaderOnlyUntil = now + LEADER_ONLY_NANOS;
+  }
+
+  private void lookUp(long now, List<ReaderEffect> out) {
+    if (now >= lookUpAt) {
+      lookUpAt = now + LOOK_UP_NANOS;
+      out.add(new ReaderEffect.AskTopic(request.isOpen() && !request.isDue(now)));
+    }
+  }
+
+  /**
+   * @param newState null when the broker does not know the topic or partition
+   */
+  public List<ReaderEffect> described(UUID id, PartitionState newState, long now) {
+    List<ReaderEffect> out = new ArrayList<>();
+    hasReceivedResponse = true;
+    describedInThisCall = true;
+    if (newState == null) {
+      missingSince = missingSince < 0 ? now : missingSince;
+      return out;
+    }
+    missingSince = -1;
+    boolean moved =
+        state == null || state.leaderEpoch() < newState.leaderEpoch() || !id.equals(topicId);
+    topicId = id;
+    if (moved) {
+      preferred = -1;
+      request.end(now);
+    }
+    if (moved || state.partitionEpoch() < newState.partitionEpoch()) {
+      state = newState;
+    }
+    if (!request.isOpen()) {
+      send(now, out);
+    }
+    return out;
+  }
+
+  /** Handles a replica's answer. Answers to earlier requests are ignored. */
+  public List<ReaderEffect> answered(long answeredId, ReplicaResponse response, long now) {
+    if (!request.awaits(answeredId)) {
+      return List.of();
+    }
+    request.end(now);
+    if (response instanceof FetchResponse fetch
+        && pendingRead instanceof PendingRead.Records asked) {
+      return fetched(asked, fetch, now);
+    } else if (response instanceof ListOffsetsResponse list) {
+      return listed(list, now);
+    } else if (response instanceof DeleteRecordsResponse deletion
+        && pendingRead instanceof PendingRead.Deletion asked) {
+      return deleted(asked, deletion, now);
+    }
+    throw new IllegalArgumentException("unexpected answer " + response);
+  }
+
+  private List<ReaderEffect> fetched(PendingRead.Records records, FetchResponse answer, long now) {
+    List<ReaderEffect> out = new ArrayList<>();
+    FetchResponse response = records.withoutGap(answer);
+    if (response.error() != ErrorCode.NONE && askedPreferred()) {
+      dropPreferred(now);
+      if (response.error() != ErrorCode.OFFSET_OUT_OF_RANGE) {
+        lookUp(now, out);
+      }
+      send(now, out);
+      return out;
+    }
+    switch (response.error()) {
+      case NONE -> {
+        if (response.diverging() != null) {
+          settled();
+          out.add(
+              new ReaderEffect.Truncated(
+                  records.offset(),
+                  response.diverging().endOffset(),
+                  response.diverging().epoch()));
+        } else if (response.preferredReadReplica() >= 0 && !response.records().hasRemaining()) {
+          preferred = response.preferredReadReplica();
+          preferredUntil = now + PREFERENCE_NANOS;
+          send(now, out);
+        } else {
+          settled();
+          readFrom = topicId;
+          recreated = false;
+          out.add(new ReaderEffect.Deliver(response, askedBroker));
+        }
+      }
+      case OFFSET_OUT_OF_RANGE -> {
+        settled();
+        out.add(new ReaderEffect.OutOfRange(records.offset()));
+      }
+      case KAFKA_STORAGE_ERROR -> {
+        if (onlyBroker < 0) {
+          readFromFollower(now);
+        }
+        if (preferred >= 0) {
+          send(now, out);
+        } else if (onlyBroker < 0
+            && !describedInThisCall
+            && !state.isr().containsAll(state.replicas())) {
+          // Other replicas may have come into sync since the last look-up.
+          retry(response.error(), now, out);
+        } else {
+          retryOrFail(response.error(), now, out);
+        }
+      }
+      default -> retryOrFail(response.error(), now, out);
+    }
+    return out;
+  }
+
+  /** Reads from another in-sync replica, because all of them have the committed records. */
+  private void readFromFollower(long now) {
+    unable.add(askedBroker);
+    preferred = state.isr().stream().filter(id -> !unable.contains(id)).findFirst().orElse(-1);
+    preferredUntil = now + PREFERENCE_NANOS;
+  }
+
+  private List<ReaderEffect> listed(ListOffsetsResponse response, long now) {
+    List<ReaderEffect> out = new ArrayList<>();
+    switch (response.error()) {
+      case NONE -> {
+        settled();
+        readFrom = readFrom == null ? topicId : readFrom;
+        out.add(new ReaderEffect.DeliverOffset(response.offset()));
+      }
+      default -> retryOrFail(response.error(), now, out);
+    }
+    return out;
+  }
+
+  private List<ReaderEffect> deleted(
+      PendingRead.Deletion deletion, DeleteRecordsResponse response, long now) {
+    List<ReaderEffect> out = new ArrayList<>();
+    switch (response.error()) {
+      case NONE -> {
+        settled();
+        readFrom = readFrom == null ? topicId : readFrom;
+        out.add(new ReaderEffect.DeliverOffset(response.logStartOffset()));
+      }
+      case OFFSET_OUT_OF_RANGE -> {
+        settled();
+        out.add(new ReaderEffect.OutOfRange(deletion.offset()));
+      }
+      default -> retryOrFail(response.error(), now, out);
+    }
+    return out;
+  }
+
+  private void retryOrFail(ErrorCode error, long now, List<ReaderEffect> out) {
+    if (error.isRetriable()) {
+      retry(error, now, out);
+    } else {
+      settled();
+      out.add(new ReaderEffect.Rejected(error));
+    }
+  }
+
+  private void retry(ErrorCode error, long now, List<ReaderEffect> out) {
+    lastError = error;
+    request.retryAt(now + BACK_OFF_NANOS);
+    lookUp(now, out);
+  }
+
+  public List<ReaderEffect> timePassed(long now) {
+    List<ReaderEffect> out = new ArrayList<>();
+    if (pendingRead == null) {
+      return out;
+    }
+    if (request.isLate(now) && askedPreferred()) {
+      dropPreferred(now);
+    }
+    boolean isMissing = state == null && missingSince >= 0;
+    if (isMissing && now - Math.max(missingSince, pendingSince) >= MISSING_NANOS) {
+      settled();
+      out.add(new ReaderEffect.Rejected(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION));
+      return out;
+    }
+    if (!complained && now - pendingSince >= COMPLAIN_NANOS) {
+      complained = true;
+      out.add(new ReaderEffect.ReportError(lastFailure()));
+    }
+    if (!request.isOpen() || now - unansweredSince >= LATE_NANOS) {
+      lookUp(now, out);
+    }
+    send(now, out);
+    return out;
+  }
+
+  public ReaderEffect.ReadError lastFailure() {
+    if (!hasReceivedResponse) {
+      return new ReaderEffect.ReadError(
+          ErrorCode.REQUEST_TIMED_OUT,
+          "no broker answers; check the brokers' addresses and that they run");
+    }
+    if (state == null) {
+      return new ReaderEffect.ReadError(
+          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+          "this topic or partition does not exist; create it, or check the name");
+    }
+    if (isLeaderEpochStale()) {
+      return new ReaderEffect.ReadError(
+          ErrorCode.UNKNOWN_LEADER_EPOCH,
+          ("records of leader epoch %s were read before, but the brokers that answer only know epoch %s;"
+                  + " check that all brokers run and can be reached, or reset an offset that was copied from another cluster")
+              .formatted(leastEpoch, state.leaderEpoch()));
+    }
+    if (isFixed() && !state.replicas().contains(onlyBroker)) {
+      return new ReaderEffect.ReadError(
+          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+          "broker %s has no replica of this partition; the brokers %s have one"
+              .formatted(onlyBroker, state.replicas()));
+    }
+    if (!isFixed() && state.leader() == PartitionState.NO_LEADER) {
+      return new ReaderEffect.ReadError(
+          ErrorCode.LEADER_NOT_AVAILABLE,
+          "the partition has no leader; start one of the brokers %s".formatted(candidates()));
+    }
+    int broker = isFixed() ? onlyBroker : state.leader();
+    return lastError != ErrorCode.NONE
+        ? new ReaderEffect.ReadError(
+            lastError,
+            "broker %s returned this error; see its log for the reason".formatted(broker))
+        : new ReaderEffect.ReadError(
+            ErrorCode.REQUEST_TIMED_OUT,
+            "the replica on broker %s does not answer; it is starting, or its node is down or unreachable"
+                .formatted(broker));
+  }
+
+  /** The replicas that have all committed records. */
+  private List<Integer> candidates() {
+    List<Integer> all = new ArrayList<>(state.isr());
+    all.addAll(state.elr());
+    return all;
+  }
+
+  public boolean isIdle() {
+    return pendingRead == null;
+  }
+}

@@ -1,0 +1,43 @@
+package io.tidemark.client.internal.core.consumer;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+
+/** An action that a {@link ReaderCore} requests. */
+public sealed interface ReaderEffect {
+
+  /** The answer has the same {@code requestId}. */
+  record Send(long requestId, int broker, ReplicaRequest<?> request) implements ReaderEffect {}
+
+  /**
+   * @param routine true while a request still waits for its answer. Then the reader may share a
+   *     recent look-up of another reader
+   */
+  record AskTopic(boolean routine) implements ReaderEffect {}
+
+  /** The requested records. Empty when none arrived within the fetch's wait time. */
+  record Deliver(FetchResponse response, int broker) implements ReaderEffect {}
+
+  record DeliverOffset(long offset) implements ReaderEffect {}
+
+  /** The log does not have the offset, or no longer has it. */
+  record OutOfRange(long offset) implements ReaderEffect {}
+
+  /**
+   * The last records that were read are no longer in the log, because an unclean leader has
+   * replaced them (KIP-320).
+   *
+   * @param lastEpoch leader epoch of the record before {@code divergesAt}; −1 when there is none
+   */
+  record Truncated(long offset, long divergesAt, int lastEpoch) implements ReaderEffect {}
+
+  /** The request failed, and repeating it would not help. */
+  record Rejected(ErrorCode error) implements ReaderEffect {}
+
+  /** The request takes long, and the reader keeps trying. Sent once until the next answer. */
+  record ReportError(ReadError lastFailure) implements ReaderEffect {}
+
+  /** The reason why there is no answer yet. */
+  record ReadError(ErrorCode error, String reason) {}
+}

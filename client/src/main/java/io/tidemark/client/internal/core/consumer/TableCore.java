@@ -1,0 +1,158 @@
+package io.tidemark.client.internal.core.consumer;
+
+import io.tidemark.internal.retry.Backoff;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * The pure core of a table. It loads a topic from its start, and then follows it. It loads the
+ * topic again whenever the records that it has read may differ from the topic's.
+ *
+ * <p>Invariant: the application sees a load only after it has reached the topic's end. So a key
+ * never goes back to an older value while the table loads.
+ */
+public final class TableCore<K, V> {
+  /** A topic may be created after its table starts. */
+  private static final int MAX_MISSING_SECONDS = 30;
+
+  private static final long NONE = -1;
+
+  /** Null while the table does not read. */
+  private TableRows<K, V> rows;
+
+  private UUID topicId;
+  private boolean isLoaded;
+
+  /** Calls that wait for the table to catch up are numbered from 1. */
+  private long calls;
+
+  private long answeredCalls;
+
+  /** The calls that were made before the running look-up began. */
+  private long lookUpFor = NONE;
+
+  /** The calls that are answered when the table reaches {@link #ends}. */
+  private long endsFor = NONE;
+
+  /** Null until they are found. */
+  private List<Long> ends;
+
+  private long seconds;
+  private long missingSince = NONE;
+  private long pausedUntil;
+  private final Backoff pauseSeconds = new Backoff(1, 32);
+
+  /** Call it at the start, and then every second. The look-up finds added partitions. */
+  public List<TableEffect<K, V>> secondPassed() {
+    seconds++;
+    return lookUp(new ArrayList<>());
+  }
+
+  /** The call with this number waits for all records that are committed now. */
+  public List<TableEffect<K, V>> catchUp(long call) {
+    calls = Math.max(calls, call);
+    return lookUpForCalls(new ArrayList<>());
+  }
+
+  private List<TableEffect<K, V>> lookUpForCalls(List<TableEffect<K, V>> out) {
+    return endsFor == NONE && calls > answeredCalls ? lookUp(out) : out;
+  }
+
+  private List<TableEffect<K, V>> lookUp(List<TableEffect<K, V>> out) {
+    if (lookUpFor == NONE && seconds >= pausedUntil) {
+      lookUpFor = calls;
+      out.add(new TableEffect.LookUp<>());
+    }
+    return out;
+  }
+
+  /** No broker has answered the look-up. */
+  public void lookUpFailed() {
+    lookUpFor = NONE;
+  }
+
+  /**
+   * @param id null when the broker does not know the topic
+   */
+  public List<TableEffect<K, V>> described(UUID id, int partitions) {
+    long covered = lookUpFor;
+    lookUpFor = NONE;
+    List<TableEffect<K, V>> out = new ArrayList<>();
+    if (id == null) {
+      missingSince = missingSince == NONE ? seconds : missingSince;
+      boolean isTypo = topicId == null && seconds - missingSince >= MAX_MISSING_SECONDS;
+      return isTypo ? List.of(new TableEffect.NoSuchTopic<>()) : out;
+    }
+    if (rows != null && !id.equals(topicId)) {
+      out.add(stop("the topic was deleted and created again"));
+    }
+    topicId = id;
+    rows = rows == null ? new TableRows<>() : rows;
+    while (rows.partitions() < partitions) {
+      out.add(new TableEffect.Read<>(id, rows.partitions()));
+      rows.addPartition();
+    }
+    if (endsFor == NONE && (!isLoaded || covered > answeredCalls)) {
+      endsFor = covered;
+      out.add(new TableEffect.FindEnds<>());
+    }
+    return lookUpForCalls(out);
+  }
+
+  public List<TableEffect<K, V>> endsFound(List<Long> offsets) {
+    ends = offsets;
+    return advance(new ArrayList<>());
+  }
+
+  public List<TableEffect<K, V>> fetched(TableRows.Fetch<K, V> fetch) {
+    if (rows.mayMissTombstone(fetch)) {
+      return readFailed(
+          "tombstones of partition %s expired before they were read; raise delete.retention.ms"
+              .formatted(fetch.partition()));
+    }
+    List<TableEffect<K, V>> out = new ArrayList<>();
+    Map<K, V> changes = rows.apply(fetch);
+    if (isLoaded && !changes.isEmpty()) {
+      out.add(new TableEffect.Changed<>(changes));
+    }
+    return advance(out);
+  }
+
+  /** The partition's first offset is known, so that an empty partition needs no fetch. */
+  public List<TableEffect<K, V>> startFound(int partition, long offset) {
+    rows.apply(new TableRows.Fetch<>(partition, List.of(), offset, new TableRows.Log(0, 0, 0)));
+    return advance(new ArrayList<>());
+  }
+
+  private List<TableEffect<K, V>> advance(List<TableEffect<K, V>> out) {
+    if (ends == null || !rows.hasReached(ends)) {
+      return out;
+    }
+    if (!isLoaded) {
+      isLoaded = true;
+      pauseSeconds.reset();
+      out.add(new TableEffect.Loaded<>(rows.values()));
+    }
+    answeredCalls = endsFor;
+    out.add(new TableEffect.CaughtUp<>(answeredCalls));
+    endsFor = NONE;
+    ends = null;
+    return lookUpForCalls(out);
+  }
+
+  /** The table cannot continue at its position. It loads again, later after each failed load. */
+  public List<TableEffect<K, V>> readFailed(String reason) {
+    pausedUntil = seconds + pauseSeconds.next();
+    return List.of(stop(reason));
+  }
+
+  private TableEffect<K, V> stop(String reason) {
+    rows = null;
+    isLoaded = false;
+    endsFor = NONE;
+    ends = null;
+    return new TableEffect.StopReading<>(reason);
+  }
+}

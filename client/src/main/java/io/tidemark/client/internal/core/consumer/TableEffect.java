@@ -1,0 +1,33 @@
+package io.tidemark.client.internal.core.consumer;
+
+import java.util.Map;
+import java.util.UUID;
+
+/** An action that a {@link TableCore} requests. */
+public sealed interface TableEffect<K, V> {
+  /** Describes the topic. */
+  record LookUp<K, V>() implements TableEffect<K, V> {}
+
+  /** Reads the partition from its start, and never that of another topic with this name. */
+  record Read<K, V>(UUID topicId, int partition) implements TableEffect<K, V> {}
+
+  /** Finds the last stable offset of each partition that is being read. */
+  record FindEnds<K, V>() implements TableEffect<K, V> {}
+
+  /** Stops all reads, and drops their answers. */
+  record StopReading<K, V>(String reason) implements TableEffect<K, V> {}
+
+  /** These values replace the whole table. */
+  record Loaded<K, V>(Map<K, V> values) implements TableEffect<K, V> {}
+
+  /**
+   * @param values null for a deleted key
+   */
+  record Changed<K, V>(Map<K, V> values) implements TableEffect<K, V> {}
+
+  /** The table has caught up for the calls up to this number. */
+  record CaughtUp<K, V>(long calls) implements TableEffect<K, V> {}
+
+  /** The topic has never existed, and the table ends. */
+  record NoSuchTopic<K, V>() implements TableEffect<K, V> {}
+}

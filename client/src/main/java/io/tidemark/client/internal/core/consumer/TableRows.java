@@ -1,0 +1,131 @@
+package io.tidemark.client.internal.core.consumer;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/**
+ * The last record of each key in the records that were read from a topic's start.
+ *
+ * <p>Invariant: it holds no more than the topic does. A record is dropped when its log's start
+ * passes it, and a tombstone when compaction has removed it. So a new reader gets the same values.
+ */
+public final class TableRows<K, V> {
+  /**
+   * @param value null for a tombstone
+   */
+  public record Row<K, V>(K key, V value, int partition, long offset, long timestamp) {
+    /**
+     * Added partitions move a key, and partitions have no common order. All readers choose the same
+     * record, whichever partition they read first.
+     */
+    private boolean replaces(Row<K, V> other) {
+      if (partition == other.partition) {
+        return true;
+      }
+      return timestamp != other.timestamp
+          ? timestamp > other.timestamp
+          : partition > other.partition;
+    }
+  }
+
+  /**
+   * The log that a fetch was read from.
+   *
+   * @param cleanedEnd a tombstone below it has no older record of its key
+   * @param tombstonesRemovedBelow tombstones below it may be missing
+   */
+  public record Log(long startOffset, long cleanedEnd, long tombstonesRemovedBelow) {}
+
+  /**
+   * @param next the offset after the fetch
+   */
+  public record Fetch<K, V>(int partition, List<Row<K, V>> rows, long next, Log log) {}
+
+  private static final class Progress {
+    private long position = -1;
+    private long startOffset;
+    private long tombstonesRemovedBelow;
+
+    /** No tombstone below it deletes a record that was read. */
+    private long leastCleanedEnd = Long.MAX_VALUE;
+  }
+
+  private final Map<K, Row<K, V>> rows = new HashMap<>();
+  private final List<Progress> partitions = new ArrayList<>();
+
+  int partitions() {
+    return partitions.size();
+  }
+
+  void addPartition() {
+    partitions.add(new Progress());
+  }
+
+  /** Returns whether the log may have lost an unread tombstone of a key that was read. */
+  boolean mayMissTombstone(Fetch<K, V> fetch) {
+    Progress read = partitions.get(fetch.partition());
+    return fetch.log().tombstonesRemovedBelow() > Math.max(read.position, read.leastCleanedEnd);
+  }
+
+  /** Returns the new value of each changed key; null for a deleted one. */
+  Map<K, V> apply(Fetch<K, V> fetch) {
+    Progress read = partitions.get(fetch.partition());
+    Log log = fetch.log();
+    // A copied log knows no cleaned end. But tombstones expire only after their older records.
+    long cleanedEnd = Math.max(log.cleanedEnd(), log.tombstonesRemovedBelow());
+    Map<K, V> changes = new LinkedHashMap<>();
+    for (Row<K, V> row : fetch.rows()) {
+      read.leastCleanedEnd = Math.min(read.leastCleanedEnd, cleanedEnd);
+      if (rows.merge(row.key(), row, (old, it) -> it.replaces(old) ? it : old) == row) {
+        changes.put(row.key(), row.value());
+      }
+    }
+    boolean hasShrunk =
+        log.startOffset() > read.startOffset
+            || log.tombstonesRemovedBelow() > read.tombstonesRemovedBelow;
+    read.position = fetch.next();
+    read.startOffset = Math.max(read.startOffset, log.startOffset());
+    read.tombstonesRemovedBelow =
+        Math.max(read.tombstonesRemovedBelow, log.tombstonesRemovedBelow());
+    if (hasShrunk) {
+      dropRemoved(changes);
+    }
+    return changes;
+  }
+
+  private void dropRemoved(Map<K, V> changes) {
+    for (Iterator<Row<K, V>> all = rows.values().iterator(); all.hasNext(); ) {
+      Row<K, V> row = all.next();
+      Progress read = partitions.get(row.partition());
+      if (row.offset() < read.startOffset) {
+        all.remove();
+        changes.put(row.key(), null);
+      } else if (row.value() == null && row.offset() < read.tombstonesRemovedBelow) {
+        all.remove();
+      }
+    }
+  }
+
+  /**
+   * @param ends an offset for each of the first partitions
+   */
+  boolean hasReached(List<Long> ends) {
+    return IntStream.range(0, ends.size()).allMatch(i -> partitions.get(i).position >= ends.get(i));
+  }
+
+  Map<K, V> values() {
+    Map<K, V> values = new HashMap<>();
+    rows.forEach((key, row) -> values.compute(key, (same, none) -> row.value()));
+    return values;
+  }
+
+  /** Includes tombstones. */
+  int size() {
+    return rows.size();
+  }
+}

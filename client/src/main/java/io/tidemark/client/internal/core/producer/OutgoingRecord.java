@@ -1,0 +1,47 @@
+package io.tidemark.client.internal.core.producer;
+
+import io.tidemark.common.Header;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * A serialized record before it is added to a batch. The batch then keeps only the callback, so
+ * that unacknowledged records need little memory.
+ */
+public final class OutgoingRecord extends SendQueueItem {
+  public final int partition;
+  final long timestamp;
+  final ByteBuffer key;
+  final ByteBuffer value;
+  final List<Header> headers;
+  public final Object callback;
+
+  /**
+   * Maximum size of a batch with only this record. The record uses this much of the producer's
+   * buffer until its callback has been called.
+   */
+  public final int bytes;
+
+  /**
+   * @param partition −1 for any
+   * @param callback returned with the result
+   * @param key null for none
+   * @param value null for none
+   */
+  public OutgoingRecord(
+      int partition,
+      long timestamp,
+      ByteBuffer key,
+      ByteBuffer value,
+      List<Header> headers,
+      Object callback) {
+    this.partition = partition;
+    this.timestamp = timestamp;
+    this.key = key;
+    this.value = value;
+    this.headers = headers;
+    this.callback = callback;
+    this.bytes = RecordBatchBuilder.bytesOfOne(key, value, headers);
+  }
+}

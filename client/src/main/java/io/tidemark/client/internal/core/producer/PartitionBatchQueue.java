@@ -1,0 +1,409 @@
+package io.tidemark.client.internal.core.producer;
+
+import io.tidemark.client.internal.core.producer.ProducerEffect.Failed;
+import io.tidemark.client.internal.core.producer.ProducerEffect.SendBatch;
+import io.tidemark.client.internal.core.producer.ProducerEffect.Succeeded;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+
+/**
+ * The unacknowledged batches of one partition. A batch is first filled, then sent in the order of
+ * its sequences, and stays here until it is acknowledged or has failed.
+ *
+ * <p>Invariants: (1) At most {@link #MAX_IN_FLIGHT} batches have been sent, counted from the oldest
+ * unacknowledged one, so the leader can still recognise each retry. (2) A retry sends all of them
+ * in order, so no gap remains at the leader. (3) The first batch in flight is not known to be
+ * written. The first batch of a producer ID is sent alone. When a batch fails for good, no new
+ * batch is sent until all in flight have a result. The queue then continues with a new producer ID
+ * (KIP-360).
+ */
+final class PartitionBatchQueue {
+  static final int MAX_IN_FLIGHT = 5;
+
+  /** A batch that cannot be sent yet may grow to this many times the batch size. */
+  private static final int CROWDED = 4;
+
+  /** Maximum size of a batch with several records, and of the setting for the batch size. */
+  private static final int MAX_GATHERED_BYTES = 1 << 20;
+
+  private static final long LONGEST_PAUSE_NANOS = 1_000_000_000;
+
+  /** Sequences prevent duplicates only with acks=all. With other acks, they would cause errors. */
+  private final boolean idempotent;
+
+  private final int maxInFlight;
+
+  private final int partition;
+  private final ProducerCoreSettings settings;
+  private final BufferPool pool;
+  private final LongSupplier requestIds;
+  private final Deque<OutgoingBatch> waiting = new ArrayDeque<>();
+  private final Deque<OutgoingBatch> inFlight = new ArrayDeque<>();
+  private final Map<Long, OutgoingBatch> byRequest = new HashMap<>();
+  private long producerId = -1;
+
+  /** Null outside of transactions. */
+  private TransactionalProducer transaction;
+
+  private int nextSequence;
+  private boolean identityLost;
+
+  /** Uncompressed size of the last batch, as an estimate for the next one. */
+  private int lastBytes = 1_024;
+
+  private int lastCount = 8;
+
+  /**
+   * Whether the leader is known to have a batch of this producer ID. A leader without one accepts
+   * any sequence as the first. If a later batch overtook the real first batch, the leader would
+   * reject that one forever.
+   */
+  private boolean introduced;
+
+  private long retryAt;
+  private long failingSince = Long.MAX_VALUE;
+  private boolean resend;
+  private int leaderId = -1;
+  private int leaderEpoch = -1;
+
+  PartitionBatchQueue(
+      int partition, ProducerCoreSettings settings, BufferPool pool, LongSupplier requestIds) {
+    this.partition = partition;
+    this.settings = settings;
+    this.pool = pool;
+    this.requestIds = requestIds;
+    this.idempotent = settings.acks() == Acks.ALL;
+    // Without sequences, a second batch could overtake a retry of the first.
+    this.maxInFlight = settings.acks() == Acks.LEADER ? 1 : MAX_IN_FLIGHT;
+  }
+
+  /**
+   * Adds a record to the newest batch or to a new one.
+   *
+   * @param maxBatchBytes the topic's maximum batch size
+   * @param mayBegin whether a new batch may be created
+   * @return false when the record was not added because it needs a new batch
+   */
+  boolean add(OutgoingRecord record, int maxBatchBytes, boolean mayBegin, long now) {
+    OutgoingBatch last = waiting.peekLast();
+    boolean fits =
+        last != null
+            && last.builder.estimatedBytesWith(record.bytes)
+                <= Math.min(gatheredBytes(), maxBatchBytes);
+    if (!fits && !mayBegin) {
+      return false;
+    }
+    if (!fits) {
+      int room = Math.min(gatheredBytes(), lastBytes + lastBytes / 8);
+      RecordBatchBuilder builder = new RecordBatchBuilder(settings.compression(), pool, room);
+      last = new OutgoingBatch(builder, lastCount + lastCount / 8, now);
+      waiting.add(last);
+    }
+    last.add(record);
+    return true;
+  }
+
+  /**
+   * Returns the size up to which a batch is filled. It is larger while the maximum number of
+   * batches is in flight: new batches must wait anyway, and fewer large batches cost all nodes
+   * less. In a transaction, records wait for the commit anyway.
+   */
+  private int gatheredBytes() {
+    int usual = settings.batchBytes();
+    return transaction == null && inFlight.size() < maxInFlight
+        ? usual
+        : Math.max(usual, Math.min(CROWDED * usual, MAX_GATHERED_BYTES));
+  }
+
+  boolean hasLeader() {
+    return leaderId >= 0;
+  }
+
+  /** The batches without a result, oldest first. */
+  Stream<OutgoingBatch> unsettled() {
+    return Stream.concat(inFlight.stream(), waiting.stream());
+  }
+
+  boolean isIdle() {
+    return waiting.isEmpty() && inFlight.isEmpty();
+  }
+
+  boolean needsProducerId() {
+    return idempotent
+        && transaction == null
+        && producerId < 0
+        && !waiting.isEmpty()
+        && inFlight.isEmpty();
+  }
+
+  void producerIdGiven(long id) {
+    producerId = id;
+    nextSequence = 0;
+    identityLost = false;
+    introduced = false;
+  }
+
+  /** Starts a transaction. Its sequences begin at 0, and the leader insists on that. */
+  void begin(TransactionalProducer producer) {
+    producerIdGiven(producer.producerId());
+    transaction = producer;
+    introduced = true;
+  }
+
+  /** Handles a new creation of the topic, whose leader epochs start again. */
+  void topicIsNew() {
+    leaderId = -1;
+    leaderEpoch = -1;
+    introduced = false;
+  }
+
+  /**
+   * Sets the leader. After a change, all unanswered batches are sent to the new leader immediately.
+   */
+  void leaderIs(int leader, int epoch, long now) {
+    if (epoch < leaderEpoch || (epoch == leaderEpoch && leader == leaderId)) {
+      return;
+    }
+    leaderId = leader;
+    leaderEpoch = epoch;
+    failingSince = Long.MAX_VALUE;
+    resend = !inFlight.isEmpty() && settings.acks() != Acks.NONE;
+    retryAt = now;
+  }
+
+  /** Sends all batches that are due. */
+  void send(PartitionId id, boolean flushing, long now, List<ProducerEffect> out) {
+    if (transaction != null && identityLost) {
+      failPending("an earlier record of the transaction has failed", out);
+    }
+    if (leaderId < 0 || now < retryAt) {
+      return;
+    }
+    if (resend) {
+      resend = false;
+      inFlight.stream().filter(b -> !b.isWritten()).forEach(b -> transmit(b, id, now, out));
+    }
+    while (mayLeave(flushing, now)) {
+      OutgoingBatch batch = waiting.poll();
+      if (idempotent) {
+        batch.builder.producer(
+            producerId, transaction == null ? 0 : transaction.epoch(), nextSequence);
+      }
+      // A flush cuts a batch short, which says little about the next one.
+      lastBytes = Math.max(batch.builder.estimatedBytes(), flushing ? lastBytes * 7 / 8 : 0);
+      lastCount = batch.count();
+      batch.bytes =
+          transaction == null ? batch.builder.build(0, -1) : batch.builder.buildTransactional();
+      batch.builder = null;
+      nextSequence = (int) ((nextSequence + (long) batch.count()) & Integer.MAX_VALUE);
+      transmit(batch, id, now, out);
+      inFlight.add(batch);
+    }
+  }
+
+  /**
+   * Returns whether {@link #send} would send something. It is called for each record and is usually
+   * false.
+   */
+  boolean canSend(boolean flushing, long now) {
+    return leaderId >= 0 && now >= retryAt && (resend || mayLeave(flushing, now));
+  }
+
+  /** When a batch is due that only waits for more records; {@link Long#MAX_VALUE} for none. */
+  long lingersUntil(long now) {
+    boolean onlyLingers =
+        !waiting.isEmpty()
+            && inFlight.isEmpty()
+            && leaderId >= 0
+            && now >= retryAt
+            && hasIdentity();
+    return onlyLingers ? waiting.peek().createdAt + settings.linger().toNanos() : Long.MAX_VALUE;
+  }
+
+  private boolean mayLeave(boolean flushing, long now) {
+    return !waiting.isEmpty()
+        && inFlight.size() < (idempotent && !introduced ? 1 : maxInFlight)
+        && hasIdentity()
+        && isDue(waiting.peek(), flushing, now);
+  }
+
+  private boolean hasIdentity() {
+    return !idempotent || (producerId >= 0 && !identityLost);
+  }
+
+  private boolean isDue(OutgoingBatch batch, boolean flushing, long now) {
+    boolean isFull = waiting.size() > 1 || batch.builder.estimatedBytes() >= gatheredBytes();
+    boolean hasWaited = flushing || now - batch.createdAt >= settings.linger().toNanos();
+    // A batch that is not full waits while another is in flight. Under load, fewer small batches
+    // make all of them faster. At the end of a transaction no record follows, so waiting gains
+    // nothing.
+    return isFull || (hasWaited && inFlight.isEmpty()) || (flushing && transaction != null);
+  }
+
+  private void transmit(OutgoingBatch batch, PartitionId id, long now, List<ProducerEffect> out) {
+    batch.latestRequestId = requestIds.getAsLong();
+    batch.sentAt = now;
+
+    batch.attempts++;
+    byRequest.put(batch.latestRequestId, batch);
+    out.add(
+        new SendBatch(
+            batch.latestRequestId,
+            leaderId,
+            new ProduceRequest(id, -1, settings.acks(), batch.bytes, transaction)));
+  }
+
+  /**
+   * Handles an answer. An answer to any attempt can confirm that the batch is written. A failure
+   * counts only for the last attempt.
+   *
+   * @return whether to look up the leader
+   */
+  boolean answered(long requestId, ProduceResponse response, long now, List<ProducerEffect> out) {
+    OutgoingBatch batch = byRequest.get(requestId);
+    if (batch == null) {
+      return false;
+    }
+    if (settings.acks() == Acks.NONE) {
+      releaseBatch(batch, out);
+      return response.error() != ErrorCode.NONE;
+    }
+    if (response.error() == ErrorCode.NONE) {
+      batch.offset = response.baseOffset();
+      failingSince = Long.MAX_VALUE;
+      introduced = true;
+      forget(batch);
+      if (batch != inFlight.peek() && !resend) {
+        // The leader answers in order, so the answer to an older batch was lost.
+        resendAfterPause(now);
+      }
+      acknowledge(out);
+      return false;
+    }
+    if (requestId != batch.latestRequestId) {
+      return false;
+    }
+    boolean behindUnsettled =
+        response.error() == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && batch != inFlight.peek();
+    if (response.error().isRetriable() || behindUnsettled) {
+      resendAfterPause(now);
+    } else {
+      fail(batch, response.error(), batch.attempts > 1, response.message(), out);
+    }
+    return true;
+  }
+
+  /** The pause grows with the time of the failures (as in KIP-580). A new leader ends it. */
+  private void resendAfterPause(long now) {
+    resend = true;
+    failingSince = Math.min(failingSince, now);
+    long grown = Math.min((now - failingSince) / 4, LONGEST_PAUSE_NANOS);
+    retryAt = Math.max(retryAt, now + Math.max(grown, settings.retryBackoff().toNanos()));
+  }
+
+  /** Acknowledges batches in the order of their sequences, whatever the order of the answers. */
+  @SuppressWarnings("ByteBufferBackingArray") // The pool gets back the whole array.
+  private void acknowledge(List<ProducerEffect> out) {
+    while (!inFlight.isEmpty() && inFlight.peek().isWritten()) {
+      OutgoingBatch batch = inFlight.poll();
+      out.add(new Succeeded(batch.settle(), partition, batch.offset));
+      if (batch.attempts == 1) {
+        // The leader's answer shows that it has read the whole batch. With several attempts,
+        // another copy may still be in transit.
+        pool.give(batch.bytes.array());
+      }
+    }
+    dropIdentity();
+  }
+
+  /**
+   * Without acks, a batch counts as written once it is sent to the leader, whatever happens to it.
+   */
+  private void releaseBatch(OutgoingBatch batch, List<ProducerEffect> out) {
+    forget(batch);
+    inFlight.remove(batch);
+    out.add(new Succeeded(batch.settle(), partition, -1));
+  }
+
+  private void forget(OutgoingBatch batch) {
+    byRequest.values().removeIf(sent -> sent == batch);
+  }
+
+  private void fail(
+      OutgoingBatch batch,
+      ErrorCode error,
+      boolean mayBeWritten,
+      String reason,
+      List<ProducerEffect> out) {
+    forget(batch);
+    inFlight.remove(batch);
+    failingSince = Long.MAX_VALUE;
+    out.add(new Failed(batch.settle(), error, partition, mayBeWritten, reason));
+    identityLost = true;
+    acknowledge(out);
+  }
+
+  /** Stops using the producer ID, because its sequences now have a gap. */
+  private void dropIdentity() {
+    if (identityLost && inFlight.isEmpty()) {
+      producerId = -1;
+    }
+  }
+
+  /** Fails batches that are too old, and repeats requests without an answer. */
+  void timePassed(long now, List<ProducerEffect> out) {
+    long oldest = now - settings.deliveryTimeout().toNanos();
+    while (!inFlight.isEmpty() && inFlight.peek().createdAt <= oldest) {
+      fail(inFlight.peek(), ErrorCode.REQUEST_TIMED_OUT, true, timedOut(), out);
+    }
+    if (!waiting.isEmpty() && waiting.peek().createdAt <= oldest) {
+      failWaiting(oldest, ErrorCode.REQUEST_TIMED_OUT, timedOut(), out);
+    }
+    if (settings.acks() == Acks.NONE) {
+      releaseUnanswered(now, out);
+    } else {
+      for (OutgoingBatch batch : inFlight) {
+        resend |= !batch.isWritten() && now - batch.sentAt >= settings.requestTimeout().toNanos();
+      }
+    }
+    dropIdentity();
+  }
+
+  private void releaseUnanswered(long now, List<ProducerEffect> out) {
+    long unanswered = now - settings.requestTimeout().toNanos();
+    inFlight.stream()
+        .filter(batch -> batch.sentAt <= unanswered)
+        .toList()
+        .forEach(batch -> releaseBatch(batch, out));
+  }
+
+  /** Fails all batches, because the producer has ended. */
+  void failPending(String reason, List<ProducerEffect> out) {
+    while (!inFlight.isEmpty()) {
+      fail(inFlight.peek(), ErrorCode.REQUEST_TIMED_OUT, true, reason, out);
+    }
+    failWaiting(Long.MAX_VALUE, ErrorCode.REQUEST_TIMED_OUT, reason, out);
+  }
+
+  void failWaiting(long oldest, ErrorCode error, String reason, List<ProducerEffect> out) {
+    while (!waiting.isEmpty() && waiting.peek().createdAt <= oldest) {
+      out.add(new Failed(waiting.poll().settle(), error, partition, false, reason));
+    }
+  }
+
+  private String timedOut() {
+    return "no acknowledgement within the delivery timeout of " + settings.deliveryTimeout();
+  }
+}

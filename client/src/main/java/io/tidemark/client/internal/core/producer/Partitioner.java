@@ -1,0 +1,84 @@
+package io.tidemark.client.internal.core.producer;
+
+import java.nio.ByteBuffer;
+import java.util.function.IntPredicate;
+
+/**
+ * Chooses partitions like Kafka's clients. Records with a key go to the partition that the key's
+ * hash selects. Records without a key go to one partition until its batch is full or sent, and then
+ * to the next (KIP-480).
+ */
+public final class Partitioner {
+  private static final int SEED = 0x9747b28c;
+  private static final int M = 0x5bd1e995;
+
+  private int sticky;
+
+  /**
+   * @param first the first partition for records without a key, from 0. It differs between
+   *     producers, so that the records of many short-lived producers are distributed
+   */
+  Partitioner(int first) {
+    this.sticky = first;
+  }
+
+  /** Returns whether any partition can be chosen for the record. */
+  static boolean isFree(OutgoingRecord record) {
+    return record.key == null && record.partition < 0;
+  }
+
+  int choose(OutgoingRecord record, int partitions, IntPredicate hasLeader) {
+    if (record.partition >= 0) {
+      return record.partition;
+    }
+    if (record.key != null) {
+      return (murmur2(record.key) & Integer.MAX_VALUE) % partitions;
+    }
+    int now = sticky % partitions;
+    return hasLeader.test(now) ? now : next(partitions, hasLeader);
+  }
+
+  /**
+   * Returns the next partition for records without a key. It skips partitions without a leader,
+   * unless none has one.
+   */
+  int next(int partitions, IntPredicate hasLeader) {
+    int last = sticky % partitions;
+    for (int i = 1; i <= partitions; i++) {
+      sticky = (last + i) % partitions;
+      if (hasLeader.test(sticky)) {
+        return sticky;
+      }
+    }
+    sticky = (last + 1) % partitions;
+    return sticky;
+  }
+
+  /** MurmurHash2 by Austin Appleby, 32 bits, with Kafka's seed. */
+  public static int murmur2(ByteBuffer key) {
+    int start = key.position();
+    int length = key.remaining();
+    int h = SEED ^ length;
+    int at = start;
+    for (; at + 4 <= start + length; at += 4) {
+      int k =
+          (key.get(at) & 0xff)
+              | (key.get(at + 1) & 0xff) << 8
+              | (key.get(at + 2) & 0xff) << 16
+              | (key.get(at + 3) & 0xff) << 24;
+      k *= M;
+      k ^= k >>> 24;
+      h = h * M ^ k * M;
+    }
+    int left = start + length - at;
+    if (left > 0) {
+      for (int i = left - 1; i >= 0; i--) {
+        h ^= (key.get(at + i) & 0xff) << 8 * i;
+      }
+      h *= M;
+    }
+    h ^= h >>> 13;
+    h *= M;
+    return h ^ h >>> 15;
+  }
+}

@@ -1,0 +1,381 @@
+package io.tidemark.client.internal.core.producer;
+
+import io.tidemark.client.internal.core.producer.ProducerEffect.AskProducerId;
+import io.tidemark.client.internal.core.producer.ProducerEffect.AskTopic;
+import io.tidemark.client.internal.core.producer.ProducerEffect.Failed;
+import io.tidemark.client.internal.core.producer.ProducerEffect.Settled;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.retry.RequestIdGenerator;
+import io.tidemark.internal.retry.RetryState;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.IntPredicate;
+
+/**
+ * The pure core of an idempotent producer for one topic. It handles batches, sequences and retries.
+ * Records of a partition are acknowledged in order, and each is written once, despite changes of
+ * leader.
+ */
+public final class ProducerCore {
+  /** Interval of topic look-ups while a request is unanswered. */
+  private static final long LOOK_UP_NANOS = 200_000_000;
+
+  private static final long ID_ANSWER_NANOS = 1_000_000_000;
+  private static final long MIN_AGE_MS = 5_000;
+
+  /** The description of a wide topic costs more. */
+  private static final long AGE_PER_PARTITION_MS = 10;
+
+  /** A request ID contains its partition, so that abandoned requests need no memory. */
+  private static final long REQUEST_STRIDE = 1 << 16;
+
+  /**
+   * A record whose topic or partition is unknown, or a flush behind it. They may have been created
+   * a moment ago. Records for known partitions do not wait for these.
+   */
+  private sealed interface AwaitingMetadata {}
+
+  private record EarlyRecord(OutgoingRecord record, long at) implements AwaitingMetadata {}
+
+  private record EarlyFlush(long token) implements AwaitingMetadata {}
+
+  private final ProducerCoreSettings settings;
+  private final String topic;
+  private final Partitioner partitioner;
+  private final IntPredicate withLeader = this::hasLeader;
+  private final List<PartitionBatchQueue> queues = new ArrayList<>();
+  private final Deque<AwaitingMetadata> early = new ArrayDeque<>();
+  private final Set<PartitionBatchQueue> withoutId = new LinkedHashSet<>();
+  private final PendingFlushes flushes = new PendingFlushes();
+  private final BufferPool pool = new BufferPool();
+  private UUID topicId;
+  private TransactionalProducer transaction;
+  private int maxBatchBytes;
+
+  /** Less than the number of queues when the topic was created again, with fewer partitions. */
+  private int partitionCount;
+
+  private long nextRequestId;
+  private long lookUpAt;
+  private final RetryState idRequest = new RetryState(new RequestIdGenerator(1));
+  private long lingersUntil = Long.MAX_VALUE;
+
+  /**
+   * @param firstPartition see {@link Partitioner}
+   */
+  public ProducerCore(String topic, ProducerCoreSettings settings, int firstPartition) {
+    this.topic = topic;
+    this.partitioner = new Partitioner(firstPartition);
+    this.settings = settings;
+  }
+
+  /** The next records belong to this transaction. All earlier ones must have a result. */
+  public void begin(TransactionalProducer producer) {
+    transaction = producer;
+    queues.forEach(queue -> queue.begin(producer));
+  }
+
+  public List<ProducerEffect> send(OutgoingRecord record, long now) {
+    if (topicId == null || record.partition >= partitionCount) {
+      early.add(new EarlyRecord(record, now));
+      List<ProducerEffect> out = new ArrayList<>();
+      lookUp(now, out);
+      return out;
+    }
+    return accept(record, now);
+  }
+
+  private List<ProducerEffect> accept(OutgoingRecord record, long now) {
+    int partition = partitioner.choose(record, partitionCount, withLeader);
+    if (record.bytes > maxBatchBytes) {
+      String reason =
+          ("the record needs %s bytes, but the limit is %s; it follows from the topic's max-message-bytes, and from"
+                  + " akka.remote.artery.advanced.maximum-frame-size on this client and the brokers")
+              .formatted(record.bytes, maxBatchBytes);
+      return List.of(refusal(record, partition, ErrorCode.MESSAGE_TOO_LARGE, reason));
+    }
+    boolean mayBegin = !Partitioner.isFree(record);
+    if (!queues.get(partition).add(record, maxBatchBytes, mayBegin, now)) {
+      partition = partitioner.next(partitionCount, withLeader);
+      queues.get(partition).add(record, maxBatchBytes, true, now);
+    }
+    PartitionBatchQueue queue = queues.get(partition);
+    if (!queue.needsProducerId() && !queue.canSend(flushes.isAnyWaiting(), now)) {
+      lingersUntil = Math.min(lingersUntil, queue.lingersUntil(now));
+      return List.of();
+    }
+    List<ProducerEffect> out = new ArrayList<>();
+    pump(queue, partition, now, out);
+    return out;
+  }
+
+  private boolean hasLeader(int partition) {
+    return queues.get(partition).hasLeader();
+  }
+
+  private static Failed refusal(
+      OutgoingRecord record, int partition, ErrorCode error, String reason) {
+    Settled alone = new Settled(List.of(record.callback), record.bytes);
+    return new Failed(alone, error, partition, false, reason);
+  }
+
+  private void pump(PartitionBatchQueue queue, int partition, long now, List<ProducerEffect> out) {
+    if (queue.needsProducerId()) {
+      withoutId.add(queue);
+      askId(now, out);
+    }
+    queue.send(new PartitionId(topicId, partition), flushes.isAnyWaiting(), now, out);
+    lingersUntil = Math.min(lingersUntil, queue.lingersUntil(now));
+  }
+
+  private void askId(long now, List<ProducerEffect> out) {
+    if (idRequest.isDue(now)) {
+      out.add(new AskProducerId(idRequest.send(now + ID_ANSWER_NANOS)));
+    }
+  }
+
+  /** Handles the controller's answer to {@link AskProducerId}. */
+  public List<ProducerEffect> idAnswered(long requestId, ControllerResponse response, long now) {
+    if (!idRequest.awaits(requestId)) {
+      return List.of();
+    }
+    if (response instanceof ControllerResponse.ProducerIdGiven it && it.error() == ErrorCode.NONE) {
+      return producerIdGiven(it.producerId(), now);
+    }
+    // The next tick asks again, if a partition still needs an ID.
+    idRequest.end(now);
+    return response instanceof ControllerResponse.Failed it
+            && it.error() == ErrorCode.CLUSTER_AUTHORIZATION_FAILED
+        ? denied(it.error(), it.message())
+        : List.of();
+  }
+
+  /**
+   * Sets a new producer ID for all partitions that need one. Each partition counts its own
+   * sequences.
+   */
+  List<ProducerEffect> producerIdGiven(long id, long now) {
+    List<ProducerEffect> out = new ArrayList<>();
+    idRequest.end(0);
+    List<PartitionBatchQueue> waiting = List.copyOf(withoutId);
+    withoutId.clear();
+    for (PartitionBatchQueue queue : waiting) {
+      queue.producerIdGiven(id);
+      pump(queue, queues.indexOf(queue), now, out);
+    }
+    flushes.settle(out);
+    return out;
+  }
+
+  /**
+   * @param id null when the broker does not know the topic
+   */
+  public List<ProducerEffect> topicDescribed(
+      UUID id, int newMaxBatchBytes, List<PartitionState> partitions, long now) {
+    List<ProducerEffect> out = new ArrayList<>();
+    if (id == null || partitions.isEmpty()) {
+      return out;
+    }
+    if (topicId != null && !topicId.equals(id)) {
+      queues.forEach(PartitionBatchQueue::topicIsNew);
+    }
+    partitionCount = Math.max(id.equals(topicId) ? partitionCount : 0, partitions.size());
+    topicId = id;
+    maxBatchBytes = newMaxBatchBytes;
+    while (queues.size() < partitions.size()) {
+      int partition = queues.size();
+      queues.add(
+          new PartitionBatchQueue(
+              partition, settings, pool, () -> nextRequestId++ * REQUEST_STRIDE + partition));
+      if (transaction != null) {
+        queues.get(partition).begin(transaction);
+      }
+    }
+    for (int i = 0; i < partitions.size(); i++) {
+      queues.get(i).leaderIs(partitions.get(i).leader(), partitions.get(i).leaderEpoch(), now);
+    }
+    acceptEarly(now, out);
+    pumpAll(now, out);
+    flushes.settle(out);
+    return out;
+  }
+
+  /** One description cannot show that a partition is missing, because its broker may lag. */
+  private void acceptEarly(long now, List<ProducerEffect> out) {
+    List<AwaitingMetadata> waiting = List.copyOf(early);
+    early.clear();
+    for (AwaitingMetadata next : waiting) {
+      if (next instanceof EarlyRecord sent && sent.record().partition < partitionCount) {
+        out.addAll(accept(sent.record(), now));
+      } else if (next instanceof EarlyFlush flush && early.isEmpty()) {
+        flushes.add(flush.token(), unsettled());
+      } else {
+        early.add(next);
+      }
+    }
+    if (!early.isEmpty()) {
+      failEarly(
+          now - settings.requestTimeout().toNanos(),
+          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+          notFound(),
+          out);
+    }
+  }
+
+  private String notFound() {
+    return topicId == null
+        ? "topic '%s' was not found within the delivery timeout of %s; create it, or check the name"
+            .formatted(topic, settings.deliveryTimeout())
+        : "topic '%s' only has partitions 0 to %s".formatted(topic, partitionCount - 1);
+  }
+
+  /**
+   * How often to describe the topic, even while idle, so that producers agree on the partition of a
+   * key after partitions were added.
+   */
+  public Duration metadataMaxAge() {
+    return Duration.ofMillis(Math.max(MIN_AGE_MS, AGE_PER_PARTITION_MS * partitionCount));
+  }
+
+  public List<ProducerEffect> answered(long requestId, ProduceResponse response, long now) {
+    List<ProducerEffect> out = new ArrayList<>();
+    int partition = (int) (requestId % REQUEST_STRIDE);
+    PartitionBatchQueue queue = queues.get(partition);
+    if (queue.answered(requestId, response, now, out)) {
+      lookUp(now, out);
+    }
+    pump(queue, partition, now, out);
+    flushes.settle(out);
+    return out;
+  }
+
+  public List<ProducerEffect> flush(long token, long now) {
+    List<ProducerEffect> out = new ArrayList<>();
+    if (early.isEmpty()) {
+      flushes.add(token, unsettled());
+    } else {
+      early.add(new EarlyFlush(token));
+    }
+    pumpAll(now, out);
+    flushes.settle(out);
+    return out;
+  }
+
+  public List<ProducerEffect> timePassed(long now) {
+    List<ProducerEffect> out = new ArrayList<>();
+    lingersUntil = Long.MAX_VALUE;
+    boolean waits = !early.isEmpty();
+    for (PartitionBatchQueue queue : queues) {
+      queue.timePassed(now, out);
+      waits |= !queue.isIdle();
+    }
+    if (!early.isEmpty()) {
+      failEarly(
+          now - settings.deliveryTimeout().toNanos(),
+          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+          notFound(),
+          out);
+    }
+    if (waits && now >= lookUpAt) {
+      lookUp(now, out);
+    }
+    pumpAll(now, out);
+    flushes.settle(out);
+    return out;
+  }
+
+  /** Call it after some idle time. Between two transactions, the buffers are still needed. */
+  public void releaseBuffers() {
+    if (isIdle()) {
+      pool.clear();
+    }
+  }
+
+  private List<OutgoingBatch> unsettled() {
+    return queues.stream().flatMap(PartitionBatchQueue::unsettled).toList();
+  }
+
+  /** A flush behind the failed records still waits for the batches. */
+  private void failEarly(long oldest, ErrorCode error, String reason, List<ProducerEffect> out) {
+    for (AwaitingMetadata next = early.peek(); next != null; next = early.peek()) {
+      if (next instanceof EarlyFlush flush) {
+        flushes.add(flush.token(), unsettled());
+      } else if (next instanceof EarlyRecord sent && sent.at() <= oldest) {
+        out.add(
+            refusal(sent.record(), topicId == null ? -1 : sent.record().partition, error, reason));
+      } else {
+        return;
+      }
+      early.poll();
+    }
+  }
+
+  /** Fails the records that are not sent yet, because the client is not authorized. */
+  public List<ProducerEffect> denied(ErrorCode error, String reason) {
+    List<ProducerEffect> out = new ArrayList<>();
+    failEarly(Long.MAX_VALUE, error, reason, out);
+    queues.forEach(queue -> queue.failWaiting(Long.MAX_VALUE, error, reason, out));
+    withoutId.clear();
+    flushes.settle(out);
+    return out;
+  }
+
+  /** Fails all unacknowledged records, because the producer has ended. */
+  public List<ProducerEffect> failPending(String reason) {
+    List<ProducerEffect> out = new ArrayList<>();
+    String notFound =
+        "%s before topic '%s' was found; check that it exists".formatted(reason, topic);
+    failEarly(
+        Long.MAX_VALUE, ErrorCode.REQUEST_TIMED_OUT, topicId == null ? notFound : reason, out);
+    queues.forEach(queue -> queue.failPending(reason, out));
+    flushes.settle(out);
+    return out;
+  }
+
+  private void lookUp(long now, List<ProducerEffect> out) {
+    if (now >= lookUpAt || lookUpAt - now > LOOK_UP_NANOS) {
+      lookUpAt = now + LOOK_UP_NANOS;
+      out.add(new AskTopic());
+    }
+  }
+
+  private void pumpAll(long now, List<ProducerEffect> out) {
+    for (int i = 0; i < queues.size(); i++) {
+      pump(queues.get(i), i, now, out);
+    }
+  }
+
+  /**
+   * When to call {@link #timePassed} next for a batch whose linger time ends; {@link
+   * Long#MAX_VALUE} for none. Everything else may be about 10 ms late.
+   */
+  public long lingersUntil() {
+    return lingersUntil;
+  }
+
+  /**
+   * Returns whether no record is unacknowledged, so that {@link #timePassed} need not be called.
+   */
+  public boolean isIdle() {
+    if (!early.isEmpty()) {
+      return false;
+    }
+    for (PartitionBatchQueue queue : queues) {
+      if (!queue.isIdle()) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

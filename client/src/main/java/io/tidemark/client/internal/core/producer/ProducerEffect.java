@@ -1,0 +1,45 @@
+package io.tidemark.client.internal.core.producer;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import java.util.List;
+
+/** An action that the producer's core requests. */
+public sealed interface ProducerEffect {
+
+  /**
+   * Sends the request to the broker that leads the partition. The answer has the same request ID.
+   */
+  record SendBatch(long requestId, int leaderId, ProduceRequest request)
+      implements ProducerEffect {}
+
+  record AskTopic() implements ProducerEffect {}
+
+  record AskProducerId(long requestId) implements ProducerEffect {}
+
+  /**
+   * Records with the same result.
+   *
+   * @param callbacks the callbacks in the order of the records
+   * @param reservedBytes total memory of the records in the producer's buffer
+   */
+  record Settled(List<Object> callbacks, long reservedBytes) {}
+
+  /**
+   * Consecutive records that were written.
+   *
+   * @param baseOffset offset of the first record; −1 when unknown, as with acks=0
+   */
+  record Succeeded(Settled records, int partition, long baseOffset) implements ProducerEffect {
+    public long offset(int index) {
+      return baseOffset < 0 ? -1 : baseOffset + index;
+    }
+  }
+
+  record Failed(
+      Settled records, ErrorCode error, int partition, boolean mayBeWritten, String reason)
+      implements ProducerEffect {}
+
+  /** All records that were sent before the flush have a result. */
+  record Flushed(long token) implements ProducerEffect {}
+}

@@ -1,0 +1,170 @@
+package io.tidemark.client.internal.core.session;
+
+/**
+ * Decides which calls of one queue are refused (M23). As in CoDel (Nichols and Jacobson, 2012), a
+ * queue that drains is good, however long it is. A queue that keeps growing is overloaded, and is
+ * then kept short. All times are monotonic, in nanoseconds.
+ *
+ * <p>Invariant: only an answer ends an interval. So a pause or a fail-over is at most one interval,
+ * and never counts as overload.
+ */
+public final class AdmissionControl {
+  public static final String REASON =
+      "calls arrive faster than they are answered. Make fewer at a time, or try again later";
+
+  private static final long MS = 1_000_000;
+  private static final long INTERVAL = 250 * MS;
+  private static final long SILENCE = 1_000 * MS;
+  private static final long SHORT_WAIT = 100 * MS;
+  private static final long OVERLOAD_WAIT = 500 * MS;
+  private static final long MAX_REPLY_TIME = 1_000 * MS;
+
+  // Overload begins after 12 intervals of growth, or 3 with refusals. It ends after 4 calm ones.
+  private static final int OVERLOADED_AT = 12;
+  private static final int REFUSALS_WEIGH = 4;
+  private static final int CALM_AT = 8;
+
+  private static final class Interval {
+    private long arrivals;
+    private long answers;
+    private long refusals;
+    private int longestQueue;
+    private int mostInAll;
+    private long longestWait;
+    private long shortestRound = Long.MAX_VALUE;
+  }
+
+  private final boolean mayRefuse;
+  private Interval current = new Interval();
+  private long beganAt;
+  private long answeredAt;
+  private double answersPerNano;
+
+  /** The time of an answer without a queue. A slow disk or network is no overload. */
+  private long round;
+
+  /** For how many intervals calls have had to wait, and the longest queue in that time. */
+  private long backlogged;
+
+  private int longestQueue;
+  private int lastInAll;
+  private int excess;
+  private boolean isOverloaded;
+
+  /**
+   * @param mayRefuse false lets each call wait for as long as its caller does
+   */
+  public AdmissionControl(boolean mayRefuse) {
+    this.mayRefuse = mayRefuse;
+  }
+
+  /**
+   * Call it for each new call, also for one that is then refused.
+   *
+   * @param inAllQueues of this caller. One that limits its calls in flight causes no overload,
+   *     though they collect in its slowest queue
+   */
+  public void arrived(int queued, int inAllQueues) {
+    current.mostInAll = Math.max(current.mostInAll, inAllQueues);
+    current.arrivals++;
+    current.longestQueue = Math.max(current.longestQueue, queued);
+  }
+
+  /**
+   * Decides on a call that is not sent yet, and counts a refusal.
+   *
+   * @param ahead how many calls are served before it
+   */
+  public boolean refuses(long ahead, long deadline, long timeout, long now) {
+    if (!hasBacklog(now)) {
+      return false;
+    }
+    double wait = ahead / answersPerNano;
+    // The rate may still rise, as in a new JVM. So a forecast needs time, and a wide margin.
+    boolean isHopeless = backlogged * INTERVAL >= timeout / 4 && wait > 2.0 * (deadline - now);
+    boolean refuses =
+        isHopeless
+            || (isOverloaded && wait > allowedWait(timeout))
+            || now >= startBy(deadline, timeout, now);
+    current.refusals += refuses ? 1 : 0;
+    return refuses;
+  }
+
+  /** A call must not start after this time. The rest of its time is for the reply. */
+  long startBy(long deadline, long timeout, long now) {
+    long latest = deadline - Math.min(timeout / 8, MAX_REPLY_TIME);
+    return isOverloaded && hasBacklog(now)
+        ? Math.min(latest, deadline - timeout + 2 * allowedWait(timeout))
+        : latest;
+  }
+
+  private long allowedWait(long timeout) {
+    return Math.max(3 * round, Math.min(timeout / 4, Math.max(OVERLOAD_WAIT, timeout / 120)));
+  }
+
+  /** A call was not started in time. Returns whether the load is the cause. */
+  public boolean skipped(long now) {
+    current.refusals++;
+    return hasBacklog(now);
+  }
+
+  /** Returns whether calls wait for others that are being answered. */
+  public boolean hasBacklog(long now) {
+    return mayRefuse && backlogged > 1 && !isSilent(now);
+  }
+
+  private boolean isSilent(long now) {
+    return now - answeredAt > SILENCE + 3 * round;
+  }
+
+  /**
+   * @param waited since the call was made
+   * @param sinceSent since it was last sent
+   */
+  public void answered(long waited, long sinceSent, long now) {
+    if (isSilent(now)) {
+      reset();
+    }
+    answeredAt = now;
+    current.answers++;
+    current.longestWait = Math.max(current.longestWait, waited);
+    current.shortestRound = Math.min(current.shortestRound, sinceSent);
+    if (now - beganAt >= INTERVAL) {
+      judge(current, now - beganAt);
+      current = new Interval();
+      beganAt = now;
+    }
+  }
+
+  private void judge(Interval last, long length) {
+    double rate = (double) last.answers / length;
+    answersPerNano = Math.max(rate, (rate + 3 * answersPerNano) / 4);
+    round = last.shortestRound;
+    int growthOfAll = last.mostInAll - lastInAll;
+    lastInAll = last.mostInAll;
+    boolean hasRefused = last.refusals > last.answers / 20;
+    if (!hasRefused && last.longestWait < SHORT_WAIT + 2 * round) {
+      reset();
+      return;
+    }
+    backlogged++;
+    if (hasRefused && last.arrivals > last.answers) {
+      excess += REFUSALS_WEIGH;
+      longestQueue = last.longestQueue;
+    } else if (last.longestQueue > longestQueue) {
+      excess += 2L * growthOfAll >= last.longestQueue - longestQueue ? 1 : -1;
+      longestQueue = last.longestQueue;
+    } else {
+      excess--;
+    }
+    excess = Math.max(0, Math.min(excess, OVERLOADED_AT));
+    isOverloaded = excess == OVERLOADED_AT || (isOverloaded && excess > CALM_AT);
+  }
+
+  private void reset() {
+    backlogged = 0;
+    longestQueue = 0;
+    excess = 0;
+    isOverloaded = false;
+  }
+}

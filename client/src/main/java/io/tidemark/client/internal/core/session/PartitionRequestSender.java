@@ -1,0 +1,221 @@
+package io.tidemark.client.internal.core.session;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.retry.RoundPacerSettings;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+
+/**
+ * A client's requests to the replicas of one partition. It knows the leader, and repeats a request
+ * without an answer. The repetition has the same ID, so that the answer to any attempt counts.
+ */
+final class PartitionRequestSender {
+  private static final long MS = 1_000_000;
+  private static final long REPEAT_NANOS = 1_000 * MS;
+
+  /** After this time without an answer, the client asks whether the leader has changed. */
+  private static final long SUSPECT_NANOS = 60 * MS;
+
+  private static final long BACKOFF_NANOS = 15 * MS;
+  private static final long MAX_BACKOFF_NANOS = 500 * MS;
+  private static final long NEVER = Long.MAX_VALUE;
+
+  /** The core's side of all links. */
+  interface Wire {
+    long register(Consumer<SessionResponse> handler);
+
+    void cancel(long requestId);
+
+    void send(int broker, long requestId, SessionRequest request);
+
+    long now();
+  }
+
+  /** A request that waits for its answer. */
+  static final class InFlightRequest {
+    final SessionRequest request;
+    final long firstSentAt;
+    private long id;
+    private int broker;
+    private long sentAt;
+
+    /** How often it was sent. */
+    int attempts;
+
+    private InFlightRequest(SessionRequest request, long now) {
+      this.request = request;
+      this.firstSentAt = now;
+    }
+
+    int broker() {
+      return broker;
+    }
+  }
+
+  final PartitionId partition;
+  final RoundPacerSettings pacing;
+  private final Wire wire;
+  private final LongConsumer seenObserver;
+  private final Set<InFlightRequest> flights = new LinkedHashSet<>();
+  private PartitionState state;
+  private int maxBatchBytes;
+  private long seen;
+  private boolean suspects;
+  private long loadingSince = NEVER;
+  private String missing;
+  private String lastProblem = "";
+
+  PartitionRequestSender(
+      PartitionId partition, Wire wire, RoundPacerSettings pacing, LongConsumer seenObserver) {
+    this.pacing = pacing;
+    this.partition = partition;
+    this.wire = wire;
+    this.seenObserver = seenObserver;
+  }
+
+  void described(PartitionState newer, int batchBytes) {
+    maxBatchBytes = batchBytes;
+    missing = null;
+    PartitionState older = state;
+    if (older != null && newer.partitionEpoch() < older.partitionEpoch()) {
+      return;
+    }
+    state = newer;
+    if (older != null && newer.leaderEpoch() != older.leaderEpoch() && hasLeader()) {
+      flights.forEach(it -> transmit(it, leader()));
+    }
+  }
+
+  /** A broker does not know the topic. Requests go on, because its metadata may be old. */
+  void setMissing(String reason) {
+    missing = reason;
+  }
+
+  /** Also notes that the leader must be looked up, if there is none. */
+  boolean hasLeader() {
+    suspects |= leader() == PartitionState.NO_LEADER;
+    return leader() != PartitionState.NO_LEADER;
+  }
+
+  int leader() {
+    return state.leader();
+  }
+
+  boolean hasReplicaOn(int broker) {
+    return state.replicas().contains(broker);
+  }
+
+  boolean isInSync(int broker) {
+    return state.isr().contains(broker);
+  }
+
+  int maxCallBytes() {
+    return maxBatchBytes / 4 * 3;
+  }
+
+  long now() {
+    return wire.now();
+  }
+
+  /** The pause before a refused request is sent again. */
+  long backoffNanos() {
+    return pauseAfter(now() - Math.min(loadingSince, now()), BACKOFF_NANOS);
+  }
+
+  /**
+   * Adds at most an eighth to a wait. With fixed pauses, the callers of many types would take the
+   * processor from the nodes that start them.
+   */
+  static long pauseAfter(long waitedNanos, long leastNanos) {
+    return Math.max(leastNanos, Math.min(MAX_BACKOFF_NANOS, waitedNanos / 8));
+  }
+
+  long seen() {
+    return seen;
+  }
+
+  boolean suspectsLeader() {
+    return suspects;
+  }
+
+  void lookedUp() {
+    suspects = false;
+  }
+
+  InFlightRequest send(
+      int broker, SessionRequest request, BiConsumer<InFlightRequest, SessionResponse> handler) {
+    InFlightRequest flight = new InFlightRequest(request, wire.now());
+    flight.id =
+        wire.register(
+            response -> {
+              flights.remove(flight);
+              note(request, response);
+              handler.accept(flight, response);
+            });
+    flights.add(flight);
+    transmit(flight, broker);
+    return flight;
+  }
+
+  private void transmit(InFlightRequest flight, int broker) {
+    flight.broker = broker;
+    flight.sentAt = wire.now();
+    flight.attempts++;
+    wire.send(broker, flight.id, flight.request.after(flight.sentAt - flight.firstSentAt));
+  }
+
+  private void note(SessionRequest request, SessionResponse response) {
+    boolean failed = response.error() != ErrorCode.NONE;
+    suspects |= failed;
+    boolean isLoading = response.error() == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
+    loadingSince = isLoading ? Math.min(loadingSince, now()) : NEVER;
+    lastProblem = response.message();
+    boolean isRead =
+        request.kind() == SessionRequest.Kind.READ
+            || request.kind() == SessionRequest.Kind.READ_LOCAL;
+    // A read ends below its position only if the cluster has lost those records.
+    boolean wasLost =
+        isRead && response.position() < request.position() && request.position() == seen;
+    if (!failed && (response.position() > seen || wasLost)) {
+      seen = response.position();
+      seenObserver.accept(seen);
+    }
+  }
+
+  void cancel(InFlightRequest flight) {
+    flights.remove(flight);
+    wire.cancel(flight.id);
+  }
+
+  /** A repetition goes to the leader, because the first replica may be cut off from it. */
+  void timePassed(long now) {
+    for (InFlightRequest flight : flights) {
+      boolean isWatch = flight.request.kind() == SessionRequest.Kind.WATCH;
+      long late = now - flight.sentAt - (isWatch ? SessionRequest.WATCH_NANOS : 0);
+      suspects |= late >= SUSPECT_NANOS;
+      if (late >= REPEAT_NANOS && hasLeader()) {
+        transmit(flight, leader());
+      }
+    }
+  }
+
+  /** Fails a call whose time is up, with the last known reason. Returns whether it has ended. */
+  boolean expire(PendingOperation call, long now) {
+    String problem = lastProblem;
+    if (missing != null) {
+      problem = missing;
+    } else if (leader() == PartitionState.NO_LEADER) {
+      problem = "its partition has no leader";
+    } else if (problem.isEmpty()) {
+      problem = "the leader does not answer; a handler may block, or replicas are missing";
+    }
+    return call.expire(now, problem);
+  }
+}

@@ -1,0 +1,207 @@
+package io.tidemark.client.internal.core.session;
+
+import io.tidemark.client.internal.core.session.PartitionRequestSender.InFlightRequest;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.retry.RoundPacer;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A client's reads of one kind from one partition. They go to the client's own replica, and to the
+ * leader for a while after that has failed.
+ */
+final class ReadQueue {
+
+  private static final int MAX_REQUEST_BYTES = 128 << 10;
+  private static final long AVOID_NANOS = 1_000_000_000;
+
+  // Watches are sent in portions, so that a call never waits behind thousands of them.
+  private static final int WATCHES_AT_ONCE = 256;
+  private static final long WATCH_PAUSE_NANOS = 20_000_000;
+
+  private final Kind kind;
+  private final AdmissionControl admission;
+  private final PartitionRequestSender link;
+  private final RoundPacer pacer;
+  private final int localBroker;
+  private final Deque<PendingOperation> unsent = new ArrayDeque<>();
+  private final Map<InFlightRequest, List<PendingOperation>> sent = new LinkedHashMap<>();
+  private long sendAt;
+  private long localAt;
+  private int inFlight;
+  private int portion;
+  private long portionAt;
+
+  ReadQueue(Kind kind, PartitionRequestSender link, AdmissionControl admission, int localBroker) {
+    this.kind = kind;
+    this.link = link;
+    this.pacer = new RoundPacer(link.pacing);
+    this.admission = admission;
+    this.localBroker = localBroker;
+  }
+
+  Kind kind() {
+    return kind;
+  }
+
+  boolean isEmpty() {
+    return unsent.isEmpty() && sent.isEmpty();
+  }
+
+  int size() {
+    return unsent.size() + inFlight;
+  }
+
+  void add(PendingOperation call, int inAllQueues) {
+    int queued = size();
+    admission.arrived(queued, inAllQueues);
+    if (kind == Kind.WATCH && call.call.position() == 0 && queued >= SessionRequest.MAX_WATCHES) {
+      call.fail(ErrorCode.OVERLOADED, SessionRequest.TOO_MANY_WATCHES);
+    } else if (!call.shed(admission, queued, link.now())) {
+      unsent.add(call);
+    }
+  }
+
+  /**
+   * @param unended the index of the partition's first command that has not ended
+   */
+  void send(long unended, long now) {
+    while (now >= sendAt && isDue(unsent.peek(), unended)) {
+      if (unsent.peek().shed(admission, 0, now)) {
+        unsent.remove();
+        continue;
+      }
+      boolean isLocal =
+          now >= localAt
+              && (kind == Kind.READ_LOCAL
+                  ? link.hasReplicaOn(localBroker)
+                  : link.isInSync(localBroker));
+      if (!isLocal && !link.hasLeader()) {
+        return;
+      }
+      if (kind != Kind.WATCH && !pacer.tryStart(unsent.size(), false, now)) {
+        return;
+      }
+      send(isLocal ? localBroker : link.leader(), take(unended));
+      if (kind == Kind.WATCH && ++portion == WATCHES_AT_ONCE) {
+        sendAt = Math.max(now, portionAt + WATCH_PAUSE_NANOS);
+        portionAt = sendAt;
+        portion = 0;
+      }
+    }
+  }
+
+  private static boolean isDue(PendingOperation call, long unended) {
+    return call != null && call.afterCommands <= unended;
+  }
+
+  /** A position that is ahead of the client's own must not hold up other reads. */
+  private List<PendingOperation> take(long unended) {
+    List<PendingOperation> calls = new ArrayList<>(List.of(unsent.remove()));
+    int room = Math.min(MAX_REQUEST_BYTES, link.maxCallBytes());
+    room -= LengthPrefixedList.bytesOf(calls.get(0).call.body());
+    while (kind != Kind.WATCH
+        && calls.size() < LengthPrefixedList.MAX_COUNT
+        && isDue(unsent.peek(), unended)) {
+      room -= LengthPrefixedList.bytesOf(unsent.peek().call.body());
+      if (room < 0 || positionOf(unsent.peek()) != positionOf(calls.get(0))) {
+        break;
+      }
+      calls.add(unsent.remove());
+    }
+    return calls;
+  }
+
+  private long positionOf(PendingOperation call) {
+    return Math.max(call.call.position(), kind == Kind.WATCH ? 0 : link.seen());
+  }
+
+  private void send(int broker, List<PendingOperation> calls) {
+    ByteBuffer bodies = LengthPrefixedList.join(calls.stream().map(it -> it.call.body()).toList());
+    SessionRequest request =
+        new SessionRequest(link.partition, kind, 0, 0, 0, positionOf(calls.get(0)), bodies);
+    inFlight += calls.size();
+    sent.put(link.send(broker, request, this::answered), calls);
+  }
+
+  private void answered(InFlightRequest flight, SessionResponse response) {
+    List<PendingOperation> calls = sent.remove(flight);
+    inFlight -= calls.size();
+    long now = link.now();
+    ErrorCode error = response.error();
+    List<ByteBuffer> replies = LengthPrefixedList.split(response.replies());
+    if (error == ErrorCode.NONE) {
+      pacer.ended(flight.firstSentAt, replies.size(), unsent.size(), now);
+      if (replies.size() < calls.size()) {
+        pacer.receiverIsBusy(now);
+      }
+    } else {
+      pacer.dropped(flight.firstSentAt);
+    }
+    for (int i = 0; i < replies.size(); i++) {
+      admission.answered(calls.get(i).waited(now), now - flight.firstSentAt, now);
+      calls.get(i).reply(replies.get(i), response.position());
+    }
+    if (error == ErrorCode.OVERLOADED) {
+      calls.forEach(it -> it.fail(error, response.message()));
+      return;
+    }
+    if (error != ErrorCode.NONE && !error.isRetriable()) {
+      calls.forEach(it -> it.fail(error, response.message()));
+    }
+    for (int i = calls.size() - 1; i >= replies.size(); i--) {
+      if (!calls.get(i).hasEnded()) {
+        unsent.addFirst(calls.get(i));
+      }
+    }
+    if (error != ErrorCode.NONE && flight.broker() == localBroker || flight.attempts > 1) {
+      localAt = link.now() + AVOID_NANOS;
+    }
+    if (error != ErrorCode.NONE) {
+      sendAt = link.now() + link.backoffNanos();
+    }
+  }
+
+  void expire(long now) {
+    unsent.removeIf(it -> link.expire(it, now));
+    for (Iterator<Map.Entry<InFlightRequest, List<PendingOperation>>> all =
+            sent.entrySet().iterator();
+        all.hasNext(); ) {
+      Map.Entry<InFlightRequest, List<PendingOperation>> each = all.next();
+      boolean haveEnded = true;
+      for (PendingOperation call : each.getValue()) {
+        haveEnded &= link.expire(call, now);
+      }
+      if (haveEnded) {
+        link.cancel(each.getKey());
+        pacer.dropped(each.getKey().firstSentAt);
+        inFlight -= each.getValue().size();
+        all.remove();
+      }
+    }
+  }
+
+  long nextDeadline() {
+    return pacer.nextDeadline(link.now());
+  }
+
+  void failAll(ErrorCode error, String reason) {
+    sent.keySet().forEach(link::cancel);
+    pacer.droppedAll();
+    sent.values().forEach(unsent::addAll);
+    sent.clear();
+    inFlight = 0;
+    unsent.forEach(it -> it.fail(error, reason));
+    unsent.clear();
+  }
+}

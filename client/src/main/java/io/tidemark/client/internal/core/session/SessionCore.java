@@ -1,0 +1,309 @@
+package io.tidemark.client.internal.core.session;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.retry.RoundPacerSettings;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * The pure core of a client of one topic with replicated state. It has a session for each partition
+ * that it sends commands to, gathers calls into requests (M25), and retries them until their time
+ * is up (M5). All times are monotonic, in nanoseconds.
+ */
+public final class SessionCore {
+  private static final long MS = 1_000_000;
+  private static final long DESCRIBE_NANOS = 40 * MS;
+  private static final long IDLE_DESCRIBE_NANOS = 1_000 * MS;
+  private static final long EXPIRY_NANOS = 50 * MS;
+
+  /** What the core wants done. No method may call the core. */
+  public interface Port {
+    /** Report the response, if one comes, with {@code answered}. */
+    void send(int broker, long requestId, SessionRequest request);
+
+    /** Report the topic, if a broker answers, with {@code described}. */
+    void describe();
+
+    /** This client has seen all records of a partition below an offset. */
+    void seen(int partition, int partitions, long position);
+  }
+
+  /**
+   * @param localBroker reads go to its replicas; −1 for none
+   * @param secret random; it keeps others from using this client's sessions
+   * @param sessionTimeoutNanos that of the brokers
+   */
+  public record Setup(String topic, int localBroker, long secret, long sessionTimeoutNanos) {}
+
+  /**
+   * A broker's answer about the topic.
+   *
+   * @param id null when the broker does not know the topic
+   */
+  public record Described(
+      ErrorCode error, UUID id, int maxBatchBytes, List<PartitionState> partitions) {}
+
+  private record Partition(
+      PartitionRequestSender link, CommandQueue commands, List<ReadQueue> reads) {}
+
+  private final Setup setup;
+  private final Port port;
+  private final List<Partition> partitions = new ArrayList<>();
+  private final Map<Long, Consumer<SessionResponse>> handlers = new HashMap<>();
+  private final Deque<PendingOperation> unrouted = new ArrayDeque<>();
+  private String unroutedReason = "no broker has answered";
+  private RoundPacerSettings pacing = RoundPacerSettings.DEFAULT;
+  private UUID topicId;
+  private long nextRequestId;
+  private long describedAt = Long.MIN_VALUE / 2;
+  private long unroutedSince;
+  private long expireAt;
+  private long now;
+  private boolean isPaused;
+
+  /** In all queues; 0 until a call after the last flush needs it. */
+  private int queued;
+
+  public SessionCore(Setup setup, Port port) {
+    this.setup = setup;
+    this.port = port;
+  }
+
+  /** For simulations, before the first input. */
+  public SessionCore pacedBy(RoundPacerSettings limits) {
+    pacing = limits;
+    return this;
+  }
+
+  /** Adds a call. Call {@link #flush} after the last one that is there now. */
+  public void submit(SessionOperation call, long at) {
+    now = at;
+    unroutedSince = unrouted.isEmpty() ? at : unroutedSince;
+    route(new PendingOperation(call, at + call.timeoutNanos()));
+  }
+
+  private void route(PendingOperation pending) {
+    if (partitions.isEmpty()) {
+      unrouted.add(pending);
+      return;
+    }
+    SessionOperation call = pending.call;
+    int index = call.partitionOf().applyAsInt(partitions.size());
+    if (index < 0 || index >= partitions.size()) {
+      String reason = "topic '%s' has %s partitions, but the call is for partition %s";
+      pending.fail(
+          ErrorCode.INVALID_PARTITIONS, reason.formatted(setup.topic(), partitions.size(), index));
+      return;
+    }
+    Partition partition = partitions.get(index);
+    int maxBytes = partition.link().maxCallBytes();
+    if (call.body().remaining() > maxBytes) {
+      String reason = "it has %s bytes; allowed: %s".formatted(call.body().remaining(), maxBytes);
+      pending.fail(ErrorCode.MESSAGE_TOO_LARGE, reason);
+    } else if (call.kind() == Kind.COMMANDS) {
+      partition.commands().add(pending, countQueued());
+    } else {
+      pending.afterCommands = call.kind() == Kind.READ ? partition.commands().added() : 0;
+      for (ReadQueue reads : partition.reads()) {
+        if (reads.kind() == call.kind()) {
+          reads.add(pending, countQueued());
+          return;
+        }
+      }
+      throw new IllegalArgumentException("a call cannot have the kind " + call.kind());
+    }
+  }
+
+  /** Counts one more call. */
+  private int countQueued() {
+    if (queued == 0) {
+      for (Partition partition : partitions) {
+        queued += partition.commands().size();
+        for (ReadQueue reads : partition.reads()) {
+          queued += reads.size();
+        }
+      }
+    }
+    return queued++;
+  }
+
+  /** While it is paused, it starts no request with calls. Their time runs on. */
+  public void setPaused(boolean pauses) {
+    isPaused = pauses;
+  }
+
+  /** Sends what can be sent now. */
+  public void flush(long at) {
+    now = at;
+    queued = 0;
+    boolean suspects = !unrouted.isEmpty();
+    boolean waits = false;
+    for (Partition partition : partitions) {
+      if (!isPaused || partition.commands().isEmpty()) {
+        partition.commands().send(now);
+      }
+      for (ReadQueue reads : partition.reads()) {
+        if (!isPaused) {
+          reads.send(partition.commands().ended(), now);
+        }
+        waits |= !reads.isEmpty();
+      }
+      suspects |= partition.link().suspectsLeader();
+    }
+    long pause =
+        PartitionRequestSender.pauseAfter(
+            unrouted.isEmpty() ? 0 : now - unroutedSince, DESCRIBE_NANOS);
+    if (now - describedAt >= (suspects ? pause : IDLE_DESCRIBE_NANOS) && (suspects || waits)) {
+      describedAt = now;
+      partitions.forEach(it -> it.link().lookedUp());
+      port.describe();
+    }
+  }
+
+  /** After {@link #flush}: when to call it again, far more exactly than a tick; or never. */
+  public long nextDeadline() {
+    long next = Long.MAX_VALUE;
+    for (Partition partition : partitions) {
+      next = Math.min(next, partition.commands().nextDeadline());
+      for (ReadQueue reads : partition.reads()) {
+        next = Math.min(next, reads.nextDeadline());
+      }
+    }
+    return isPaused ? Long.MAX_VALUE : next;
+  }
+
+  public void described(Described topic, long at) {
+    if (topic.error() != ErrorCode.NONE) {
+      if (!topic.error().isRetriable()) {
+        failAll(topic.error(), "this client may not describe the topic '" + setup.topic() + "'");
+      }
+    } else if (topic.id() == null) {
+      unroutedReason = "topic '%s' does not exist; no node has started it".formatted(setup.topic());
+      String deleted = "topic '%s' was removed, and no node has started it since";
+      partitions.forEach(it -> it.link().setMissing(deleted.formatted(setup.topic())));
+    } else {
+      if (!topic.id().equals(topicId)) {
+        replaceTopic(topic);
+      }
+      for (int i = 0; i < Math.min(partitions.size(), topic.partitions().size()); i++) {
+        partitions.get(i).link().described(topic.partitions().get(i), topic.maxBatchBytes());
+      }
+      while (!unrouted.isEmpty() && !partitions.isEmpty()) {
+        route(unrouted.remove());
+      }
+    }
+    flush(at);
+  }
+
+  private void replaceTopic(Described topic) {
+    if (topicId != null) {
+      failAll(ErrorCode.UNKNOWN_TOPIC_ID, "its topic was deleted and created again");
+    }
+    topicId = topic.id();
+    partitions.clear();
+    // A refused write would stop its entity, whose recovery adds load. Each has only one write.
+    boolean mayRefuse = !TopicName.isOfJournal(setup.topic());
+    int count = topic.partitions().size();
+    for (int i = 0; i < count; i++) {
+      int index = i;
+      PartitionRequestSender link =
+          new PartitionRequestSender(
+              new PartitionId(topicId, i),
+              new Wire(),
+              pacing.alwaysOverlapping(),
+              seen -> port.seen(index, count, seen));
+      port.seen(i, count, 0);
+      partitions.add(
+          new Partition(
+              link,
+              new CommandQueue(
+                  link,
+                  new AdmissionControl(mayRefuse),
+                  setup.secret(),
+                  setup.sessionTimeoutNanos()),
+              Stream.of(Kind.READ, Kind.READ_LOCAL, Kind.WATCH)
+                  .map(
+                      kind ->
+                          new ReadQueue(
+                              kind,
+                              link,
+                              new AdmissionControl(mayRefuse && kind != Kind.WATCH),
+                              setup.localBroker()))
+                  .toList()));
+    }
+  }
+
+  public void answered(long requestId, SessionResponse response, long at) {
+    now = at;
+    Consumer<SessionResponse> handler = handlers.remove(requestId);
+    if (handler != null) {
+      handler.accept(response);
+    }
+  }
+
+  /** The cluster restores itself. The time of the calls that wait for the topic begins again. */
+  public void restoring(long at) {
+    unrouted.forEach(it -> it.restartTime(at));
+  }
+
+  /** Call it every 20 ms while there are calls, and otherwise every second. */
+  public void timePassed(long at) {
+    now = at;
+    if (now >= expireAt) {
+      expireAt = now + EXPIRY_NANOS;
+      unrouted.removeIf(it -> it.expire(now, unroutedReason));
+      for (Partition partition : partitions) {
+        partition.commands().expire(now);
+        partition.reads().forEach(it -> it.expire(now));
+      }
+    }
+    partitions.forEach(it -> it.link().timePassed(now));
+    flush(now);
+  }
+
+  /** Fails all calls. */
+  public void failAll(ErrorCode error, String reason) {
+    unrouted.forEach(it -> it.fail(error, reason));
+    unrouted.clear();
+    for (Partition partition : partitions) {
+      partition.commands().failAll(error, reason);
+      partition.reads().forEach(it -> it.failAll(error, reason));
+    }
+  }
+
+  private final class Wire implements PartitionRequestSender.Wire {
+    @Override
+    public long register(Consumer<SessionResponse> handler) {
+      handlers.put(nextRequestId, handler);
+      return nextRequestId++;
+    }
+
+    @Override
+    public void cancel(long requestId) {
+      handlers.remove(requestId);
+    }
+
+    @Override
+    public void send(int broker, long requestId, SessionRequest request) {
+      port.send(broker, requestId, request);
+    }
+
+    @Override
+    public long now() {
+      return now;
+    }
+  }
+}

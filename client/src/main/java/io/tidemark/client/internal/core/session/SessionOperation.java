@@ -1,0 +1,62 @@
+package io.tidemark.client.internal.core.session;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import java.nio.ByteBuffer;
+import java.util.function.IntUnaryOperator;
+
+/**
+ * A call to the replicated state of a partition.
+ *
+ * @param kind COMMANDS, READ, READ_LOCAL or WATCH. A READ waits for the client's earlier commands
+ *     to the same partition
+ * @param partitionOf maps the topic's number of partitions to the call's partition
+ * @param body the state's own format; never changed afterwards
+ * @param position a read sees at least the records below this offset, and those that the client has
+ *     seen. A watch waits for a change at or above it. Otherwise 0
+ * @param timeoutNanos for all attempts together
+ */
+public record SessionOperation(
+    SessionRequest.Kind kind,
+    IntUnaryOperator partitionOf,
+    ByteBuffer body,
+    long position,
+    long timeoutNanos,
+    Callback callback) {
+
+  public SessionOperation with(Callback other) {
+    return new SessionOperation(kind, partitionOf, body, position, timeoutNanos, other);
+  }
+
+  /** Where a callback runs. */
+  public enum Delivery {
+    /** On the client's thread. It must not block, and runs none of the application's code. */
+    DIRECT,
+    /** On the application's threads. Later results pass it if it blocks. */
+    POOLED,
+    /** On the application's threads, after the earlier results of this kind. */
+    ORDERED
+  }
+
+  /** Gets exactly one result. It must not throw. */
+  public interface Callback {
+    default Delivery delivery() {
+      return Delivery.DIRECT;
+    }
+
+    /** Returns whether the caller has stopped waiting. The client's thread asks. */
+    default boolean isAbandoned() {
+      return false;
+    }
+
+    /**
+     * @param position the reply reflects all records below this offset
+     */
+    void replied(ByteBuffer reply, long position);
+
+    /**
+     * @param outcomeUnknown false if the call did not run and never will
+     */
+    void failed(ErrorCode error, boolean outcomeUnknown, String reason);
+  }
+}

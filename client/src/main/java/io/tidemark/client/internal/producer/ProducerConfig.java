@@ -1,0 +1,75 @@
+package io.tidemark.client.internal.producer;
+
+import com.typesafe.config.Config;
+import io.tidemark.client.internal.core.producer.ProducerCoreSettings;
+import io.tidemark.common.Acks;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.settings.SettingsReader;
+import java.time.Duration;
+
+/** The validated values of {@code tidemark.producer}. They can be checked without a client. */
+public final class ProducerConfig {
+  public static final String CONFIG_PATH = "tidemark.producer";
+
+  private static final String PATH = CONFIG_PATH + ".";
+
+  private final ProducerCoreSettings core;
+  private final long bufferMemory;
+  private final int parallelism;
+  private final String transactionalId;
+  private final int transactionTimeoutMs;
+  private final Duration commitInterval;
+
+  /**
+   * @param config the settings below {@link #CONFIG_PATH}
+   * @throws IllegalArgumentException when a setting is wrong
+   */
+  public ProducerConfig(Config config) {
+    SettingsReader read = new SettingsReader(config.atPath(CONFIG_PATH));
+    this.core = ProducerCoreSettings.from(read, PATH);
+    this.bufferMemory = read.bytes(PATH + "buffer-memory", core.batchBytes(), 1L << 40);
+    this.parallelism = read.number(PATH + "parallelism", 1, 1_000_000);
+    this.transactionalId = read.text(PATH + "transactional-id");
+    this.transactionTimeoutMs =
+        (int)
+            read.millis(
+                PATH + "transaction-timeout", Duration.ofMillis(100), Duration.ofMinutes(15));
+    this.commitInterval =
+        Duration.ofMillis(
+            read.millis(PATH + "eos-commit-interval", Duration.ofMillis(1), Duration.ofMinutes(1)));
+    if (transactionalId.length() > TransactionalProducer.MAX_ID_LENGTH) {
+      throw new IllegalArgumentException(
+          PATH
+              + "transactional-id has %s characters; allowed: up to %s"
+                  .formatted(transactionalId.length(), TransactionalProducer.MAX_ID_LENGTH));
+    }
+    if (!transactionalId.isEmpty() && core.acks() != Acks.ALL) {
+      throw new IllegalArgumentException(
+          PATH + "transactional-id is set, so acks must be all, and not " + core.acks());
+    }
+  }
+
+  public ProducerCoreSettings core() {
+    return core;
+  }
+
+  public long bufferMemory() {
+    return bufferMemory;
+  }
+
+  public int parallelism() {
+    return parallelism;
+  }
+
+  public String transactionalId() {
+    return transactionalId;
+  }
+
+  public int transactionTimeoutMs() {
+    return transactionTimeoutMs;
+  }
+
+  public Duration commitInterval() {
+    return commitInterval;
+  }
+}

@@ -1,0 +1,143 @@
+package io.tidemark.client.internal.producer;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLongArray;
+
+/**
+ * Limits the memory for a producer's records in all topics, from the send to the result.
+ * Thread-safe. Each record reserves its memory before it is passed on. So when this is closed and
+ * empty, no record is in flight.
+ */
+public final class ProducerMemoryLimiter {
+  private record Waiter(long bytes, CompletableFuture<Boolean> granted) {}
+
+  /** Size of a cache line, as a number of longs; some processors use two lines together. */
+  private static final int LINE = 16;
+
+  private static final int RESERVED = LINE;
+  private static final int RELEASED = 3 * LINE;
+
+  private final long limit;
+
+  /**
+   * Total of reserved and of released bytes, each in its own cache line. Different threads update
+   * them, and would slow each other down on a shared line.
+   */
+  private final AtomicLongArray counts = new AtomicLongArray(4 * LINE);
+
+  /** The released total at its last read; never more than the actual total. */
+  private volatile long releasedBefore;
+
+  private final CompletableFuture<Void> empty = new CompletableFuture<>();
+
+  /** In order of arrival; guarded by itself. */
+  private final Deque<Waiter> waiters = new ArrayDeque<>();
+
+  private volatile boolean anyWaits;
+  private volatile boolean closed;
+
+  public ProducerMemoryLimiter(long limit) {
+    this.limit = limit;
+  }
+
+  public long limit() {
+    return limit;
+  }
+
+  long used() {
+    return counts.get(RESERVED) - counts.get(RELEASED);
+  }
+
+  public boolean isClosed() {
+    return closed;
+  }
+
+  /** Returns false when the buffer is full or closed. Waiting callers have priority. */
+  public boolean tryReserve(long bytes) {
+    return !anyWaits && take(bytes);
+  }
+
+  private boolean take(long bytes) {
+    long before;
+    do {
+      before = counts.get(RESERVED);
+      if (closed || !hasRoom(before + bytes)) {
+        return false;
+      }
+    } while (!counts.compareAndSet(RESERVED, before, before + bytes));
+    if (closed) {
+      release(bytes);
+      return false;
+    }
+    return true;
+  }
+
+  private boolean hasRoom(long reserved) {
+    if (reserved - releasedBefore <= limit) {
+      return true;
+    }
+    long released = counts.get(RELEASED);
+    releasedBefore = released;
+    return reserved - released <= limit;
+  }
+
+  /**
+   * Completes with true when the memory is reserved, or with false when the buffer is closed.
+   *
+   * @param bytes not more than the buffer's limit
+   */
+  public CompletionStage<Boolean> reserve(long bytes) {
+    if (tryReserve(bytes)) {
+      return CompletableFuture.completedFuture(true);
+    }
+    Waiter waiter = new Waiter(bytes, new CompletableFuture<>());
+    synchronized (waiters) {
+      waiters.add(waiter);
+      anyWaits = true;
+    }
+    // Memory may have been released, or the buffer closed, before this waiter was in the queue.
+    grant();
+    return waiter.granted();
+  }
+
+  public void release(long bytes) {
+    long released = counts.addAndGet(RELEASED, bytes);
+    if (anyWaits) {
+      grant();
+    }
+    if (closed && released == counts.get(RESERVED)) {
+      empty.complete(null);
+    }
+  }
+
+  private void grant() {
+    List<Runnable> answers = new ArrayList<>();
+    synchronized (waiters) {
+      while (!waiters.isEmpty()) {
+        boolean taken = take(waiters.peek().bytes());
+        if (!taken && !closed) {
+          break;
+        }
+        CompletableFuture<Boolean> granted = waiters.poll().granted();
+        answers.add(() -> granted.complete(taken));
+      }
+      anyWaits = !waiters.isEmpty();
+    }
+    answers.forEach(Runnable::run);
+  }
+
+  /** Rejects further reservations. Completes when all reserved memory is released. */
+  public CompletionStage<Void> close() {
+    closed = true;
+    grant();
+    if (used() == 0) {
+      empty.complete(null);
+    }
+    return empty;
+  }
+}

@@ -1,0 +1,105 @@
+package io.tidemark.client.internal.producer;
+
+import io.tidemark.client.internal.core.producer.SendQueueItem;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+
+/**
+ * Passes records and flushes from any thread to a topic's actor. The actor gets one message for all
+ * new items, because a message per record would cost more than the record. If the actor stops, all
+ * remaining items are returned and none is lost.
+ */
+public final class SendQueue {
+  /** Number of items that the actor processes before other actors may use its thread. */
+  private static final int MAX_AT_ONCE = 1_000;
+
+  public static final class Flush extends SendQueueItem {
+    /** Completes when all earlier records have a result. */
+    public final CompletableFuture<Void> done;
+
+    public Flush(CompletableFuture<Void> done) {
+      this.done = done;
+    }
+  }
+
+  /** The records after it belong to this transaction. */
+  public static final class Begin extends SendQueueItem {
+    public final TransactionalProducer producer;
+
+    public Begin(TransactionalProducer producer) {
+      this.producer = producer;
+    }
+  }
+
+  /** Marks the end of the queue after the actor has stopped. */
+  private static final class End extends SendQueueItem {
+    final Consumer<SendQueueItem> refuse;
+
+    End(Consumer<SendQueueItem> refuse) {
+      this.refuse = refuse;
+    }
+  }
+
+  /** The newest item, linked to all earlier ones that the actor has not taken; null for none. */
+  private final AtomicReference<SendQueueItem> last = new AtomicReference<>();
+
+  /** The items that the actor has taken, oldest first. Only the actor uses it. */
+  private SendQueueItem seen;
+
+  /** Returns whether the caller must notify the actor. */
+  public boolean add(SendQueueItem item) {
+    SendQueueItem before;
+    do {
+      before = last.get();
+      if (before instanceof End end) {
+        end.refuse.accept(item);
+        return false;
+      }
+      item.next = before;
+    } while (!last.compareAndSet(before, item));
+    return before == null;
+  }
+
+  /**
+   * Processes the waiting items. The actor calls this when it is notified.
+   *
+   * @return whether there are more items, so that the actor must notify itself
+   */
+  public boolean take(Consumer<SendQueueItem> receiver) {
+    if (seen == null) {
+      seen = oldestFirst(last.getAndSet(null));
+    }
+    takeSeen(MAX_AT_ONCE, receiver);
+    return seen != null;
+  }
+
+  private void takeSeen(int most, Consumer<SendQueueItem> receiver) {
+    for (int i = 0; i < most && seen != null; i++) {
+      SendQueueItem item = seen;
+      seen = item.next;
+      // Otherwise an old item would keep all later ones in memory.
+      item.next = null;
+      receiver.accept(item);
+    }
+  }
+
+  private static SendQueueItem oldestFirst(SendQueueItem youngest) {
+    SendQueueItem oldest = null;
+    for (SendQueueItem item = youngest; item != null; ) {
+      SendQueueItem before = item.next;
+      item.next = oldest;
+      oldest = item;
+      item = before;
+    }
+    return oldest;
+  }
+
+  /** Rejects all remaining and later items. The actor calls this when it stops. */
+  public void end(Consumer<SendQueueItem> refuse) {
+    takeSeen(Integer.MAX_VALUE, refuse);
+    seen = oldestFirst(last.getAndSet(new End(refuse)));
+    takeSeen(Integer.MAX_VALUE, refuse);
+  }
+}

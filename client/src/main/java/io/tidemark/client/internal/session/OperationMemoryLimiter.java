@@ -1,0 +1,93 @@
+package io.tidemark.client.internal.session;
+
+import io.tidemark.client.internal.core.session.SessionOperation;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
+
+/**
+ * The memory of one client's calls, until their callbacks begin. Each partition has a queue of
+ * commands and one of reads, and the longest is refused first. So a partition that hangs, or a
+ * flood of reads, leaves room for the others. Thread-safe.
+ */
+final class OperationMemoryLimiter {
+  private static final long MAX_BYTES = 144 << 20;
+
+  /** It takes this much in any case, so that one type cannot stop the calls of the others. */
+  private static final long MIN_BYTES = 1 << 20;
+
+  /** What a call counts besides its body. */
+  private static final int CALL_BYTES = 256;
+
+  /** A queue may hold this many times what is still free. */
+  private static final int TIMES_FREE = 8;
+
+  /** Further partitions share their counts. */
+  private static final int QUEUES = 128;
+
+  private static final int NO_QUEUE = -1;
+
+  private final AtomicLong bytes = new AtomicLong();
+  private final AtomicLongArray byQueue = new AtomicLongArray(QUEUES);
+  private final MemoryAccount memory;
+  private final boolean isJournal;
+
+  /**
+   * @param isJournal lets it exceed its pool, because a refusal would end an entity
+   */
+  OperationMemoryLimiter(MemoryAccount memory, boolean isJournal) {
+    this.memory = memory;
+    this.isJournal = isJournal;
+  }
+
+  static int sizeOf(SessionOperation call) {
+    return CALL_BYTES + call.body().remaining();
+  }
+
+  /**
+   * While few calls wait, they save the cost of finding their queue.
+   *
+   * @param partitions 0 while unknown
+   */
+  int queueOf(SessionOperation call, int partitions) {
+    if (bytes.get() < MIN_BYTES) {
+      return NO_QUEUE;
+    }
+    int partition = partitions == 0 ? 0 : call.partitionOf().applyAsInt(partitions);
+    return Math.floorMod(2 * partition + (call.kind() == Kind.COMMANDS ? 0 : 1), QUEUES);
+  }
+
+  /** Returns null if the call may wait. A running watch always may: it has only one call. */
+  String refusal(SessionOperation call, int queue) {
+    if (queue == NO_QUEUE || (call.kind() == Kind.WATCH && call.position() > 0)) {
+      return null;
+    }
+    long needed = bytes.get() + sizeOf(call) + byQueue.get(queue) / TIMES_FREE;
+    if (needed > MAX_BYTES) {
+      return "calls with %s MiB already wait for replies; make fewer at a time"
+          .formatted(bytes.get() >> 20);
+    }
+    return isJournal || memory.hasRoom(needed - memory.bytes()) ? null : memory.refusal();
+  }
+
+  void add(int queue, int change) {
+    bytes.addAndGet(change);
+    if (queue != NO_QUEUE) {
+      byQueue.addAndGet(queue, change);
+    }
+  }
+
+  boolean isEmpty() {
+    return bytes.get() == 0;
+  }
+
+  /** Once for a batch, because the account has a lock. */
+  void updateAccount() {
+    memory.set(bytes.get());
+  }
+
+  void close() {
+    memory.close();
+  }
+}

@@ -1,0 +1,322 @@
+package io.tidemark.client.internal.session;
+
+import akka.actor.DeadLetterSuppression;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.Props;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.client.internal.core.session.SessionCore;
+import io.tidemark.client.internal.core.session.SessionOperation;
+import io.tidemark.client.internal.transport.ClusterNodes;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.dispatch.ApplicationDispatcher;
+import io.tidemark.internal.dispatch.PreciseTimer;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryBudgetExtension;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
+import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Queue;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.IntUnaryOperator;
+
+/** Calls the replicated state of one topic: the actor around {@link SessionCore}. Thread-safe. */
+public final class SessionClient {
+  /** A flood of calls must not keep the actor from its replies. */
+  private static final int MAX_SUBMITTED = 4_096;
+
+  private static final Duration TICK = Duration.ofMillis(20);
+  private static final Duration IDLE_TICK = Duration.ofSeconds(1);
+  private static final String ENDED =
+      "the client has failed, or its actor system is terminated or shutting down";
+
+  private record Wake() implements DeadLetterSuppression {}
+
+  private record Tick() implements DeadLetterSuppression {}
+
+  private final Queue<SessionOperation> queue = new ConcurrentLinkedQueue<>();
+  private final AtomicBoolean woken = new AtomicBoolean();
+  private final OperationMemoryLimiter waiting;
+  private final ReplyMemoryLimiter replies;
+
+  /** Unanswered calls from the application's pool. A blocked callback may wait for one of them. */
+  private final AtomicInteger nested = new AtomicInteger();
+
+  private final CallbackBatcher results;
+  private final ActorRef<Object> actor;
+  private volatile AtomicLongArray positions = new AtomicLongArray(0);
+  private volatile boolean hasEnded;
+
+  /**
+   * @param localBroker the broker of this process; −1 for none
+   */
+  public SessionClient(ActorSystem<?> system, ClusterNodes nodes, String topic, int localBroker) {
+    SessionCore.Setup setup =
+        new SessionCore.Setup(
+            topic,
+            localBroker,
+            UUID.randomUUID().getLeastSignificantBits(),
+            SessionRequest.SESSION_TIMEOUT_NANOS);
+    MemoryBudget memory = MemoryBudgetExtension.of(system);
+    boolean isJournal = TopicName.isOfJournal(topic);
+    this.waiting = new OperationMemoryLimiter(memory.open(MemoryCategory.WRITES, topic), isJournal);
+    this.replies = new ReplyMemoryLimiter(memory.open(MemoryCategory.READS, topic));
+    this.results = new CallbackBatcher(ApplicationDispatcher.pool(system));
+    this.actor =
+        system.systemActorOf(
+            ActorFailurePolicy.FAIL_NODE.supervise(
+                Behaviors.setup(
+                    context ->
+                        Behaviors.withTimers(
+                            timers -> new SessionActor(context, timers, nodes, setup)))),
+            "tidemark-session-" + UUID.randomUUID(),
+            // The journal's callbacks run in this actor, and must not hold up replication.
+            isJournal ? Props.empty() : DispatcherSelector.fromConfig("tidemark.dispatcher"));
+  }
+
+  /** Starts a call. The commands of one thread to one partition run in the order of these calls. */
+  public void call(SessionOperation call) {
+    int waitsIn = waiting.queueOf(call, positions.length());
+    String refusal = waiting.refusal(call, waitsIn);
+    if (refusal != null) {
+      call.callback().failed(ErrorCode.OVERLOADED, false, refusal);
+      return;
+    }
+    waiting.add(waitsIn, OperationMemoryLimiter.sizeOf(call));
+    queue.add(call.with(new MemoryTrackingCallback(call, waitsIn)));
+    if (hasEnded) {
+      failQueued();
+    } else if (!woken.get() && woken.compareAndSet(false, true)) {
+      wake();
+    }
+  }
+
+  /** Until the actor has started, Akka throws on an interrupted thread. It would never wake. */
+  private void wake() {
+    boolean isInterrupted = Thread.interrupted();
+    actor.tell(new Wake());
+    if (isInterrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** This client has seen all records of the partition below this offset. */
+  public long position(IntUnaryOperator partitionOf) {
+    AtomicLongArray known = positions;
+    return known.length() == 0 ? 0 : known.get(partitionOf.applyAsInt(known.length()));
+  }
+
+  private void failQueued() {
+    for (SessionOperation call = queue.poll(); call != null; call = queue.poll()) {
+      call.callback().failed(ErrorCode.PRODUCER_CLOSED, false, ENDED);
+    }
+    results.deliver();
+  }
+
+  /** A call counts until its callback begins, which bounds the results that wait. */
+  private final class MemoryTrackingCallback implements SessionOperation.Callback, Runnable {
+    private final SessionOperation.Callback callback;
+    private final int size;
+    private final int waitsIn;
+    private final boolean isCommand;
+    private final long caller = results.caller();
+    private ByteBuffer reply;
+    private long position;
+
+    MemoryTrackingCallback(SessionOperation call, int waitsIn) {
+      this.callback = call.callback();
+      this.size = OperationMemoryLimiter.sizeOf(call);
+      this.waitsIn = waitsIn;
+      this.isCommand = call.kind() == SessionRequest.Kind.COMMANDS;
+      countNested(1);
+    }
+
+    private void countNested(int change) {
+      if (caller != 0) {
+        nested.addAndGet(change);
+      }
+    }
+
+    @Override
+    public void replied(ByteBuffer reply, long position) {
+      boolean isDropping = replies.isDropping() && !results.isAwaited(caller);
+      if (isDropping && ReplyMemoryLimiter.isLarge(reply.remaining())) {
+        failed(ErrorCode.REQUEST_TIMED_OUT, isCommand, ReplyMemoryLimiter.REASON);
+        return;
+      }
+      countNested(-1);
+      replies.add(reply.remaining());
+      // A view would keep the dropped replies of its response.
+      this.reply = isDropping ? LengthPrefixedList.copyOf(reply) : reply;
+      this.position = position;
+      results.add(this, callback.delivery(), caller);
+    }
+
+    @Override
+    public boolean isAbandoned() {
+      return callback.isAbandoned();
+    }
+
+    @Override
+    public void run() {
+      waiting.add(waitsIn, -size);
+      replies.remove(reply.remaining());
+      callback.replied(reply, position);
+    }
+
+    @Override
+    public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+      countNested(-1);
+      Runnable fail =
+          () -> {
+            waiting.add(waitsIn, -size);
+            callback.failed(error, outcomeUnknown, reason);
+          };
+      results.add(fail, callback.delivery(), caller);
+    }
+  }
+
+  private final class SessionActor extends AbstractBehavior<Object> implements SessionCore.Port {
+    private final TimerScheduler<Object> timers;
+    private final ClusterNodes nodes;
+    private final String topic;
+    private final SessionCore core;
+    private final PreciseTimer<Object> deadline;
+
+    private final long origin = System.nanoTime();
+    private Map<Integer, String> brokers = Map.of();
+
+    /** Null while no tick is scheduled. */
+    private Duration tick;
+
+    SessionActor(
+        ActorContext<Object> context,
+        TimerScheduler<Object> timers,
+        ClusterNodes nodes,
+        SessionCore.Setup setup) {
+      super(context);
+      this.timers = timers;
+      this.deadline = new PreciseTimer<>(context.getSelf(), new Wake());
+      this.nodes = nodes;
+      this.topic = setup.topic();
+      this.core = new SessionCore(setup, this);
+    }
+
+    @Override
+    public Receive<Object> createReceive() {
+      return newReceiveBuilder()
+          .onMessage(ReplicaMessage.Reply.class, this::onReply)
+          .onMessage(Wake.class, wake -> flush())
+          .onMessage(Tick.class, this::onTick)
+          .onMessage(TopicDescribed.class, this::onDescribed)
+          .onSignal(PostStop.class, this::onPostStop)
+          .build();
+    }
+
+    private Behavior<Object> onReply(ReplicaMessage.Reply reply) {
+      core.answered(reply.requestId(), (SessionResponse) reply.response(), now());
+      return flush();
+    }
+
+    private Behavior<Object> onTick(Tick due) {
+      tick = null;
+      if (nested.get() > 0) {
+        replies.tick();
+      }
+
+      if (nodes.isRestoring()) {
+        core.restoring(now());
+      }
+      core.timePassed(now());
+      return flush();
+    }
+
+    private Behavior<Object> onDescribed(TopicDescribed described) {
+      if (described.error() == ErrorCode.NONE) {
+        brokers = described.brokers();
+      }
+      core.described(
+          new SessionCore.Described(
+              described.error(),
+              described.topicId(),
+              described.maxBatchBytes(),
+              described.partitions()),
+          now());
+      return flush();
+    }
+
+    private Behavior<Object> onPostStop(PostStop signal) {
+      hasEnded = true;
+      waiting.close();
+      replies.close();
+      core.failAll(ErrorCode.PRODUCER_CLOSED, ENDED);
+      failQueued();
+      return this;
+    }
+
+    private Behavior<Object> flush() {
+      woken.set(false);
+      long now = now();
+      for (int i = 0; i < MAX_SUBMITTED && !queue.isEmpty(); i++) {
+        core.submit(queue.remove(), now);
+      }
+      if (!queue.isEmpty() && woken.compareAndSet(false, true)) {
+        getContext().getSelf().tell(new Wake());
+      }
+      waiting.updateAccount();
+      core.setPaused(replies.pausesCalls());
+      core.flush(now);
+      results.deliver();
+      deadline.scheduleBy(core.nextDeadline(), now);
+      Duration wanted = waiting.isEmpty() ? IDLE_TICK : TICK;
+      if (tick == null || wanted.compareTo(tick) < 0) {
+        tick = wanted;
+        timers.startSingleTimer(new Tick(), wanted);
+      }
+      return this;
+    }
+
+    @Override
+    public void send(int broker, long requestId, SessionRequest request) {
+      nodes.tellReplica(
+          brokers.get(broker),
+          new ReplicaMessage.Ask(requestId, request, getContext().getSelf().narrow()));
+    }
+
+    @Override
+    public void describe() {
+      nodes.describe(topic, getContext().getSelf().narrow());
+    }
+
+    @Override
+    public void seen(int partition, int partitions, long position) {
+      if (positions.length() != partitions) {
+        positions = new AtomicLongArray(partitions);
+      }
+      positions.set(partition, position);
+    }
+
+    private long now() {
+      return System.nanoTime() - origin;
+    }
+  }
+}

@@ -1,0 +1,96 @@
+package io.tidemark.client.internal.transport;
+
+import akka.actor.ActorIdentity;
+import akka.actor.ActorSelection;
+import akka.actor.Identify;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.javadsl.Adapter;
+import akka.pattern.Patterns;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.wire.ActorSystemIdentity;
+import io.tidemark.internal.wire.BrokerActorLookup;
+import io.tidemark.internal.wire.BrokerMessage;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+
+/** Reaches brokers through the actor system's transport, as nodes do. */
+public final class ActorTransport implements BrokerTransport {
+  private static final String ABSENT = "no broker runs at %s; its node may be starting or stopping";
+
+  private final BrokerActorLookup brokers;
+  private final DataChannels channels;
+
+  /**
+   * Without an executor, the stage of an ask continues in the common pool. With one or two
+   * processors, that starts a thread for each answer, and the answering actor waits for it.
+   */
+  private final Executor answers;
+
+  public ActorTransport(ActorSystem<?> system) {
+    ActorSystemIdentity.get(system).newClient();
+    this.brokers = new BrokerActorLookup(system);
+    this.channels = DataChannels.get(system);
+    this.answers =
+        system.dispatchers().lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"));
+  }
+
+  @Override
+  public void tell(String address, BrokerMessage message) {
+    brokers.tell(address, message);
+  }
+
+  @Override
+  public <T> CompletionStage<Object> ask(
+      String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout) {
+    ActorSelection broker = brokers.at(address);
+    // First, because the broker may start between the two messages.
+    CompletableFuture<Object> absence = absence(broker, address, timeout);
+    CompletionStage<Object> answer =
+        Patterns.askWithReplyTo(
+            broker, replyTo -> question.apply(Adapter.toTyped(replyTo)), timeout);
+    return CompletableFuture.anyOf(
+        answer.thenApplyAsync(ActorTransport::ofOwnCluster, answers).toCompletableFuture(),
+        absence);
+  }
+
+  /** The serializer replaces the answer of another cluster. */
+  private static Object ofOwnCluster(Object answer) {
+    if (answer instanceof Identify dropped) {
+      throw new NoResponseException(ErrorCode.BROKER_NOT_AVAILABLE, dropped.messageId().toString());
+    }
+    return answer;
+  }
+
+  @Override
+  public void tellReplica(String address, ReplicaMessage.Ask ask) {
+    channels.ask(address, ask);
+  }
+
+  /**
+   * Fails when no broker runs at the address, for example because its node is still starting. The
+   * request is then lost, and waiting for an answer is useless. Otherwise the future never
+   * completes.
+   */
+  private CompletableFuture<Object> absence(
+      ActorSelection broker, String address, Duration timeout) {
+    CompletableFuture<Object> absence = new CompletableFuture<>();
+    Patterns.ask(broker, new Identify(address), timeout)
+        .thenAcceptAsync(
+            found -> {
+              if (((ActorIdentity) found).getActorRef().isEmpty()) {
+                absence.completeExceptionally(
+                    new NoResponseException(
+                        ErrorCode.BROKER_NOT_AVAILABLE, ABSENT.formatted(address)));
+              }
+            },
+            answers);
+    return absence;
+  }
+}

@@ -1,0 +1,23 @@
+package io.tidemark.client.internal.transport;
+
+import akka.actor.typed.ActorRef;
+import io.tidemark.internal.wire.BrokerMessage;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/** How a client's messages reach the broker at a {@code host:port}. They can be lost. */
+public interface BrokerTransport {
+  void tell(String address, BrokerMessage message);
+
+  /**
+   * Fails with a {@link java.util.concurrent.TimeoutException}, or with {@link
+   * NoResponseException}.
+   */
+  <T> CompletionStage<Object> ask(
+      String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout);
+
+  /** Sends a request to the broker's replica of its partition. */
+  void tellReplica(String address, ReplicaMessage.Ask ask);
+}

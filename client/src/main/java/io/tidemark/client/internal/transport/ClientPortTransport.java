@@ -1,0 +1,150 @@
+package io.tidemark.client.internal.transport;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.channel.BrokerConnection;
+import io.tidemark.internal.channel.ConnectionsExtension;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.wire.BrokerMessage;
+import io.tidemark.internal.wire.ClientClusterCheck;
+import io.tidemark.internal.wire.ClientMessageCodec;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** Reaches brokers through their client ports, with one connection to each. Thread-safe. */
+public final class ClientPortTransport implements BrokerTransport {
+  /** After a connection has ended, requests fail for this long before the next one is opened. */
+  private static final long RECONNECT_NANOS = 100_000_000;
+
+  /** An address counts as dead for this long after a failure. It exceeds the time of a greeting. */
+  private static final long DEAD_NANOS = 10_000_000_000L;
+
+  private final ConnectionsExtension connections;
+  private final Executor blocking;
+  private final Executor answers;
+  private final RetryDeduplicator pending = new RetryDeduplicator();
+  private final Map<String, BrokerConnection> brokers = new ConcurrentHashMap<>();
+
+  private final ClientClusterCheck cluster = new ClientClusterCheck();
+  private final List<String> bootstrap;
+
+  /** When a connection to each of the first addresses has last ended. */
+  private final Map<String, Long> failedAt = new ConcurrentHashMap<>();
+
+  public ClientPortTransport(ActorSystem<?> system, List<String> bootstrap) {
+    this.bootstrap = List.copyOf(bootstrap);
+    this.connections = ConnectionsExtension.get(system);
+    this.blocking =
+        system.dispatchers().lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"));
+    this.answers = system.executionContext();
+  }
+
+  @Override
+  public void tell(String address, BrokerMessage message) {
+    to(address)
+        .ask(message)
+        .thenAccept(answer -> ClientMessageCodec.kindOf(message).reply(message, answer));
+  }
+
+  /** Completes on another thread, because the application's code must not stop the connections. */
+  @Override
+  public <T> CompletionStage<Object> ask(
+      String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout) {
+    return to(address)
+        .ask(question.apply(null))
+        .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+        .handleAsync(
+            (answer, failure) -> {
+              if (failure instanceof IOException) {
+                throw new NoResponseException(
+                    ErrorCode.BROKER_NOT_AVAILABLE, lost(address, failure));
+              } else if (failure != null) {
+                throw new CompletionException(failure);
+              }
+              return answer;
+            },
+            answers);
+  }
+
+  /** A lost connection answers at once, so that the retry need not wait for a timeout. */
+  @Override
+  public void tellReplica(String address, ReplicaMessage.Ask ask) {
+    boolean mayRetry = !(ask.request() instanceof ProduceRequest it && it.acks() == Acks.NONE);
+    pending
+        .ask(to(address), ask)
+        .whenComplete(
+            (reply, failure) -> {
+              if (failure == null) {
+                ReplicaResponse response = ((ReplicaMessage.Reply) reply).response();
+                ask.replyTo().tell(new ReplicaMessage.Reply(ask.requestId(), response));
+              } else if (mayRetry) {
+                ReplicaResponse refusal =
+                    ask.request().refused(ErrorCode.REQUEST_TIMED_OUT, lost(address, failure));
+                ask.replyTo().tell(new ReplicaMessage.Reply(ask.requestId(), refusal));
+              }
+            });
+  }
+
+  private static String lost(String address, Throwable failure) {
+    return "no connection to the broker at %s: %s".formatted(address, failure.getMessage());
+  }
+
+  private BrokerConnection to(String address) {
+    BrokerConnection known = brokers.get(address);
+    if (known != null && !known.hasFailedFor(RECONNECT_NANOS)) {
+      return known;
+    }
+    noteFailures();
+    brokers.values().removeIf(it -> it.hasFailedFor(RECONNECT_NANOS));
+    return brokers.computeIfAbsent(address, this::connect);
+  }
+
+  private BrokerConnection connect(String address) {
+    int colon = address.lastIndexOf(':');
+    int port = Integer.parseInt(address.substring(colon + 1));
+    BrokerConnection connection = new BrokerConnection();
+    blocking.execute(
+        () ->
+            connection.connect(
+                connections,
+                address.substring(0, colon),
+                port,
+                cluster.checking(() -> isClusterGone(address))));
+    return connection;
+  }
+
+  private void noteFailures() {
+    for (String address : bootstrap) {
+      BrokerConnection connection = brokers.get(address);
+      if (connection != null && connection.hasFailedFor(0)) {
+        failedAt.put(address, connection.failedAt());
+      }
+    }
+  }
+
+  /** Also tries the addresses that it knows nothing about, so that a later call can tell. */
+  private boolean isClusterGone(String successor) {
+    noteFailures();
+    long now = System.nanoTime();
+    List<String> untried =
+        bootstrap.stream()
+            .filter(it -> !it.equals(successor))
+            .filter(it -> now - failedAt.getOrDefault(it, now - DEAD_NANOS) >= DEAD_NANOS)
+            .toList();
+    untried.forEach(this::to);
+    return untried.isEmpty() && brokers.values().stream().noneMatch(BrokerConnection::isOpen);
+  }
+}

@@ -1,0 +1,236 @@
+package io.tidemark.client.internal.transport;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.wire.BrokerMessage;
+import io.tidemark.internal.wire.BrokerMessage.DescribeTopic;
+import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.internal.wire.BrokerMessage.TopicsListed;
+import io.tidemark.internal.wire.ReplicaMessage;
+import io.tidemark.internal.wire.ReplicaMessage.ControllerAnswered;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The addresses of a cluster's brokers, and how clients on any node send them requests. */
+public final class ClusterNodes {
+
+  /** How long other brokers are preferred to one that did not answer. */
+  private static final long SILENCE_NANOS = 10_000_000_000L;
+
+  /** Another broker is asked after this time without an answer. A later answer still counts. */
+  private static final long LATE_NANOS = 2_000_000_000;
+
+  private static final Duration DESCRIBE = Duration.ofSeconds(30);
+
+  private static final String NOT_READY =
+      "the broker at %s has found no controller since it started; check that most controller quorum voters run";
+
+  private final BrokerTransport transport;
+
+  private final List<String> bootstrap;
+  private final AtomicInteger next = new AtomicInteger();
+
+  /** In the future for a broker whose answer is not late yet. */
+  private final Map<String, Long> silentSince = new ConcurrentHashMap<>();
+
+  private final LastSeenLeaderEpochs epochs = new LastSeenLeaderEpochs();
+  private final SharedTopicLookups shared = new SharedTopicLookups();
+  private final TopicLookupThrottle paced;
+  private volatile long restoringUntil = System.nanoTime();
+
+  /**
+   * For an actor system that is trusted like a node, such as a member of the Akka cluster. Others
+   * use {@code TidemarkClient.connect}.
+   *
+   * @param bootstrap {@code host:port} of the actor systems of some brokers; at least one
+   */
+  public ClusterNodes(ActorSystem<?> system, List<String> bootstrap) {
+    this(new ActorTransport(system), bootstrap);
+  }
+
+  public ClusterNodes(BrokerTransport transport, List<String> bootstrap) {
+    if (bootstrap.isEmpty()) {
+      throw new IllegalArgumentException("no broker address given; set at least one");
+    }
+    this.transport = transport;
+    this.bootstrap = List.copyOf(bootstrap);
+    this.paced =
+        new TopicLookupThrottle(
+            topic -> lookUp(topic, this.bootstrap.size(), new CompletableFuture<>()),
+            nanos -> CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, Runnable::run));
+  }
+
+  /**
+   * For a client outside of the cluster.
+   *
+   * @param bootstrap {@code host:port} of the client ports of some brokers; at least one
+   */
+  public static ClusterNodes ofClientPorts(ActorSystem<?> system, List<String> bootstrap) {
+    for (String address : bootstrap) {
+      if (!address.matches("[^@/]+:[0-9]{1,5}")) {
+        throw new IllegalArgumentException(
+            "invalid broker address '" + address + "'; allowed: host:port");
+      }
+    }
+    return new ClusterNodes(new ClientPortTransport(system, bootstrap), bootstrap);
+  }
+
+  /** Sends to one of the known brokers, in turn. */
+  public void sendToAny(BrokerMessage message) {
+    tell(nextAddress(), message);
+  }
+
+  /**
+   * Sends to the broker at this address, which need not be a known broker.
+   *
+   * @param address {@code host:port}
+   */
+  public void tell(String address, BrokerMessage message) {
+    transport.tell(address, message);
+  }
+
+  /**
+   * Sends a request to a broker's replica of its partition.
+   *
+   * @param address null when it is unknown. The request is then refused, so that its sender asks
+   *     for newer metadata
+   */
+  public void tellReplica(@Nullable String address, ReplicaMessage.Ask ask) {
+    if (address != null) {
+      transport.tellReplica(address, ask);
+    } else {
+      var refusal =
+          ask.request()
+              .refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, "the broker's address is unknown");
+      ask.replyTo().tell(new ReplicaMessage.Reply(ask.requestId(), refusal));
+    }
+  }
+
+  /**
+   * Asks one broker after the other until one can describe the topic. Sends no reply when none can.
+   */
+  public void describe(String topic, ActorRef<TopicDescribed> replyTo) {
+    paced.get(topic, System.nanoTime()).thenAccept(replyTo::tell);
+  }
+
+  /** Like {@link #describe}, but the answer may be that of a look-up that began a moment ago. */
+  public void describeShared(String topic, ActorRef<TopicDescribed> replyTo) {
+    shared
+        .get(topic, System.nanoTime(), () -> paced.get(topic, System.nanoTime()))
+        .thenAccept(replyTo::tell);
+  }
+
+  private CompletionStage<TopicDescribed> lookUp(
+      String topic, int brokers, CompletableFuture<TopicDescribed> found) {
+    if (brokers > 0 && !found.isDone()) {
+      var answer = askAny(TopicDescribed.class, it -> new DescribeTopic(topic, it), DESCRIBE);
+      answer.thenAccept(found::complete);
+      answer
+          .toCompletableFuture()
+          .copy()
+          .orTimeout(LATE_NANOS, TimeUnit.NANOSECONDS)
+          .exceptionallyCompose(failure -> lookUp(topic, brokers - 1, found));
+    }
+    return found;
+  }
+
+  public <T> CompletionStage<T> askAny(
+      Class<T> answer, Function<ActorRef<T>, BrokerMessage> question, Duration timeout) {
+    return ask(nextAddress(), answer, question, timeout);
+  }
+
+  public <T> CompletionStage<T> ask(
+      String address,
+      Class<T> answer,
+      Function<ActorRef<T>, BrokerMessage> question,
+      Duration timeout) {
+    silentSince.putIfAbsent(address, System.nanoTime() + Math.min(LATE_NANOS, timeout.toNanos()));
+    return transport
+        .ask(address, question, timeout)
+        .handle(
+            (answered, failure) -> {
+              if (FailureCauses.cause(failure) instanceof TimeoutException) {
+                return CompletableFuture.<T>failedFuture(
+                    new NoResponseException(
+                        ErrorCode.REQUEST_TIMED_OUT,
+                        "the broker at %s did not answer within %s; check that it runs and can be reached"
+                            .formatted(address, timeout)));
+              }
+              if (failure == null) {
+                silentSince.remove(address);
+              } else {
+                silentSince.put(address, System.nanoTime());
+              }
+              if (errorOf(answered) == ErrorCode.RESTORING) {
+                restoringUntil = System.nanoTime() + SILENCE_NANOS;
+                return CompletableFuture.<T>failedFuture(
+                    new NoResponseException(ErrorCode.RESTORING, "the cluster is being restored"));
+              }
+              if (isNotReady(answered)) {
+                return CompletableFuture.<T>failedFuture(
+                    new NoResponseException(
+                        ErrorCode.BROKER_NOT_AVAILABLE, NOT_READY.formatted(address)));
+              }
+              return failure == null
+                  ? CompletableFuture.completedFuture(answer.cast(answered))
+                  : CompletableFuture.<T>failedFuture(failure);
+            })
+        .thenCompose(Function.identity());
+  }
+
+  /** Returns whether a broker has recently answered that its new cluster restores itself. */
+  public boolean isRestoring() {
+    return restoringUntil - System.nanoTime() > 0;
+  }
+
+  private static ErrorCode errorOf(Object answered) {
+    if (answered instanceof ControllerAnswered it) {
+      return it.response().error();
+    }
+    if (answered instanceof TopicsListed it) {
+      return it.error();
+    }
+    return answered instanceof TopicDescribed it ? it.error() : ErrorCode.NONE;
+  }
+
+  private static boolean isNotReady(Object answered) {
+    return answered instanceof TopicDescribed topic && topic.error().isRetriable()
+        || answered instanceof TopicsListed topics && topics.error() != ErrorCode.NONE;
+  }
+
+  public List<String> bootstrap() {
+    return bootstrap;
+  }
+
+  public LastSeenLeaderEpochs epochs() {
+    return epochs;
+  }
+
+  /** Skips brokers that recently did not answer, unless that applies to all. */
+  private String nextAddress() {
+    long now = System.nanoTime();
+    silentSince.values().removeIf(since -> now - since >= SILENCE_NANOS);
+    for (int i = 0; i < bootstrap.size(); i++) {
+      String address = turn();
+      if (silentSince.getOrDefault(address, now + 1) - now > 0) {
+        return address;
+      }
+    }
+    return turn();
+  }
+
+  private String turn() {
+    return bootstrap.get(Math.floorMod(next.getAndIncrement(), bootstrap.size()));
+  }
+}

@@ -1,0 +1,24 @@
+package io.tidemark.client.internal.transport;
+
+import io.tidemark.internal.protocol.PartitionId;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The newest leader epoch of each partition that the client has read, committed or received in
+ * metadata. Metadata with an older epoch names a deposed leader, whose answers about offsets must
+ * be ignored (KIP-320). All readers of a client share this object, so that a new reader does not
+ * use an older leader.
+ */
+public final class LastSeenLeaderEpochs {
+  private final Map<PartitionId, Integer> newest = new ConcurrentHashMap<>();
+
+  /**
+   * Records an epoch.
+   *
+   * @return the newest known epoch
+   */
+  public int seen(PartitionId partition, int leaderEpoch) {
+    return newest.merge(partition, leaderEpoch, Math::max);
+  }
+}

@@ -1,0 +1,15 @@
+package io.tidemark.client.internal.transport;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.TidemarkException;
+
+/** No answer arrived in time, so the result of the request is unknown. */
+public final class NoResponseException extends TidemarkException {
+  /**
+   * @param error REQUEST_TIMED_OUT, or BROKER_NOT_AVAILABLE or RESTORING when brokers run but
+   *     cannot answer yet
+   */
+  NoResponseException(ErrorCode error, String message) {
+    super(error, message);
+  }
+}

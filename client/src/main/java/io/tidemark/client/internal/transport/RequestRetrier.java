@@ -1,0 +1,168 @@
+package io.tidemark.client.internal.transport;
+
+import akka.actor.typed.ActorRef;
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.wire.BrokerMessage;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Repeats a request, also at other brokers, until it gets a final answer or the time is up. Earlier
+ * attempts stay open, and the first final answer counts. The time begins again while a new cluster
+ * restores itself.
+ */
+public final class RequestRetrier {
+  private static final long PAUSE_MS = 50;
+
+  /** Longer than a broker takes for any answer. It bounds the number of open attempts. */
+  private static final long MAX_OPEN_NANOS = 60_000_000_000L;
+
+  /** So that a silent broker leaves time for others. */
+  private static final int LEAST_ATTEMPTS = 3;
+
+  private static final Executor LATER =
+      CompletableFuture.delayedExecutor(PAUSE_MS, TimeUnit.MILLISECONDS);
+
+  private final ClusterNodes nodes;
+  private final Duration limit;
+
+  /**
+   * @param limit for one request with all its retries
+   */
+  public RequestRetrier(ClusterNodes nodes, Duration limit) {
+    this.nodes = nodes;
+    this.limit = limit;
+  }
+
+  /**
+   * Asks one broker after the other. Use it only for requests that are safe to repeat. Fails with
+   * {@link NoResponseException} when no broker answers.
+   *
+   * @param repeatAfter how long an attempt is awaited before the next one begins
+   * @param isFinal whether an answer is final; when the time is up, the last answer is returned
+   *     even if it is not
+   */
+  public <T> CompletionStage<T> any(
+      Class<T> answer,
+      Function<ActorRef<T>, BrokerMessage> question,
+      Duration repeatAfter,
+      Predicate<T> isFinal) {
+    return retryUntilFinal(left -> nodes.askAny(answer, question, left.get()), repeatAfter, isFinal)
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedFuture(withTimeoutDetails(FailureCauses.cause(failure))));
+  }
+
+  public static Duration least(Duration one, Duration other) {
+    return one.compareTo(other) < 0 ? one : other;
+  }
+
+  private Throwable withTimeoutDetails(Throwable failure) {
+    return failure instanceof NoResponseException silence
+            && silence.error() == ErrorCode.REQUEST_TIMED_OUT
+        ? new NoResponseException(
+            ErrorCode.REQUEST_TIMED_OUT,
+            "no broker answered within %s; tried %s. Check that these brokers run and can be reached, and that most controller quorum voters run"
+                .formatted(limit, nodes.bootstrap()))
+        : failure;
+  }
+
+  /**
+   * Repeats the request until it has a final answer, or fails with something other than {@link
+   * NoResponseException}.
+   *
+   * @param attempt can ask how long it may still wait. That is zero once the call has ended
+   */
+  public <T> CompletionStage<T> retryUntilFinal(
+      Function<Supplier<Duration>, CompletionStage<T>> attempt,
+      Duration repeatAfter,
+      Predicate<T> isFinal) {
+    long repeatNanos = least(repeatAfter, limit.dividedBy(LEAST_ATTEMPTS)).toNanos();
+    CompletableFuture<T> result = new CompletableFuture<>();
+    new Call<>(attempt, isFinal, repeatNanos, new Deadline(limit), result).send();
+    return result;
+  }
+
+  private static final class Deadline {
+    private final Duration limit;
+    private volatile long began = System.nanoTime();
+
+    Deadline(Duration limit) {
+      this.limit = limit;
+    }
+
+    void restart() {
+      began = System.nanoTime();
+    }
+
+    long nanosLeft() {
+      return limit.toNanos() - (System.nanoTime() - began);
+    }
+  }
+
+  private record Call<T>(
+      Function<Supplier<Duration>, CompletionStage<T>> attempt,
+      Predicate<T> isFinal,
+      long repeatNanos,
+      Deadline until,
+      CompletableFuture<T> result) {
+
+    Duration left() {
+      long nanos = Math.max(1, Math.min(MAX_OPEN_NANOS, until.nanosLeft()));
+      return Duration.ofNanos(result.isDone() ? 0 : nanos);
+    }
+
+    void send() {
+      if (result.isDone()) {
+        return;
+      }
+      // The time-out completes a copy, so that a later answer is still handled.
+      attempt
+          .apply(this::left)
+          .handle(this::answered)
+          .toCompletableFuture()
+          .copy()
+          .completeOnTimeout(false, repeatNanos, TimeUnit.NANOSECONDS)
+          .thenCompose(
+              ended ->
+                  ended
+                      ? CompletableFuture.<Void>completedFuture(null)
+                      : CompletableFuture.runAsync(this::send, LATER))
+          .handle((sent, failure) -> failure != null && result.completeExceptionally(failure));
+    }
+
+    /** Returns whether the call has ended. */
+    boolean answered(T answer, Throwable failure) {
+      if (FailureCauses.cause(failure) instanceof NoResponseException it
+          && it.error() == ErrorCode.RESTORING) {
+        until.restart();
+      }
+      boolean isLate = left().toMillis() < PAUSE_MS;
+      if (failure == null && (isLate || isFinal.test(answer))) {
+        result.complete(answer);
+      } else if (failure != null
+          && (isLate || !(FailureCauses.cause(failure) instanceof NoResponseException))) {
+        result.completeExceptionally(FailureCauses.cause(failure));
+      }
+      return result.isDone();
+    }
+  }
+
+  /** Passes other failures on, but converts {@link NoResponseException} for the caller. */
+  public static <T> CompletionStage<T> orFail(
+      CompletionStage<T> stage, Function<NoResponseException, RuntimeException> failure) {
+    return stage.exceptionallyCompose(
+        thrown ->
+            CompletableFuture.failedFuture(
+                FailureCauses.cause(thrown) instanceof NoResponseException silence
+                    ? failure.apply(silence)
+                    : FailureCauses.cause(thrown)));
+  }
+}

@@ -1,0 +1,68 @@
+package io.tidemark.client.internal.transport;
+
+import akka.actor.typed.ActorRef;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.channel.BrokerConnection;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Lets a retry share the answer of the same request, if that still waits on a live connection. A
+ * broker delays a client that is above its quota. Each retry would use more of it, and make the
+ * next delay longer. Thread-safe.
+ */
+final class RetryDeduplicator {
+  /**
+   * @param content equal for a request and its retries
+   */
+  private record Key(
+      BrokerConnection connection, ActorRef<?> requester, int partition, Object content) {
+    /** Leaves the content out: it is costly to hash, and few requests wait for one partition. */
+    @Override
+    public int hashCode() {
+      return 31 * requester.hashCode() + partition;
+    }
+  }
+
+  private final Map<Key, CompletableFuture<Object>> pending = new ConcurrentHashMap<>();
+
+  /** As {@link BrokerConnection#ask(ReplicaMessage.Ask)}, but the reply may have an earlier ID. */
+  CompletableFuture<Object> ask(BrokerConnection connection, ReplicaMessage.Ask ask) {
+    Object content = contentOf(ask.request());
+    if (content == null) {
+      return connection.ask(ask);
+    }
+    Key key = new Key(connection, ask.replyTo(), ask.request().partition().partition(), content);
+    CompletableFuture<Object> earlier = pending.get(key);
+    if (earlier != null && !earlier.isDone()) {
+      // An error may be older than the retry, which must then get its own answer.
+      return earlier.thenCompose(
+          reply ->
+              ((ReplicaMessage.Reply) reply).response().error() == ErrorCode.NONE
+                  ? earlier
+                  : ask(connection, ask));
+    }
+    CompletableFuture<Object> answer = connection.ask(ask);
+    pending.put(key, answer);
+    answer.whenComplete((reply, failure) -> pending.remove(key, answer));
+    return answer;
+  }
+
+  /** Null for a request that is always sent. Only the batches of acks=all have an identity. */
+  private static Object contentOf(ReplicaRequest<?> request) {
+    if (request instanceof ProduceRequest produce && produce.acks() == Acks.ALL) {
+      RecordBatch batch = RecordBatch.at(produce.batches(), produce.batches().position());
+      return List.of(
+          produce.partition(), batch.producerId(), batch.producerEpoch(), batch.baseSequence());
+    }
+    return request instanceof FetchRequest ? request : null;
+  }
+}

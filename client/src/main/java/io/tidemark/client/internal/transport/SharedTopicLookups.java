@@ -1,0 +1,33 @@
+package io.tidemark.client.internal.transport;
+
+import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * Lets the readers of a topic share their look-ups. Each idle reader checks five times a second
+ * whether its leader has changed, and each answer describes all partitions. Thread-safe.
+ */
+public final class SharedTopicLookups {
+  /**
+   * Readers share a look-up for this long after it has started. So they may learn of a new leader
+   * this much later.
+   */
+  public static final long SHARED_NANOS = 20_000_000;
+
+  private record Lookup(long startedAt, CompletionStage<TopicDescribed> answer) {}
+
+  private final Map<String, Lookup> recent = new HashMap<>();
+
+  /**
+   * @param now monotonic time in nanoseconds
+   * @param start starts a new look-up, and must not block
+   */
+  synchronized CompletionStage<TopicDescribed> get(
+      String topic, long now, Supplier<CompletionStage<TopicDescribed>> start) {
+    recent.values().removeIf(it -> now - it.startedAt() >= SHARED_NANOS);
+    return recent.computeIfAbsent(topic, it -> new Lookup(now, start.get())).answer();
+  }
+}

@@ -1,0 +1,87 @@
+package io.tidemark.client.internal.transport;
+
+import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+
+/**
+ * Limits how many partitions a client has described a second. Each producer and reader that waits
+ * looks up its whole topic five times a second. With thousands of partitions, these look-ups would
+ * keep a slow cluster from recovering. Thread-safe.
+ *
+ * <p>Invariant: an answer is from a look-up that began after the request.
+ */
+final class TopicLookupThrottle {
+  static final int PARTITIONS_PER_SECOND = 5_000;
+
+  private static final long SECOND = 1_000_000_000;
+
+  /** The request itself costs as much as so many partitions. */
+  private static final int REQUEST_PARTITIONS = 5;
+
+  private static final int MAX_TOPICS = 20_000;
+
+  private final Function<String, CompletionStage<TopicDescribed>> lookUp;
+  private final LongFunction<Executor> later;
+  private final Map<String, Integer> sizes = new HashMap<>();
+  private final Map<String, CompletionStage<TopicDescribed>> waiting = new HashMap<>();
+  private long freeAt;
+
+  /**
+   * @param lookUp starts a look-up, and must not block
+   * @param later runs a task after so many nanoseconds
+   */
+  TopicLookupThrottle(
+      Function<String, CompletionStage<TopicDescribed>> lookUp, LongFunction<Executor> later) {
+    this.lookUp = lookUp;
+    this.later = later;
+  }
+
+  /**
+   * The first look-up of a topic never waits. The others may use up the budget of a second at once.
+   *
+   * @param now monotonic time in nanoseconds
+   */
+  synchronized CompletionStage<TopicDescribed> get(String topic, long now) {
+    CompletionStage<TopicDescribed> next = waiting.get(topic);
+    if (next != null) {
+      return next;
+    }
+    Integer size = sizes.get(topic);
+    if (sizes.isEmpty() || now - freeAt > SECOND) {
+      freeAt = now - SECOND;
+    }
+    if (size == null) {
+      return start(topic);
+    }
+    long wait = freeAt - now;
+    freeAt += (REQUEST_PARTITIONS + size) * SECOND / PARTITIONS_PER_SECOND;
+    if (wait <= 0) {
+      return start(topic);
+    }
+    CompletableFuture<String> due = new CompletableFuture<>();
+    next = due.thenCompose(this::start);
+    waiting.put(topic, next);
+    later.apply(wait).execute(() -> due.complete(topic));
+    return next;
+  }
+
+  private synchronized CompletionStage<TopicDescribed> start(String topic) {
+    waiting.remove(topic);
+    if (sizes.size() >= MAX_TOPICS) {
+      sizes.clear();
+    }
+    sizes.putIfAbsent(topic, 0);
+    return lookUp.apply(topic).thenApply(found -> remember(topic, found));
+  }
+
+  private synchronized TopicDescribed remember(String topic, TopicDescribed found) {
+    sizes.replace(topic, found.partitions().size());
+    return found;
+  }
+}

@@ -1,0 +1,55 @@
+package io.tidemark.serialization.internal;
+
+import akka.actor.typed.ActorSystem;
+import akka.serialization.Serialization;
+import akka.serialization.SerializationExtension;
+import akka.serialization.Serializer;
+import akka.serialization.Serializers;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Encodes objects with the actor system's serialization. The format is: the serializer's ID and the
+ * length of the manifest (32 bits each, big-endian), the manifest in UTF-8, then the serializer's
+ * bytes.
+ */
+public final class ActorSystemCodec {
+  private final Serialization serialization;
+
+  public ActorSystemCodec(ActorSystem<?> system) {
+    this.serialization = SerializationExtension.get(system.classicSystem());
+  }
+
+  public ByteBuffer of(Object data) {
+    Serializer serializer = serialization.findSerializerFor(data);
+    byte[] manifest = Serializers.manifestFor(serializer, data).getBytes(StandardCharsets.UTF_8);
+    byte[] bytes = serialization.serialize(data).get();
+    return ByteBuffer.allocate(2 * Integer.BYTES + manifest.length + bytes.length)
+        .putInt(serializer.identifier())
+        .putInt(manifest.length)
+        .put(manifest)
+        .put(bytes)
+        .flip();
+  }
+
+  public Object read(ByteBuffer data, ExpectedClassCheck expected) {
+    if (data.remaining() < 2 * Integer.BYTES) {
+      throw new IllegalArgumentException(
+          "%s bytes are too few for a serializer id and a manifest".formatted(data.remaining()));
+    }
+    int id = data.getInt();
+    int manifestBytes = data.getInt();
+    if (manifestBytes < 0 || manifestBytes > data.remaining()) {
+      throw new IllegalArgumentException(
+          "the manifest declares %s bytes, but only %s are left"
+              .formatted(manifestBytes, data.remaining()));
+    }
+    byte[] manifest = new byte[manifestBytes];
+    data.get(manifest);
+    byte[] bytes = new byte[data.remaining()];
+    data.get(bytes);
+    String text = new String(manifest, StandardCharsets.UTF_8);
+    expected.check(id, text);
+    return serialization.deserialize(bytes, id, text).get();
+  }
+}

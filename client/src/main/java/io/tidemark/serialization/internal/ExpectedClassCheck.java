@@ -1,0 +1,79 @@
+package io.tidemark.serialization.internal;
+
+import akka.actor.typed.ActorSystem;
+import akka.serialization.Serialization;
+import akka.serialization.SerializationExtension;
+import java.io.NotSerializableException;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import scala.jdk.javaapi.CollectionConverters;
+
+/** Keeps the writer of a record from choosing the class that its reader creates. Thread-safe. */
+public final class ExpectedClassCheck {
+  private static final int MAX_MANIFEST_LENGTH = 500;
+  private static final int MAX_ACCEPTED = 1_000;
+
+  private record Label(int serializer, String manifest) {}
+
+  private final Serialization serialization;
+  private final ClassLoader loader;
+  private final Class<?> type;
+  private final Set<Label> accepted = ConcurrentHashMap.newKeySet();
+
+  public ExpectedClassCheck(ActorSystem<?> system, Class<?> type) {
+    this.serialization = SerializationExtension.get(system.classicSystem());
+    this.loader = system.dynamicAccess().classLoader();
+    this.type = type;
+  }
+
+  /**
+   * @throws ClassCastException unless both belong to the class or to a subclass
+   */
+  void check(int serializer, String manifest) {
+    Label label = new Label(serializer, manifest);
+    if (accepted.contains(label)) {
+      return;
+    }
+    if (manifest.length() > MAX_MANIFEST_LENGTH || manifest.contains("[L") || !fits(label)) {
+      throw new ClassCastException(
+          "the serializer %s with the manifest '%.200s' is not for a %s; if it should be, bind that class in akka.actor.serialization-bindings"
+              .formatted(serializer, manifest, type.getName()));
+    }
+    if (accepted.size() < MAX_ACCEPTED) {
+      accepted.add(label);
+    }
+  }
+
+  private boolean fits(Label label) {
+    List<Class<?>> named =
+        Stream.of(label.manifest().split("[^\\p{javaJavaIdentifierPart}.]+"))
+            .flatMap(this::load)
+            .toList();
+    Stream<Class<?>> bound =
+        CollectionConverters.asJava(serialization.bindings()).stream().map(it -> it._1());
+    return named.stream().allMatch(type::isAssignableFrom)
+        && Stream.concat(Stream.concat(named.stream(), bound), Stream.of(type))
+            .anyMatch(it -> type.isAssignableFrom(it) && uses(it, label.serializer()));
+  }
+
+  /** Runs no code of the class. A loader would keep a lock for each name that it cannot load. */
+  private Stream<Class<?>> load(String name) {
+    try {
+      return loader.getResource(name.replace('.', '/') + ".class") == null
+          ? Stream.empty()
+          : Stream.of(Class.forName(name, false, loader));
+    } catch (ClassNotFoundException | LinkageError e) {
+      throw new IllegalArgumentException("cannot load the manifest's class " + name, e);
+    }
+  }
+
+  private boolean uses(Class<?> candidate, int serializer) {
+    try {
+      return serialization.serializerFor(candidate).identifier() == serializer;
+    } catch (NotSerializableException e) {
+      return false;
+    }
+  }
+}

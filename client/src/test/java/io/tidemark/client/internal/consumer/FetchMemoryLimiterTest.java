@@ -1,0 +1,105 @@
+package io.tidemark.client.internal.consumer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.Done;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class FetchMemoryLimiterTest {
+  private static final int KIB = 1 << 10;
+  private static final int MIB = 1 << 20;
+
+  private final FetchMemoryLimiter memory = new FetchMemoryLimiter(10 * MIB);
+
+  private static boolean isDone(CompletionStage<Done> stage) {
+    return stage.toCompletableFuture().isDone();
+  }
+
+  @Test
+  void the_fetch_size_per_partition_shrinks_as_partitions_are_added() {
+    FetchMemoryLimiter.Share first = memory.open();
+    assertEquals(MIB, first.fetchBytes(MIB, 3));
+
+    List<FetchMemoryLimiter.Share> others =
+        IntStream.range(0, 9).mapToObj(i -> memory.open()).toList();
+    assertEquals(10 * MIB / 30, first.fetchBytes(MIB, 3));
+    for (int i = 0; i < 1_000; i++) {
+      memory.open();
+    }
+    assertEquals(64 * KIB, first.fetchBytes(MIB, 3));
+    assertEquals(KIB, first.fetchBytes(KIB, 3), "what is asked for is the most");
+    assertEquals(9, others.size());
+  }
+
+  @Test
+  void a_revoked_partition_releases_its_share_to_the_others() {
+    FetchMemoryLimiter.Share a = memory.open();
+    List<FetchMemoryLimiter.Share> others = new ArrayList<>();
+    for (int i = 0; i < 99; i++) {
+      others.add(memory.open());
+    }
+    others.get(0).fetched(9, 3 * MIB);
+    assertEquals(3 * MIB, memory.held());
+
+    others.forEach(FetchMemoryLimiter.Share::close);
+    others.forEach(FetchMemoryLimiter.Share::close);
+
+    assertEquals(0, memory.held());
+    assertEquals(MIB, a.fetchBytes(MIB, 3));
+  }
+
+  @Test
+  void memory_is_released_with_the_last_record_of_its_response() {
+    FetchMemoryLimiter.Share share = memory.open();
+    share.fetched(9, 100);
+    share.fetched(19, 50);
+
+    share.markEmitted(8);
+    assertEquals(150, memory.held());
+    share.markEmitted(9);
+    assertEquals(50, memory.held());
+    share.markEmitted(10);
+    assertEquals(50, memory.held());
+    share.markEmitted(19);
+    assertEquals(0, memory.held());
+  }
+
+  @Test
+  void when_memory_is_full_a_partition_with_buffered_records_waits_until_they_are_emitted() {
+    FetchMemoryLimiter.Share a = memory.open();
+    FetchMemoryLimiter.Share b = memory.open();
+    a.fetched(9, 4 * MIB);
+    assertTrue(isDone(a.mayFetch()));
+    a.fetched(19, 6 * MIB);
+
+    CompletionStage<Done> next = a.mayFetch();
+    assertFalse(isDone(next));
+    assertTrue(isDone(b.mayFetch()), "it has nothing");
+    a.markEmitted(9);
+    assertFalse(isDone(next));
+    assertTrue(isDone(a.mayFetch()), "there is room again");
+    a.markEmitted(19);
+
+    assertTrue(isDone(next));
+  }
+
+  @Test
+  void a_waiting_fetch_completes_when_its_partition_is_revoked() {
+    FetchMemoryLimiter.Share share = memory.open();
+    share.fetched(9, 20 * MIB);
+    CompletionStage<Done> next = share.mayFetch();
+    assertFalse(isDone(next));
+
+    share.close();
+    share.fetched(19, 20 * MIB);
+
+    assertTrue(isDone(next));
+    assertEquals(0, memory.held());
+  }
+}

@@ -1,0 +1,358 @@
+package io.tidemark.client.internal.core.consumer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.record.RecordBatches;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class ReaderCoreTest {
+  private static final long MS = 1_000_000;
+  private static final UUID TOPIC = new UUID(7, 7);
+  private final ReaderCore reader = new ReaderCore(0, -1, "");
+
+  private static PartitionState led(int leader, int epoch) {
+    List<Integer> all = List.of(1, 2);
+    return new PartitionState(all, all, List.of(), leader, epoch, epoch, false);
+  }
+
+  private static ReaderEffect.Send fetchIn(List<ReaderEffect> effects) {
+    return (ReaderEffect.Send)
+        effects.stream().filter(ReaderEffect.Send.class::isInstance).findFirst().orElseThrow();
+  }
+
+  private static long offsetIn(List<ReaderEffect> effects) {
+    return ((FetchRequest) fetchIn(effects).request()).fetchOffset();
+  }
+
+  @Test
+  void a_reader_finds_the_leader_and_then_fetches_from_it() {
+    List<ReaderEffect> asked = reader.read(5, -1, 100, 0);
+
+    List<ReaderEffect> sent = reader.described(TOPIC, led(1, 3), 1);
+
+    assertEquals(List.of(new ReaderEffect.AskTopic(false)), asked);
+    assertEquals(1, fetchIn(sent).broker());
+    assertEquals(5, offsetIn(sent));
+    assertEquals(3, fetchIn(sent).request().leaderEpoch());
+  }
+
+  @Test
+  void an_answer_is_delivered_once() {
+    reader.read(5, -1, 100, 0);
+    long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+    FetchResponse answer = FetchResponse.of(5, 0, 1, 3);
+
+    assertEquals(List.of(new ReaderEffect.Deliver(answer, 1)), reader.answered(id, answer, 2));
+    assertTrue(reader.answered(id, answer, 3).isEmpty());
+    assertTrue(reader.isIdle());
+  }
+
+  private static ByteBuffer batchAt(long offset) {
+    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 64);
+    batch.append(0, null, ByteBuffer.allocate(1), List.of());
+    return batch.build(offset, 3);
+  }
+
+  private static FetchResponse holding(ByteBuffer... batches) {
+    return FetchResponse.of(9, 0, 1, 3)
+        .withRecords(
+            RecordBatches.join(Stream.of(batches).map(each -> RecordBatch.at(each, 0)).toList()));
+  }
+
+  @Test
+  void records_after_a_gap_are_not_delivered() {
+    reader.read(5, -1, 100, 0);
+    long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+
+    List<ReaderEffect> emitted =
+        reader.answered(id, holding(batchAt(5), batchAt(6), batchAt(8)), 2);
+
+    ReaderEffect.Deliver delivered = (ReaderEffect.Deliver) emitted.get(0);
+    assertEquals(
+        List.of(5L, 6L),
+        RecordBatches.list(delivered.response().records()).stream()
+            .map(RecordBatch::baseOffset)
+            .toList());
+  }
+
+  @Test
+  void a_replica_that_skips_the_requested_offset_causes_a_storage_error() {
+    ReaderCore only = new ReaderCore(0, 1, "");
+    only.read(5, -1, 100, 0);
+    long id = fetchIn(only.described(TOPIC, led(1, 3), 1)).requestId();
+
+    List<ReaderEffect> emitted = only.answered(id, holding(batchAt(6)), 2);
+
+    assertEquals(List.of(new ReaderEffect.Rejected(ErrorCode.KAFKA_STORAGE_ERROR)), emitted);
+  }
+
+  @Test
+  void a_new_leader_is_asked_at_once_and_the_old_ones_answer_is_dropped() {
+    reader.read(5, -1, 100, 0);
+    long old = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+
+    ReaderEffect.Send repeatedFetch = fetchIn(reader.described(TOPIC, led(2, 4), 2));
+
+    assertEquals(2, repeatedFetch.broker());
+    assertTrue(reader.answered(old, FetchResponse.of(5, 0, 1, 3), 3).isEmpty());
+  }
+
+  @Test
+  void a_not_leader_error_makes_the_reader_look_up_the_leader_and_retry() {
+    reader.read(5, -1, 100, 0);
+    long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+    FetchResponse moved = FetchResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, 2, 4);
+
+    List<ReaderEffect> after = reader.answered(id, moved, 300 * MS);
+
+    assertEquals(List.of(new ReaderEffect.AskTopic(false)), after);
+    assertEquals(1, fetchIn(reader.timePassed(350 * MS)).broker());
+  }
+
+  @Test
+  void a_reader_that_gets_prompt_answers_does_not_look_up_its_topic() {
+    reader.read(5, -1, 100, 0);
+    long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+
+    for (long now = 40 * MS; now < 1_000 * MS; now += 40 * MS) {
+      assertEquals(List.of(), reader.timePassed(now));
+      reader.answered(id, holding(batchAt(5)), now);
+      id = fetchIn(reader.read(5, -1, 100, now)).requestId();
+    }
+  }
+
+  @Test
+  void a_late_response_makes_the_reader_look_for_a_new_leader_repeatedly() {
+    reader.read(5, -1, 100, 0);
+    long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+    reader.answered(id, holding(batchAt(5)), 2);
+    reader.read(6, -1, 100, 1_000 * MS);
+    assertEquals(List.of(), reader.timePassed(1_050 * MS));
+
+    assertEquals(List.of(new ReaderEffect.AskTopic(true)), reader.timePassed(1_100 * MS));
+    assertEquals(List.of(), reader.timePassed(1_250 * MS));
+    assertEquals(List.of(new ReaderEffect.AskTopic(true)), reader.timePassed(1_300 * MS));
+  }
+
+  @Test
+  void callers_that_cancel_early_do_not_hide_a_silent_leader() {
+    reader.read(5, -1, 100, 0);
+    reader.described(TOPIC, led(1, 3), 1);
+    reader.cancelRead();
+    reader.read(5, -1, 100, 200 * MS);
+
+    assertEquals(List.of(new ReaderEffect.AskTopic(true)), reader.timePassed(250 * MS));
+  }
+
+  @Test
+  void the_in_sync_replicas_are_looked_up_before_a_failed_disk_ends_the_read() {
+    PartitionState alone = new PartitionState(List.of(1, 2), List.of(1), List.of(), 1, 3, 2, false);
+    FetchResponse lost = FetchResponse.failed(ErrorCode.KAFKA_STORAGE_ERROR, 1, 3);
+    reader.read(5, -1, 100, 0);
+    reader.answered(fetchIn(reader.described(TOPIC, alone, 1)).requestId(), holding(batchAt(5)), 2);
+    long first = fetchIn(reader.read(6, -1, 100, 1_000 * MS)).requestId();
+
+    assertEquals(
+        List.of(new ReaderEffect.AskTopic(false)), reader.answered(first, lost, 1_001 * MS));
+    long second = fetchIn(reader.described(TOPIC, led(1, 3), 1_060 * MS)).requestId();
+
+    assertEquals(2, fetchIn(reader.answered(second, lost, 1_061 * MS)).broker());
+  }
+
+  @Test
+  void an_out_of_range_offset_is_reported_and_not_reset() {
+    reader.read(5, -1, 100, 0);
+    long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+
+    List<ReaderEffect> emitted =
+        reader.answered(id, FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 1, 3), 2);
+
+    assertEquals(List.of(new ReaderEffect.OutOfRange(5)), emitted);
+  }
+
+  @Test
+  void an_unanswered_request_is_retried() {
+    reader.read(5, -1, 100, 0);
+    reader.described(TOPIC, led(1, 3), 1);
+
+    List<ReaderEffect> after = reader.timePassed(3_000 * MS);
+
+    assertEquals(5, offsetIn(after));
+  }
+
+  @Test
+  void a_latest_offset_request_is_retried_until_the_leader_can_answer_it() {
+    reader.described(TOPIC, led(1, 3), 0);
+    ReaderEffect.Send first = (ReaderEffect.Send) reader.find(Position.LATEST, -1, 1).get(0);
+    CurrentLeader leader = new CurrentLeader(1, 3);
+    reader.answered(
+        first.requestId(),
+        new ListOffsetsResponse(ErrorCode.OFFSET_NOT_AVAILABLE, -1, -1, leader),
+        2);
+
+    ReaderEffect.Send second =
+        (ReaderEffect.Send)
+            reader.timePassed(60 * MS).stream()
+                .filter(ReaderEffect.Send.class::isInstance)
+                .findFirst()
+                .orElseThrow();
+
+    assertEquals(
+        List.of(new ReaderEffect.DeliverOffset(9)),
+        reader.answered(
+            second.requestId(), new ListOffsetsResponse(ErrorCode.NONE, 9, -1, leader), 61 * MS));
+  }
+
+  @Test
+  void a_disk_error_on_the_only_readable_replica_is_reported_and_not_retried() {
+    ReaderCore only = new ReaderCore(0, 1, "");
+    only.read(5, -1, 100, 0);
+    long id = fetchIn(only.described(TOPIC, led(1, 3), 1)).requestId();
+
+    List<ReaderEffect> emitted =
+        only.answered(id, FetchResponse.failed(ErrorCode.KAFKA_STORAGE_ERROR, 1, 3), 2);
+
+    assertEquals(List.of(new ReaderEffect.Rejected(ErrorCode.KAFKA_STORAGE_ERROR)), emitted);
+    assertTrue(only.isIdle());
+  }
+
+  private List<ReaderEffect.ReportError> errorsToReport(long now) {
+    return reader.timePassed(now).stream()
+        .filter(ReaderEffect.ReportError.class::isInstance)
+        .map(ReaderEffect.ReportError.class::cast)
+        .toList();
+  }
+
+  @Test
+  void a_slow_request_causes_one_warning_with_the_reason() {
+    reader.find(Position.LATEST, -1, 0);
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, reader.lastFailure().error());
+    assertTrue(errorsToReport(4_900 * MS).isEmpty());
+    reader.described(null, null, 4_950 * MS);
+
+    List<ReaderEffect.ReportError> emitted = errorsToReport(5_000 * MS);
+
+    assertEquals(1, emitted.size());
+    assertEquals(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, emitted.get(0).lastFailure().error());
+    assertTrue(errorsToReport(20_000 * MS).isEmpty());
+  }
+
+  @Test
+  void the_next_outage_after_a_response_causes_a_new_warning() {
+    reader.read(5, -1, 100, 0);
+    assertEquals(1, errorsToReport(5_000 * MS).size());
+    long id = fetchIn(reader.described(TOPIC, led(1, 3), 5_001 * MS)).requestId();
+    reader.answered(id, FetchResponse.of(5, 0, 1, 3), 5_002 * MS);
+    reader.read(5, -1, 100, 6_000 * MS);
+
+    assertTrue(errorsToReport(10_900 * MS).isEmpty());
+    assertEquals(1, errorsToReport(11_100 * MS).size());
+  }
+
+  @Test
+  void offset_lookups_go_to_the_leader_even_when_reading_from_a_follower() {
+    ReaderCore follower = new ReaderCore(0, 2, "");
+    follower.find(Position.LATEST, -1, 0);
+
+    List<ReaderEffect> sent = follower.described(TOPIC, led(1, 3), 1);
+
+    ReaderEffect.Send asked = assertInstanceOf(ReaderEffect.Send.class, sent.get(0));
+    assertEquals(1, asked.broker());
+  }
+
+  @Test
+  void a_reader_sends_no_request_to_a_broker_without_a_replica() {
+    ReaderCore other = new ReaderCore(0, 9, "");
+    other.read(5, -1, 100, 0);
+
+    List<ReaderEffect> sent = other.described(TOPIC, led(1, 3), 1);
+
+    assertTrue(sent.stream().noneMatch(ReaderEffect.Send.class::isInstance), sent::toString);
+    assertTrue(other.lastFailure().reason().contains("broker 9"), other.lastFailure().reason());
+  }
+
+  @Test
+  void a_cancelled_read_does_not_affect_the_next_read() {
+    reader.read(5, -1, 100, 0);
+    long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+    reader.cancelRead();
+    assertTrue(reader.isIdle());
+
+    reader.read(7, -1, 100, 2);
+
+    assertTrue(reader.answered(id, FetchResponse.of(5, 0, 1, 3), 3).isEmpty());
+  }
+
+  @Test
+  void a_reader_does_not_fetch_from_a_leader_older_than_the_last_read_epoch() {
+    reader.read(20, 4, 100, 0);
+
+    List<ReaderEffect> old = reader.described(TOPIC, led(1, 3), 300 * MS);
+    List<ReaderEffect> current = reader.described(TOPIC, led(2, 4), 600 * MS);
+
+    assertEquals(List.of(new ReaderEffect.AskTopic(false)), old);
+    assertEquals(2, fetchIn(current).broker());
+  }
+
+  @Test
+  void a_reader_does_not_look_up_offsets_at_a_leader_older_than_the_last_read_epoch() {
+    for (Position position : Position.values()) {
+      ReaderCore other = new ReaderCore(0, -1, "");
+      other.notBefore(4);
+      other.described(TOPIC, led(1, 3), 0);
+
+      assertEquals(List.of(new ReaderEffect.AskTopic(false)), other.find(position, 5, 300 * MS));
+    }
+  }
+
+  @Test
+  void an_answer_of_a_leader_that_turns_out_to_be_deposed_is_dropped() {
+    reader.read(20, -1, 100, 0);
+    long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+
+    reader.notBefore(4);
+
+    FetchResponse gone = FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 1, 3);
+    assertTrue(reader.answered(id, gone, 2).isEmpty());
+    assertEquals(2, fetchIn(reader.described(TOPIC, led(2, 4), 3)).broker());
+  }
+
+  @Test
+  void reading_a_nonexistent_partition_fails_after_30_seconds() {
+    reader.read(0, -1, 100, 0);
+    reader.described(null, null, 1);
+
+    assertTrue(
+        reader.timePassed(29_000 * MS).stream().noneMatch(ReaderEffect.Rejected.class::isInstance));
+    assertEquals(
+        List.of(new ReaderEffect.Rejected(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)),
+        reader.timePassed(30_001 * MS));
+  }
+
+  @Test
+  void the_answer_of_a_slow_disk_counts_although_the_fetch_was_repeated() {
+    reader.read(5, -1, 100, 0);
+    long first = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+    assertEquals(5, offsetIn(reader.timePassed(3_000 * MS)));
+    FetchResponse answer = FetchResponse.of(5, 0, 1, 3);
+
+    assertEquals(
+        List.of(new ReaderEffect.Deliver(answer, 1)), reader.answered(first, answer, 4_000 * MS));
+  }
+}

@@ -1,0 +1,161 @@
+package io.tidemark.client.internal.core.consumer;
+
+import static java.util.Collections.singletonMap;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+
+import io.tidemark.client.internal.core.consumer.TableEffect.CaughtUp;
+import io.tidemark.client.internal.core.consumer.TableEffect.Changed;
+import io.tidemark.client.internal.core.consumer.TableEffect.FindEnds;
+import io.tidemark.client.internal.core.consumer.TableEffect.Loaded;
+import io.tidemark.client.internal.core.consumer.TableEffect.LookUp;
+import io.tidemark.client.internal.core.consumer.TableEffect.NoSuchTopic;
+import io.tidemark.client.internal.core.consumer.TableEffect.Read;
+import io.tidemark.client.internal.core.consumer.TableEffect.StopReading;
+import io.tidemark.client.internal.core.consumer.TableRows.Fetch;
+import io.tidemark.client.internal.core.consumer.TableRows.Log;
+import io.tidemark.client.internal.core.consumer.TableRows.Row;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class TableCoreTest {
+  private static final UUID TOPIC = new UUID(1, 1);
+  private static final Log UNCLEANED = new Log(0, 0, 0);
+
+  private final TableCore<String, String> core = new TableCore<>();
+
+  private static Fetch<String, String> record(long offset, String key, String value, Log log) {
+    return new Fetch<>(0, List.of(new Row<>(key, value, 0, offset, 0)), offset + 1, log);
+  }
+
+  private List<TableEffect<String, String>> read(long offset, String key, String value, Log log) {
+    return core.fetched(record(offset, key, value, log));
+  }
+
+  private void beginLoad(long end) {
+    assertEquals(List.of(new LookUp<>()), core.secondPassed());
+    assertEquals(List.of(new Read<>(TOPIC, 0), new FindEnds<>()), core.described(TOPIC, 1));
+    core.startFound(0, 0);
+    core.endsFound(List.of(end));
+  }
+
+  @Test
+  void a_load_is_shown_only_at_its_end_and_later_records_are_changes() {
+    beginLoad(2);
+    assertEquals(List.of(), read(0, "a", "old", UNCLEANED));
+    assertEquals(new Loaded<>(Map.of("a", "new")), read(1, "a", "new", UNCLEANED).get(0));
+    assertEquals(List.of(new Changed<>(singletonMap("a", null))), read(2, "a", null, UNCLEANED));
+  }
+
+  @Test
+  void a_call_waits_for_ends_that_were_found_after_it() {
+    beginLoad(1);
+    assertEquals(List.of(), core.catchUp(1));
+    assertEquals(
+        List.of(new Loaded<>(Map.of("a", "1")), new CaughtUp<>(0), new LookUp<>()),
+        read(0, "a", "1", UNCLEANED));
+    core.catchUp(2);
+    assertEquals(List.of(new Read<>(TOPIC, 1), new FindEnds<>()), core.described(TOPIC, 2));
+    assertEquals(List.of(), core.endsFound(List.of(1L, 0L)));
+    assertEquals(List.of(new CaughtUp<>(1), new LookUp<>()), core.startFound(1, 0));
+  }
+
+  @Test
+  void a_table_that_may_have_missed_a_tombstone_loads_again_and_answers_its_calls_afterwards() {
+    beginLoad(1);
+    read(0, "deleted", "1", UNCLEANED);
+    core.catchUp(1);
+    core.described(TOPIC, 1);
+    Log cleaned = new Log(0, 2, 2);
+    assertInstanceOf(StopReading.class, read(2, "b", "2", cleaned).get(0));
+    beginLoad(3);
+    assertEquals(
+        List.of(new Loaded<>(Map.of("b", "2")), new CaughtUp<>(1)), read(2, "b", "2", cleaned));
+  }
+
+  @Test
+  void expired_tombstones_cause_no_load_if_they_were_read_or_delete_nothing_that_was_read() {
+    beginLoad(200);
+    read(0, "a", "1", new Log(0, 100, 10));
+    assertEquals(List.of(), read(120, "b", "2", new Log(0, 150, 100)));
+    assertEquals(List.of(), read(121, "c", "3", new Log(0, 160, 121)));
+    assertInstanceOf(StopReading.class, read(130, "d", "4", new Log(0, 170, 123)).get(0));
+  }
+
+  @Test
+  void a_table_loads_from_a_replica_that_has_copied_a_cleaned_log() {
+    beginLoad(21);
+    Log copied = new Log(0, 0, 10);
+    read(0, "a", "1", copied);
+    assertEquals(new Loaded<>(Map.of("a", "1", "b", "2")), read(20, "b", "2", copied).get(0));
+  }
+
+  @Test
+  void a_topic_that_is_created_again_is_loaded_again() {
+    beginLoad(0);
+    core.secondPassed();
+    UUID other = new UUID(2, 2);
+    var effects = core.described(other, 1);
+    assertInstanceOf(StopReading.class, effects.get(0));
+    assertEquals(List.of(new Read<>(other, 0), new FindEnds<>()), effects.subList(1, 3));
+  }
+
+  @Test
+  void a_key_is_deleted_when_the_logs_start_passes_its_record() {
+    beginLoad(0);
+    read(0, "a", "1", UNCLEANED);
+    read(1, "b", "2", UNCLEANED);
+    assertEquals(
+        List.of(new Changed<>(singletonMap("a", null))),
+        core.fetched(new Fetch<>(0, List.of(), 2, new Log(1, 0, 0))));
+  }
+
+  @Test
+  void a_key_that_has_moved_has_its_newest_value_whichever_partition_is_read_first() {
+    var old = new Fetch<>(1, List.of(new Row<>("a", "old", 1, 0, 100)), 1, UNCLEANED);
+    var deleted = new Fetch<>(0, List.of(new Row<>("a", (String) null, 0, 0, 200)), 1, UNCLEANED);
+    for (var order : List.of(List.of(old, deleted), List.of(deleted, old))) {
+      TableRows<String, String> rows = new TableRows<>();
+      rows.addPartition();
+      rows.addPartition();
+      order.forEach(rows::apply);
+      assertEquals(Map.of(), rows.values());
+    }
+  }
+
+  @Test
+  void a_tombstone_takes_no_memory_after_the_log_has_dropped_it() {
+    TableRows<String, String> rows = new TableRows<>();
+    rows.addPartition();
+    rows.apply(record(0, "a", null, UNCLEANED));
+    rows.apply(record(1, "b", null, new Log(0, 1, 1)));
+    assertEquals(1, rows.size());
+  }
+
+  @Test
+  void loads_that_keep_failing_are_repeated_less_and_less_often() {
+    int loads = 0;
+    for (int second = 0; second < 127; second++) {
+      if (!core.secondPassed().isEmpty()) {
+        loads++;
+        core.described(TOPIC, 1);
+        core.readFailed("damaged");
+      }
+    }
+    assertEquals(8, loads);
+  }
+
+  @Test
+  void only_a_topic_that_has_never_existed_ends_the_table() {
+    TableCore<String, String> typo = new TableCore<>();
+    beginLoad(0);
+    for (int second = 0; second <= 30; second++) {
+      typo.secondPassed();
+      core.secondPassed();
+      assertEquals(second < 30 ? List.of() : List.of(new NoSuchTopic<>()), typo.described(null, 0));
+      assertEquals(List.of(), core.described(null, 0));
+    }
+  }
+}

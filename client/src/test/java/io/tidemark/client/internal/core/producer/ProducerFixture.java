@@ -1,0 +1,168 @@
+package io.tidemark.client.internal.core.producer;
+
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.RecordMetadata;
+import io.tidemark.client.SendCallback;
+import io.tidemark.client.internal.core.producer.ProducerEffect.SendBatch;
+import io.tidemark.common.Acks;
+import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.record.RecordBatch;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.UUID;
+
+/** A producer's core on a topic of one partition, with the answers in the test's hands. */
+public final class ProducerFixture {
+  /** A record that was sent: the core calls no callback, it only returns each with its result. */
+  public record Numbered(long number) implements SendCallback {
+    @Override
+    public void onCompletion(RecordMetadata written, Throwable failure) {
+      throw new AssertionError("called by the core");
+    }
+  }
+
+  public static final long MS = 1_000_000;
+
+  /** Each record fills a batch, and so leaves at once. */
+  static final int FULL_AT_ONCE = 1;
+
+  static final ProducerCoreSettings SETTINGS = with(FULL_AT_ONCE, 0);
+
+  final ProducerCore core;
+  final List<ProducerEffect> effects = new ArrayList<>();
+  long now;
+  private UUID topicId = new UUID(7, 7);
+  private long nextToken;
+
+  ProducerFixture(ProducerCoreSettings settings) {
+    core = new ProducerCore("topic", settings, 0);
+  }
+
+  /** On a topic that is known, with an identity. */
+  static ProducerFixture ready(ProducerCoreSettings settings) {
+    ProducerFixture producer = new ProducerFixture(settings);
+    producer.leader(1, 1);
+    producer.send("warm up");
+    producer.effects.addAll(producer.core.producerIdGiven(77, producer.now));
+    producer.pass(settings.linger().toMillis());
+    producer.sent().forEach(batch -> producer.ok(batch, 0));
+    producer.effects.clear();
+    producer.nextToken = 0;
+    return producer;
+  }
+
+  static ProducerCoreSettings lingering(long millis) {
+    return with(64 * 1024, millis);
+  }
+
+  private static ProducerCoreSettings with(int batchBytes, long millis) {
+    return new ProducerCoreSettings(
+        Acks.ALL,
+        batchBytes,
+        Duration.ofMillis(millis),
+        Compression.NONE,
+        Duration.ofSeconds(120),
+        Duration.ofSeconds(5),
+        Duration.ofMillis(50));
+  }
+
+  void leader(int leader, int epoch) {
+    leader(leader, epoch, 1 << 20);
+  }
+
+  void leader(int leader, int epoch, int maxBatchBytes) {
+    List<Integer> all = List.of(1, 2);
+    PartitionState state = new PartitionState(all, all, List.of(), leader, epoch, epoch, false);
+    effects.addAll(core.topicDescribed(topicId, maxBatchBytes, List.of(state), now));
+  }
+
+  /** Deleted, and created again under the same name. */
+  void topicIsNew() {
+    topicId = new UUID(7, topicId.getLeastSignificantBits() + 1);
+  }
+
+  void partitions(int count) {
+    PartitionState state = new PartitionState(List.of(1), List.of(1), List.of(), 1, 1, 1, false);
+    effects.addAll(core.topicDescribed(topicId, 1 << 20, Collections.nCopies(count, state), now));
+  }
+
+  long send(String value) {
+    return send(0, value);
+  }
+
+  long send(int partition, String value) {
+    long token = nextToken++;
+    ProducerRecord<ByteBuffer, ByteBuffer> record =
+        new ProducerRecord<>("topic", partition, null, StandardCharsets.UTF_8.encode(value));
+    effects.addAll(core.send(outgoing(record, token), now));
+    return token;
+  }
+
+  public static OutgoingRecord outgoing(
+      ProducerRecord<ByteBuffer, ByteBuffer> record, long number) {
+    return new OutgoingRecord(
+        record.partition(),
+        Math.max(0, record.timestamp()),
+        record.key(),
+        record.value(),
+        record.headers(),
+        new Numbered(number));
+  }
+
+  /** The numbers of the records that share a fate. */
+  public static List<Long> numbers(ProducerEffect.Settled records) {
+    return records.callbacks().stream().map(it -> ((Numbered) it).number()).toList();
+  }
+
+  /** One batch each. */
+  void sendEach(int records) {
+    for (int i = 0; i < records; i++) {
+      send("r" + i);
+    }
+  }
+
+  void pass(long millis) {
+    now += millis * MS;
+    effects.addAll(core.timePassed(now));
+  }
+
+  void ok(SendBatch batch, long offset) {
+    CurrentLeader leader = new CurrentLeader(1, 1);
+    answer(batch, new ProduceResponse(ErrorCode.NONE, offset, 0, leader, ""));
+  }
+
+  void refuse(SendBatch batch, ErrorCode error) {
+    answer(batch, ProduceResponse.failed(error, 1, 1, "refused"));
+  }
+
+  private void answer(SendBatch batch, ProduceResponse response) {
+    effects.addAll(core.answered(batch.requestId(), response, now));
+  }
+
+  /** The batches that left since the last look. */
+  List<SendBatch> sent() {
+    return take(SendBatch.class);
+  }
+
+  <T extends ProducerEffect> List<T> take(Class<T> kind) {
+    List<T> found = effects.stream().filter(kind::isInstance).map(kind::cast).toList();
+    effects.removeIf(kind::isInstance);
+    return found;
+  }
+
+  static List<Integer> sequences(List<SendBatch> batches) {
+    return batches.stream().map(b -> batchOf(b).baseSequence()).toList();
+  }
+
+  static RecordBatch batchOf(SendBatch batch) {
+    return RecordBatch.at(batch.request().batches(), 0);
+  }
+}

@@ -1,0 +1,54 @@
+package io.tidemark.client.internal.core.producer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.replica.TransactionRequest.InitProducer;
+import io.tidemark.internal.protocol.replica.TransactionResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** The simulator tests the other rules of this core, together with the coordinators. */
+class TransactionCoreTest {
+  private static final long SECOND = 1_000_000_000;
+
+  private final TransactionCore core =
+      new TransactionCore(
+          new InitProducer(
+              new TransactionalProducer("a", -1, (short) -1, false), 60_000, new UUID(1, 1), ""),
+          new ProducerCoreSettings(
+              Acks.ALL,
+              1,
+              Duration.ZERO,
+              Compression.NONE,
+              Duration.ofMinutes(2),
+              Duration.ofSeconds(3),
+              Duration.ofMillis(50)));
+
+  private static long requestIn(List<TransactionEffect> effects) {
+    return assertInstanceOf(TransactionEffect.AskCoordinator.class, effects.get(effects.size() - 1))
+        .requestId();
+  }
+
+  @Test
+  void the_answer_of_a_slow_coordinator_counts_although_the_request_was_repeated() {
+    core.begin(0);
+    var led = new PartitionState(List.of(1), List.of(1), List.of(), 1, 0, 0, false);
+    long first = requestIn(core.described(TopicName.TRANSACTIONS, new UUID(2, 2), List.of(led), 0));
+    requestIn(core.timePassed(4 * SECOND));
+
+    var accepted = new TransactionResponse.Accepted(ErrorCode.NONE, 7, (short) 0, 0, 0);
+
+    assertEquals(
+        List.of(new TransactionEffect.Begun(new TransactionalProducer("a", 7, (short) 0, false))),
+        core.answered(first, accepted, 5 * SECOND));
+  }
+}

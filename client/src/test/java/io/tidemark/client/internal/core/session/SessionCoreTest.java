@@ -1,0 +1,228 @@
+package io.tidemark.client.internal.core.session;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** What a caller is told when its call cannot work. The simulator checks order and retries. */
+class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
+  private static final long SECOND = 1_000_000_000;
+
+  private final SessionCore core =
+      new SessionCore(new SessionCore.Setup("counters", -1, 1, 60 * SECOND), this);
+  private final Deque<Request> requests = new ArrayDeque<>();
+  private final List<String> failures = new ArrayList<>();
+
+  private long now;
+  private int replies;
+  private int lookUps;
+  private boolean isAbandoned;
+
+  private record Request(long id, SessionRequest request, long at) {}
+
+  private void described(UUID id) {
+    PartitionState state = new PartitionState(List.of(1), List.of(1), List.of(), 1, 0, 0, false);
+    core.described(
+        new SessionCore.Described(
+            ErrorCode.NONE, id, 1_000, id == null ? List.of() : List.of(state)),
+        0);
+  }
+
+  private void read(int partition) {
+    core.submit(
+        new SessionOperation(
+            Kind.READ, count -> partition, LengthPrefixedList.NONE, 0, SECOND, this),
+        0);
+    core.flush(0);
+  }
+
+  @Test
+  void a_call_to_a_partition_that_the_topic_lacks_fails_alone() {
+    read(1);
+    read(0);
+
+    described(new UUID(1, 1));
+
+    assertEquals(
+        List.of("topic 'counters' has 1 partitions, but the call is for partition 1"), failures);
+    assertEquals(1, requests.size());
+  }
+
+  @Test
+  void the_time_of_a_call_begins_when_the_restore_ends() {
+    read(0);
+
+    core.restoring(100 * SECOND);
+    core.timePassed(100 * SECOND);
+    assertEquals(List.of(), failures);
+
+    core.timePassed(101 * SECOND);
+    assertEquals(1, failures.size());
+  }
+
+  @Test
+  void a_caller_asks_less_often_the_longer_a_type_takes_to_start() {
+    core.submit(
+        new SessionOperation(
+            Kind.COMMANDS, count -> 0, ByteBuffer.allocate(1), 0, 60 * SECOND, this),
+        0);
+    for (; now < 10 * SECOND; now += SECOND / 50) {
+      core.timePassed(now);
+    }
+    assertTrue(lookUps < 50, lookUps + " look-ups");
+
+    described(new UUID(1, 1));
+    int refused = 0;
+    for (; now < 20 * SECOND; now += SECOND / 50) {
+      for (; !requests.isEmpty(); refused++) {
+        core.answered(
+            requests.remove().id(),
+            SessionResponse.failed(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ""),
+            now);
+      }
+      core.timePassed(now);
+    }
+    assertTrue(refused > 20 && refused < 50, refused + " requests");
+  }
+
+  @Test
+  void a_paused_client_sends_its_calls_later() {
+    described(new UUID(1, 1));
+    core.setPaused(true);
+    read(0);
+    assertEquals(0, requests.size());
+
+    core.setPaused(false);
+    core.flush(0);
+    assertEquals(1, requests.size());
+  }
+
+  @Test
+  void an_idle_client_acknowledges_large_replies_soon_and_once() {
+    described(new UUID(1, 1));
+    core.submit(
+        new SessionOperation(Kind.COMMANDS, count -> 0, LengthPrefixedList.NONE, 0, SECOND, this),
+        0);
+    core.flush(0);
+    core.answered(requests.remove().id(), SessionResponse.of(1, List.of()), 0);
+    core.flush(0);
+    core.answered(
+        requests.remove().id(), SessionResponse.of(2, List.of(ByteBuffer.allocate(50_000))), 0);
+
+    core.timePassed(SECOND);
+    assertEquals(1, requests.element().request().position());
+
+    core.answered(requests.remove().id(), SessionResponse.of(3, List.of()), SECOND);
+    core.timePassed(3 * SECOND);
+    assertEquals(0, requests.size());
+  }
+
+  @Test
+  void a_time_out_says_that_the_topic_was_deleted() {
+    described(new UUID(1, 1));
+    read(0);
+
+    described(null);
+    core.timePassed(SECOND);
+
+    assertTrue(failures.get(0).contains("topic 'counters' was removed"), failures::toString);
+  }
+
+  @Test
+  void commands_succeed_again_after_an_outage_although_older_ones_time_out_faster_than_a_commit() {
+    described(new UUID(1, 1));
+    long tick = SECOND / 10;
+    for (now = 0; now < 20 * SECOND; now += tick) {
+      while (!requests.isEmpty() && requests.peek().at() + 3 * tick <= now) {
+        Request next = requests.remove();
+        if (next.request().kind() == Kind.OPEN || now > 5 * SECOND) {
+          core.answered(
+              next.id(), new SessionResponse(ErrorCode.NONE, 1, "", next.request().calls()), now);
+        }
+      }
+      core.submit(
+          new SessionOperation(
+              Kind.COMMANDS, count -> 0, ByteBuffer.allocate(1), 0, 2 * SECOND, this),
+          now);
+      core.timePassed(now);
+      core.flush(now);
+    }
+
+    assertTrue(replies > 140, replies + " of 200 commands have succeeded");
+  }
+
+  @Test
+  void watches_are_limited_and_a_read_passes_them() {
+    described(new UUID(1, 1));
+    for (int i = 0; i <= SessionRequest.MAX_WATCHES; i++) {
+      core.submit(
+          new SessionOperation(Kind.WATCH, count -> 0, LengthPrefixedList.NONE, 0, SECOND, this),
+          0);
+    }
+    core.submit(
+        new SessionOperation(Kind.WATCH, count -> 0, LengthPrefixedList.NONE, 7, SECOND, this), 0);
+    core.flush(0);
+
+    read(0);
+
+    assertEquals(List.of(SessionRequest.TOO_MANY_WATCHES), failures);
+    assertEquals(Kind.READ, requests.getLast().request().kind());
+    assertTrue(requests.size() < 1_000, requests.size() + " requests");
+  }
+
+  @Test
+  void the_leader_gets_no_time_for_a_command_whose_caller_has_given_up() {
+    described(new UUID(1, 1));
+    core.submit(
+        new SessionOperation(Kind.COMMANDS, count -> 0, LengthPrefixedList.NONE, 0, SECOND, this),
+        0);
+    core.flush(0);
+
+    isAbandoned = true;
+    core.answered(requests.remove().id(), SessionResponse.of(1, List.of()), 0);
+    core.flush(0);
+
+    assertTrue(requests.remove().request().timesLeft().isOver(0, 0));
+  }
+
+  @Override
+  public boolean isAbandoned() {
+    return isAbandoned;
+  }
+
+  @Override
+  public void send(int broker, long requestId, SessionRequest request) {
+    requests.add(new Request(requestId, request, now));
+  }
+
+  @Override
+  public void describe() {
+    lookUps++;
+  }
+
+  @Override
+  public void seen(int partition, int partitions, long position) {}
+
+  @Override
+  public void replied(ByteBuffer reply, long position) {
+    replies++;
+  }
+
+  @Override
+  public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+    failures.add(reason);
+  }
+}

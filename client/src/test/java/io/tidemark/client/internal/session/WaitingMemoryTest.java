@@ -1,0 +1,59 @@
+package io.tidemark.client.internal.session;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.client.internal.core.session.SessionOperation;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import java.nio.ByteBuffer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class WaitingMemoryTest {
+  private static final ByteBuffer BODY = ByteBuffer.allocate(10_000);
+
+  private final MemoryBudget memory = new MemoryBudget(64 << 20);
+
+  /** Returns how many calls found room. */
+  private static int fill(OperationMemoryLimiter calls, Kind kind, int partition) {
+    SessionOperation call = new SessionOperation(kind, count -> partition, BODY, 0, 1, null);
+    int taken = 0;
+    for (; calls.refusal(call, calls.queueOf(call, 3)) == null; taken++) {
+      calls.add(calls.queueOf(call, 3), OperationMemoryLimiter.sizeOf(call));
+    }
+    return taken;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_full_queue_leaves_room_for_commands_and_for_other_partitions(boolean isJournal) {
+    OperationMemoryLimiter calls =
+        new OperationMemoryLimiter(memory.open(MemoryCategory.WRITES, "a"), isJournal);
+
+    assertTrue(fill(calls, Kind.READ, 0) > 500);
+    assertTrue(fill(calls, Kind.COMMANDS, 0) > 50);
+    assertTrue(fill(calls, Kind.COMMANDS, 1) > 5);
+  }
+
+  @Test
+  void slow_callbacks_pause_the_calls_and_only_blocked_ones_lose_large_replies() {
+    ReplyMemoryLimiter replies = new ReplyMemoryLimiter(memory.open(MemoryCategory.READS, "a"));
+    replies.add(40 << 20);
+    for (int i = 0; i < 2 * ReplyMemoryLimiter.PATIENT_TICKS; i++) {
+      replies.tick();
+      assertTrue(replies.pausesCalls() && !replies.isDropping());
+      replies.remove(1_000);
+    }
+
+    for (int i = 0; i < 2 * ReplyMemoryLimiter.PATIENT_TICKS; i++) {
+      replies.tick();
+    }
+    assertTrue(!replies.pausesCalls() && replies.isDropping());
+
+    replies.remove(39 << 20);
+    assertFalse(replies.pausesCalls() || replies.isDropping());
+  }
+}

@@ -1,0 +1,34 @@
+package io.tidemark.client.internal.transport;
+
+import static io.tidemark.client.internal.transport.SharedTopicLookups.SHARED_NANOS;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
+import static org.junit.jupiter.api.Assertions.assertSame;
+
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class SharedTopicLookupsTest {
+  private final SharedTopicLookups lookUps = new SharedTopicLookups();
+
+  private Object get(String topic, long now) {
+    return lookUps.get(topic, now, CompletableFuture::new);
+  }
+
+  @Test
+  void readers_of_one_topic_share_a_recent_look_up() {
+    assertSame(get("orders", 0), get("orders", SHARED_NANOS - 1));
+  }
+
+  @Test
+  void another_topic_gets_its_own_lookup() {
+    assertNotSame(get("orders", 0), get("invoices", 0));
+  }
+
+  @Test
+  void an_old_look_up_is_not_shared_even_if_it_is_unanswered_and_was_just_used() {
+    Object first = get("orders", 0);
+    get("orders", SHARED_NANOS - 1);
+
+    assertNotSame(first, get("orders", SHARED_NANOS));
+  }
+}

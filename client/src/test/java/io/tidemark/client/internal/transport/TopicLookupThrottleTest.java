@@ -1,0 +1,74 @@
+package io.tidemark.client.internal.transport;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Test;
+
+class TopicLookupThrottleTest {
+  private static final long MS = 1_000_000;
+  private static final int TOPIC_SIZE = 100;
+
+  private final Map<String, Integer> lookUps = new HashMap<>();
+  private final TreeMap<Long, Runnable> timers = new TreeMap<>();
+  private final List<CompletableFuture<TopicDescribed>> answers = new ArrayList<>();
+  private long now;
+  private final TopicLookupThrottle paced =
+      new TopicLookupThrottle(this::lookUp, nanos -> task -> timers.put(now + nanos, task));
+
+  private CompletionStage<TopicDescribed> lookUp(String topic) {
+    lookUps.merge(topic, 1, Integer::sum);
+    PartitionState state = new PartitionState(List.of(1), List.of(1), List.of(), 1, 0, 0, false);
+    List<PartitionState> partitions = Collections.nCopies(TOPIC_SIZE, state);
+    return CompletableFuture.completedFuture(
+        new TopicDescribed(ErrorCode.NONE, topic, null, 0, partitions, Map.of(), List.of(), 1));
+  }
+
+  /** As producers do whose records wait. */
+  private void askFiveTimesASecond(int topics, int seconds) {
+    for (int round = 0; round < 5 * seconds; round++) {
+      for (int topic = 0; topic < topics; topic++) {
+        answers.add(paced.get("t" + topic, now).toCompletableFuture());
+      }
+      pass(200);
+    }
+  }
+
+  private void pass(long millis) {
+    now += millis * MS;
+    while (!timers.isEmpty() && timers.firstKey() <= now) {
+      timers.pollFirstEntry().getValue().run();
+    }
+  }
+
+  @Test
+  void look_ups_of_a_few_topics_never_wait() {
+    askFiveTimesASecond(8, 10);
+
+    assertEquals(Collections.nCopies(8, 50), List.copyOf(lookUps.values()));
+    assertTrue(timers.isEmpty());
+  }
+
+  @Test
+  void look_ups_of_10000_partitions_keep_to_the_budget_take_turns_and_are_all_answered() {
+    askFiveTimesASecond(100, 20);
+    pass(3_000);
+
+    int described = TOPIC_SIZE * lookUps.values().stream().mapToInt(it -> it).sum();
+    assertTrue(
+        described <= 26 * TopicLookupThrottle.PARTITIONS_PER_SECOND, described + " partitions");
+    assertTrue(Collections.min(lookUps.values()) >= 9, lookUps::toString);
+    assertTrue(answers.stream().allMatch(CompletableFuture::isDone));
+  }
+}

@@ -1,0 +1,155 @@
+package io.tidemark.cluster.internal;
+
+import io.tidemark.internal.controller.healing.HealingSettings;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/** What a node knows of its cluster: the newest metadata and the active controller. Thread-safe. */
+public final class NodeMetadataCache {
+  /** An active controller writes at least once in each interval. */
+  private static final long SILENCE_NANOS = 3 * HealingSettings.DEFAULT.seenInterval().toNanos();
+
+  private final int brokerId;
+  private final UUID incarnation;
+  private final List<NodeObserver> observers = new ArrayList<>();
+
+  /** The shard coordinator reads it when it runs here. */
+  private volatile MetadataImage image = MetadataImage.EMPTY;
+
+  private volatile String controllerAddress;
+  private volatile List<Voter> voters = List.of();
+  private volatile boolean awaitsVote;
+  private volatile long changedAt;
+
+  public NodeMetadataCache(int brokerId, UUID incarnation) {
+    this.brokerId = brokerId;
+    this.incarnation = incarnation;
+  }
+
+  public MetadataImage image() {
+    return image;
+  }
+
+  /** Null while the quorum's leader is not known. */
+  public String controllerAddress() {
+    return controllerAddress;
+  }
+
+  public void controllerMoved(String address) {
+    controllerAddress = address;
+  }
+
+  public void imageChanged(MetadataImage newer) {
+    synchronized (observers) {
+      changedAt = System.nanoTime();
+      image = newer;
+      observers.forEach(observer -> observer.metadataChanged(newer));
+    }
+  }
+
+  public void votersChanged(List<Voter> recorded, MetadataImage metadata, UUID ownDirectory) {
+    voters = recorded;
+    awaitsVote =
+        metadata.nodes().of(brokerId).takesVoteOf() == brokerId
+            || recorded.stream()
+                .anyMatch(it -> it.id() == brokerId && !it.directoryId().equals(ownDirectory));
+  }
+
+  /** A voter may have moved since it was recorded. */
+  private static String addressOf(Voter voter, MetadataImage metadata) {
+    RegisteredBroker broker = metadata.brokers().get(voter.id());
+    return broker == null ? voter.address() : broker.address();
+  }
+
+  /** The addresses of the recorded voters; empty until this node has metadata. */
+  public List<String> voters() {
+    return voters.stream().map(voter -> addressOf(voter, image)).toList();
+  }
+
+  /** The addresses of the brokers that run, as far as the controller knows. */
+  public List<String> unfenced() {
+    return image.brokers().values().stream()
+        .filter(it -> !it.fenced())
+        .map(RegisteredBroker::address)
+        .toList();
+  }
+
+  public long workingVoters() {
+    Map<Integer, RegisteredBroker> brokers = image.brokers();
+    return voters.stream()
+        .filter(
+            voter -> {
+              RegisteredBroker broker = brokers.get(voter.id());
+              return broker != null
+                  && !broker.fenced()
+                  && broker.directoryId().equals(voter.directoryId());
+            })
+        .count();
+  }
+
+  /** Whether this node is meant to vote, but cannot yet. */
+  public boolean awaitsVote() {
+    return awaitsVote;
+  }
+
+  public void processEnded(UUID ended) {
+    synchronized (observers) {
+      observers.forEach(observer -> observer.processEnded(ended));
+    }
+  }
+
+  public void observe(NodeObserver observer) {
+    synchronized (observers) {
+      observers.add(observer);
+      observer.metadataChanged(image);
+    }
+  }
+
+  public boolean isReady() {
+    MetadataImage known = image;
+    // An observer keeps its last leader for ever, so only new records prove that there is one.
+    return controllerAddress != null
+        && System.nanoTime() - changedAt < SILENCE_NANOS
+        && isRegistered(known)
+        && !known.backups().isClosed()
+        && !known.brokers().get(brokerId).fenced();
+  }
+
+  /** Whether that metadata has this run of the node. It may have registered more than once. */
+  public boolean isRegistered(MetadataImage metadata) {
+    RegisteredBroker self = metadata.brokers().get(brokerId);
+    return self != null
+        && self.incarnation().getLeastSignificantBits() == incarnation.getLeastSignificantBits();
+  }
+
+  /** The part of the incarnation that stays the same while this node runs. */
+  public long process() {
+    return incarnation.getLeastSignificantBits();
+  }
+
+  public String topicOf(PartitionId partition) {
+    TopicImage topic = image.topicsById().get(partition.topicId());
+    return topic == null ? "" : topic.name();
+  }
+
+  /** The other brokers whose processes can be watched, by id. */
+  public Map<Integer, PeerCrashDetector.Peer> peersIn(MetadataImage metadata) {
+    Map<Integer, PeerCrashDetector.Peer> peers = new HashMap<>();
+    for (RegisteredBroker broker : metadata.brokers().values()) {
+      if (broker.id() != brokerId && broker.livenessPort() > 0) {
+        peers.put(
+            broker.id(),
+            new PeerCrashDetector.Peer(broker.incarnation(), broker.host(), broker.livenessPort()));
+      }
+    }
+    return peers;
+  }
+}

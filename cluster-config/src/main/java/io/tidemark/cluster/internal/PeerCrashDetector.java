@@ -1,0 +1,165 @@
+package io.tidemark.cluster.internal;
+
+import io.tidemark.internal.channel.ConnectionsExtension;
+import io.tidemark.internal.channel.handshake.ConnectionTarget;
+import io.tidemark.internal.channel.handshake.PortKind;
+import io.tidemark.internal.channel.socket.FramedConnection;
+import io.tidemark.internal.channel.socket.PortListener;
+import io.tidemark.internal.retry.Backoff;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+
+/**
+ * Detects within milliseconds that another node's process has ended. The kernel then closes an idle
+ * connection and refuses the next one. Only a greeting and pings are sent. A node that lost its
+ * network closes no connection: session timeouts detect that. A false alarm moves leaders, but
+ * loses no data.
+ */
+public final class PeerCrashDetector {
+  /** The longest pause before the next connection to a node. */
+  private static final long RETRY_NANOS = 500_000_000;
+
+  private static final long FIRST_RETRY_NANOS = 1_000_000;
+
+  /** Where the process of one incarnation of a broker listens. */
+  public record Peer(UUID incarnation, String host, int port) {}
+
+  private static final class Link {
+    private final int broker;
+    private final Peer peer;
+    private InetSocketAddress address;
+    private FramedConnection connection;
+    private boolean wasConnected;
+    private boolean isReported;
+    private final Backoff pause = new Backoff(FIRST_RETRY_NANOS, RETRY_NANOS);
+
+    Link(int broker, Peer peer) {
+      this.broker = broker;
+      this.peer = peer;
+    }
+  }
+
+  private final ConnectionsExtension connections;
+  private final Function<Peer, CompletionStage<InetSocketAddress>> resolver;
+  private final PortListener listener;
+  private final BiConsumer<Integer, UUID> died;
+
+  /** Only the thread of the greetings uses them. */
+  private final Map<Integer, Link> links = new HashMap<>();
+
+  private final Set<Integer> dead = ConcurrentHashMap.newKeySet();
+
+  /**
+   * @param resolver looks the host up on another thread, because a name server can be slow
+   * @param died gets broker and incarnation; it must not block
+   */
+  public PeerCrashDetector(
+      ConnectionsExtension connections,
+      Function<Peer, CompletionStage<InetSocketAddress>> resolver,
+      BiConsumer<Integer, UUID> died) {
+    this.resolver = resolver;
+    this.connections = connections;
+    this.died = died;
+    this.listener = connections.listen(PortKind.LIVENESS);
+    listener.accept((connection, node) -> connection.keepIdle());
+  }
+
+  public int port() {
+    return listener.number();
+  }
+
+  /** The brokers whose port refuses connections, also those that this node has never reached. */
+  public Set<Integer> dead() {
+    return Set.copyOf(dead);
+  }
+
+  /** Replaces the brokers to watch. */
+  public void watch(Map<Integer, Peer> peers) {
+    Map<Integer, Peer> currentPeers = Map.copyOf(peers);
+    connections.schedule(0, () -> replace(currentPeers));
+  }
+
+  private void replace(Map<Integer, Peer> peers) {
+    for (Link link : List.copyOf(links.values())) {
+      if (!link.peer.equals(peers.get(link.broker))) {
+        links.remove(link.broker);
+        dead.remove(link.broker);
+        if (link.connection != null) {
+          link.connection.close("the broker has registered again");
+        }
+      }
+    }
+    peers.forEach(
+        (broker, peer) -> {
+          Link link = new Link(broker, peer);
+          if (links.putIfAbsent(broker, link) == null) {
+            connect(link);
+          }
+        });
+  }
+
+  /**
+   * A process keeps its address, so its name is resolved only until the first connection. Then a
+   * slow name server cannot delay the detection of its end.
+   */
+  private void connect(Link link) {
+    if (links.get(link.broker) != link) {
+      return;
+    }
+    if (link.wasConnected) {
+      connect(link, link.address);
+    } else {
+      resolver
+          .apply(link.peer)
+          .thenAccept(address -> connections.schedule(0, () -> connect(link, address)));
+    }
+  }
+
+  private void connect(Link link, InetSocketAddress address) {
+    if (links.get(link.broker) != link) {
+      return;
+    }
+    link.address = address;
+    try {
+      link.connection =
+          connections.connect(
+              new ConnectionTarget(PortKind.LIVENESS, address, ""),
+              opened -> {
+                opened.keepIdle();
+                dead.remove(link.broker);
+                link.pause.reset();
+              });
+      link.connection.closed().thenRun(() -> lost(link));
+    } catch (IOException e) {
+      // This process has no socket left, which says nothing about the other one.
+      connections.schedule(RETRY_NANOS, () -> connect(link));
+    }
+  }
+
+  /**
+   * The next connection shows whether the process has ended, or only this connection. The first
+   * retries are quick, because an ending process may close its port last.
+   */
+  private void lost(Link link) {
+    link.wasConnected |= link.connection.wasConnected();
+    boolean refused = link.connection.wasRefused();
+    if (refused && links.get(link.broker) == link) {
+      dead.add(link.broker);
+    }
+    if (refused && link.wasConnected && !link.isReported) {
+      link.isReported = true;
+      died.accept(link.broker, link.peer.incarnation());
+    }
+    connections.schedule(link.pause.last(), () -> connect(link));
+    link.pause.next();
+  }
+}

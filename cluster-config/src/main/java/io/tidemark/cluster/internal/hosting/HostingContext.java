@@ -1,0 +1,24 @@
+package io.tidemark.cluster.internal.hosting;
+
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.replica.actor.LocalReplicas;
+import io.tidemark.internal.replica.actor.RemoteReplicas;
+import java.util.UUID;
+import java.util.function.IntSupplier;
+
+/**
+ * The parts of a node that its replicated states need.
+ *
+ * @param incarnation of this process
+ * @param voters returns how many voters the quorum is meant to have, which is the minimum number of
+ *     brokers
+ * @param address {@code host:port} of its actor system
+ */
+public record HostingContext(
+    int self,
+    UUID incarnation,
+    IntSupplier voters,
+    String address,
+    BrokerApi broker,
+    LocalReplicas replicas,
+    RemoteReplicas remote) {}

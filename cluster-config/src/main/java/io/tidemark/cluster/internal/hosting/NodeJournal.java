@@ -1,0 +1,295 @@
+package io.tidemark.cluster.internal.hosting;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Props;
+import io.tidemark.client.internal.core.session.SessionOperation;
+import io.tidemark.cluster.internal.TidemarkSettings;
+import io.tidemark.cluster.internal.journal.JournalCommand;
+import io.tidemark.cluster.internal.journal.JournalCommand.Result;
+import io.tidemark.cluster.internal.journal.JournalPartitions;
+import io.tidemark.cluster.internal.journal.JournalTopic;
+import io.tidemark.cluster.internal.journal.Scan;
+import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.state.JournalState;
+import io.tidemark.cluster.internal.journal.store.CommandDeadlines;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.journal.IndexCheckpointFile;
+import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.memory.MemoryAdmissionQueue;
+import io.tidemark.internal.memory.MemoryBudgetExtension;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.Retention;
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.replica.actor.PartitionReplica;
+import io.tidemark.internal.stream.IndexCheckpoint;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.stream.StreamWalk;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/** One replicated journal on a node. The first call creates its topic. */
+public final class NodeJournal implements JournalPartitions {
+
+  private static final int MAX_BYTES = 512 << 10;
+  private static final long CHECKPOINT_BYTES = 16 << 20;
+
+  /** Between a usual page, and one with the largest record. */
+  private static final int PAGE_BYTES = 256 << 10;
+
+  /** Projections have a day to read a deleted event, and a purge takes a week at most. */
+  private static final Map<String, String> CONFIGS =
+      Map.of(
+          TopicConfig.MIN_COMPACTION_LAG, "" + Duration.ofDays(1).toMillis(),
+          TopicConfig.MAX_COMPACTION_LAG, "" + Duration.ofDays(7).toMillis());
+
+  private final JournalTopic journal;
+  private final List<CommandDeadlines> leaders;
+
+  /** The open requests for heads, by partition. */
+  private final AtomicIntegerArray recoveries;
+
+  private final ActorSystem<?> system;
+  private final int self;
+  private final LocalStorage storage;
+  private final BackgroundFailures failures;
+  private final BrokerApi broker;
+  private final StandbyHost standbys;
+  private final ActorRef<Object> reader;
+  private final int ownMaxBytes;
+
+  private final Runnable needed;
+  private final MemoryAdmissionQueue largeValues;
+
+  /** By partition, so that an unavailable one holds up no other. */
+  private final List<MemoryAdmissionQueue> pages;
+
+  /**
+   * @param needed runs before each call
+   */
+  NodeJournal(
+      JournalTopic journal,
+      ActorSystem<?> system,
+      TidemarkSettings settings,
+      BrokerApi broker,
+      StandbyHost standbys,
+      Runnable needed) {
+    this.needed = needed;
+    this.journal = journal;
+    this.leaders =
+        IntStream.range(0, journal.partitions())
+            .mapToObj(it -> new CommandDeadlines(System::nanoTime, command -> send(it, command)))
+            .toList();
+    this.recoveries = new AtomicIntegerArray(journal.partitions());
+    this.system = system;
+    this.largeValues = newQueue(journal.topic());
+    this.pages =
+        IntStream.range(0, journal.partitions())
+            .mapToObj(it -> newQueue(journal.topic() + "-" + it))
+            .toList();
+    this.self = settings.brokerId();
+    this.ownMaxBytes = Math.min(MAX_BYTES, settings.maxMessageBytes() / 2);
+    this.failures = BackgroundFailures.get(system);
+    this.storage = LocalStorage.get(system);
+    this.broker = broker;
+    this.standbys = standbys;
+    this.reader =
+        system.systemActorOf(
+            ActorFailurePolicy.FAIL_NODE.supervise(
+                StreamReadActor.create(journal.topic(), self, broker)),
+            "tidemark-journal-reads-" + UUID.randomUUID(),
+            Props.empty());
+  }
+
+  private MemoryAdmissionQueue newQueue(String owner) {
+    return new MemoryAdmissionQueue(
+        MemoryBudgetExtension.of(system).open(MemoryCategory.READS, owner),
+        system.executionContext());
+  }
+
+  @Override
+  public <T> CompletionStage<T> withMemory(long bytes, Supplier<CompletionStage<T>> load) {
+    return largeValues.run(bytes, load);
+  }
+
+  @Override
+  public JournalTopic journal() {
+    return journal;
+  }
+
+  /** Reads the checkpoints first, so that no replica waits for the disk. */
+  void host() {
+    Map<PartitionId, IndexCheckpoint> checkpoints = new ConcurrentHashMap<>();
+    for (PartitionId id : partitions()) {
+      fileOf(id).read().ifPresent(it -> checkpoints.put(id, it));
+    }
+    standbys.host(
+        new TopicDeclaration(
+            journal.topic(),
+            partitions().isEmpty() ? journal.partitions() : partitions().size(),
+            CONFIGS,
+            Retention.NONE),
+        "tidemark.dispatcher",
+        host ->
+            new JournalState(
+                host,
+                new JournalState.Setup(
+                    UUID.randomUUID(),
+                    checkpoints.remove(host.partition()),
+                    it -> fileOf(host.partition()).write(it, failures),
+                    CHECKPOINT_BYTES)));
+  }
+
+  /** Empty while the topic does not exist. */
+  public List<PartitionId> partitions() {
+    MetadataImage image = broker.image();
+    return image.topicsByName().containsKey(journal.topic())
+        ? image.partitionsOf(journal.topic())
+        : List.of();
+  }
+
+  private IndexCheckpointFile fileOf(PartitionId partition) {
+    return IndexCheckpointFile.of(storage, PartitionReplica.persistenceId(partition, self));
+  }
+
+  @Override
+  public CompletionStage<Result> run(int partition, JournalCommand command) {
+    CompletionStage<Result> result =
+        leaders.get(partition).run(command, StreamReadActor.TIMEOUT_NANOS);
+    return command instanceof JournalCommand.Recover ? counted(partition, result) : result;
+  }
+
+  private <T> CompletionStage<T> counted(int partition, CompletionStage<T> call) {
+    recoveries.incrementAndGet(partition);
+    return call.whenComplete((result, failure) -> recoveries.decrementAndGet(partition));
+  }
+
+  /** How many recoveries wait for unavailable partitions; 0 if no other partition works either. */
+  public int stalledRecoveries() {
+    int stalled = 0;
+    boolean anyWorks = false;
+    for (PartitionId id : partitions()) {
+      PartitionState state = broker.image().partition(id);
+      if (state != null
+          && state.leader() >= 0
+          && state.isr().size() >= Math.min(2, state.replicationFactor())) {
+        anyWorks = true;
+      } else if (id.partition() < recoveries.length()) {
+        stalled += recoveries.get(id.partition());
+      }
+    }
+    return anyWorks ? stalled : 0;
+  }
+
+  private CompletionStage<Result> send(int partition, JournalCommand command) {
+    return call(SessionRequest.Kind.COMMANDS, partition, command.encode())
+        .thenApply(Result::decode);
+  }
+
+  @Override
+  public CompletionStage<StreamHead> head(int partition, String key) {
+    return counted(
+            partition,
+            call(SessionRequest.Kind.READ, partition, ByteBuffer.wrap(key.getBytes(UTF_8))))
+        .thenApplyAsync(reply -> Result.decode(reply).head(), system.executionContext());
+  }
+
+  @Override
+  public CompletionStage<ScanPage> scan(SessionRequest.Kind kind, int partition, Scan scan) {
+    long position = kind == SessionRequest.Kind.WATCH ? scan.from().offset() : 0;
+    return call(kind, partition, scan.encode(), position)
+        .thenApplyAsync(ScanPage::decode, system.executionContext());
+  }
+
+  private CompletionStage<ByteBuffer> call(
+      SessionRequest.Kind kind, int partition, ByteBuffer body) {
+    return call(kind, partition, body, 0);
+  }
+
+  private CompletionStage<ByteBuffer> call(
+      SessionRequest.Kind kind, int partition, ByteBuffer body, long position) {
+
+    CompletableFuture<ByteBuffer> result = new CompletableFuture<>();
+    SessionOperation.Callback callback =
+        new SessionOperation.Callback() {
+          @Override
+          public void replied(ByteBuffer reply, long position) {
+            result.complete(reply);
+          }
+
+          @Override
+          public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+            String text =
+                "%s-%s has not answered: %s. %s. Check the cluster with bin/tidemark status"
+                    .formatted(
+                        journal.topic(),
+                        partition,
+                        reason,
+                        outcomeUnknown ? "The write may be stored" : "Nothing was written");
+            result.completeExceptionally(
+                new JournalException(
+                    error, error == ErrorCode.INVALID_PARTITIONS ? conflict() : text));
+          }
+        };
+    needed.run();
+    standbys
+        .client(journal.topic())
+        .call(
+            new SessionOperation(
+                kind,
+                count -> count == journal.partitions() ? partition : -1,
+                body,
+                position,
+                StreamReadActor.TIMEOUT_NANOS,
+                callback));
+    return result;
+  }
+
+  private String conflict() {
+    return "the journal's settings have partitions = %s, but its topic %s has %s. That number cannot change: correct the setting, or migrate to a second journal"
+        .formatted(journal.partitions(), journal.topic(), partitions().size());
+  }
+
+  @Override
+  public CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk) {
+    long askedAt = System.nanoTime();
+    return pages.get(partition).run(PAGE_BYTES, () -> read(partition, walk, askedAt));
+  }
+
+  private CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk, long askedAt) {
+    CompletableFuture<ReadStreamResponse> page = new CompletableFuture<>();
+    reader.tell(new StreamReadActor.Read(partition, walk, askedAt, page::complete));
+    // Not in the reader's actor, because the caller deserializes the records.
+    return page.thenApplyAsync(it -> it, system.executionContext());
+  }
+
+  @Override
+  public int maxBytes() {
+    return ownMaxBytes;
+  }
+
+  @Override
+  public int node() {
+    return self;
+  }
+}

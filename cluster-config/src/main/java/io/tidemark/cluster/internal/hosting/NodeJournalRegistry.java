@@ -1,0 +1,110 @@
+package io.tidemark.cluster.internal.hosting;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
+import io.tidemark.cluster.internal.NodeObserver;
+import io.tidemark.cluster.internal.TidemarkSettings;
+import io.tidemark.cluster.internal.journal.JournalTopic;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The replicated journals on a node. Every node runs its replicas of a journal once the topic
+ * exists, whether or not it has entities or settings for it. Thread-safe.
+ */
+public final class NodeJournalRegistry implements NodeObserver {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeJournalRegistry.class);
+
+  private final ActorSystem<?> system;
+  private final TidemarkSettings settings;
+  private final BrokerApi broker;
+  private final StandbyHost standbys;
+  private final CompletionStage<?> registered;
+  private final Map<JournalTopic, NodeJournal> journals = new ConcurrentHashMap<>();
+  private final Set<String> hosted = ConcurrentHashMap.newKeySet();
+
+  /**
+   * @param registered before it, the metadata may lack a topic although it exists
+   */
+  public NodeJournalRegistry(
+      ActorSystem<?> system,
+      TidemarkSettings settings,
+      BrokerApi broker,
+      StandbyHost standbys,
+      CompletionStage<?> registered) {
+    this.system = system;
+    this.settings = settings;
+    this.broker = broker;
+    this.standbys = standbys;
+    this.registered = registered;
+  }
+
+  /** Its calls fail if the topic has another number of partitions. */
+  public NodeJournal of(JournalTopic journal) {
+    return journals.computeIfAbsent(
+        journal, it -> new NodeJournal(it, system, settings, broker, standbys, () -> host(it)));
+  }
+
+  /** Empty unless the topic exists, and is that of a journal. */
+  public Optional<NodeJournal> find(String topic) {
+    return Optional.ofNullable(broker.image().topicsByName().get(topic))
+        .filter(it -> TopicName.isOfJournal(topic))
+        .map(it -> of(new JournalTopic(topic, it.partitions())));
+  }
+
+  /** Those of all journals. */
+  public List<PartitionId> partitions() {
+    return journals.values().stream().flatMap(it -> it.partitions().stream()).distinct().toList();
+  }
+
+  @Override
+  public void metadataChanged(MetadataImage image) {
+    image
+        .topicsByName()
+        .forEach(
+            (name, topic) -> {
+              if (TopicName.isOfJournal(name)) {
+                host(new JournalTopic(name, topic.partitions()));
+              }
+            });
+  }
+
+  @Override
+  public void processEnded(UUID incarnation) {}
+
+  private void host(JournalTopic journal) {
+    if (hosted.add(journal.topic())) {
+      registered
+          .thenRunAsync(
+              () -> of(journal).host(),
+              system
+                  .dispatchers()
+                  .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher")))
+          .exceptionally(
+              failure -> {
+                LOG.error(
+                    "Node {} cannot start its replicas of {}; restart it",
+                    settings.brokerId(),
+                    journal.topic(),
+                    failure);
+                BackgroundFailures.get(system)
+                    .report(
+                        "The journal " + journal.topic(),
+                        "it has not started; restart the node: " + failure);
+                return null;
+              });
+    }
+  }
+}

@@ -1,0 +1,207 @@
+package io.tidemark.cluster.internal.hosting;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
+import io.tidemark.client.internal.session.SessionClient;
+import io.tidemark.client.internal.transport.ClusterNodes;
+import io.tidemark.cluster.internal.NodeObserver;
+import io.tidemark.internal.coordinator.actor.CoordinatorRuntimeActor;
+import io.tidemark.internal.coordinator.actor.StandbyInbox;
+import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.memory.MemoryBudgetExtension;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.standby.InitialLoadTracker;
+import io.tidemark.internal.standby.ReplicatedState;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.standby.Standby;
+import io.tidemark.internal.standby.StandbySet;
+import io.tidemark.internal.standby.StandbyStatus;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+
+/**
+ * The replicated states that this node hosts: types of machines, and the journal. It creates their
+ * topics, and runs a {@link Standby} in an actor for each of their replicas here. Thread-safe.
+ */
+public final class StandbyHost implements NodeObserver {
+
+  private record Hosted(
+      TopicDeclarationSender declarer,
+      String dispatcher,
+      Function<ReplicatedStateContext, ReplicatedState> state) {}
+
+  private static final class Running {
+    private StandbyInbox inbox;
+    private ActorRef<CoordinatorRuntimeActor.Command> actor;
+
+    private volatile StandbyStatus status;
+  }
+
+  private final ActorSystem<?> system;
+  private final HostingContext node;
+  private final ClusterNodes nodes;
+  private final Map<String, Hosted> hosted = new HashMap<>();
+  private final Map<PartitionId, Running> running = new ConcurrentHashMap<>();
+  private final Map<String, SessionClient> clients = new ConcurrentHashMap<>();
+
+  private final StandbySet set;
+  private final InitialLoadTracker firstLoad;
+
+  public StandbyHost(ActorSystem<?> system, HostingContext node) {
+    this.system = system;
+    this.node = node;
+    this.nodes = new ClusterNodes(system, List.of(node.address()));
+    this.set = new StandbySet(node.self());
+    this.firstLoad =
+        new InitialLoadTracker(
+            node.self(), it -> node.replicas().status(it, null, false).endOffset(), this::applied);
+    node.replicas().setLoaded(this::loaded);
+  }
+
+  /**
+   * Hosts a topic's state from now on, and creates the topic if it does not exist. Returns at once.
+   *
+   * @param dispatcher the path of its actors' dispatcher in the configuration
+   * @throws IllegalArgumentException if this node knows that the topic has other partitions
+   * @throws IllegalStateException if this node already hosts the topic
+   */
+  public synchronized void host(
+      TopicDeclaration declared,
+      String dispatcher,
+      Function<ReplicatedStateContext, ReplicatedState> state) {
+    String topic = declared.topic();
+    Optional<String> conflict = declared.conflictIn(set.image());
+    // Metadata from before the registration may have a topic that was removed since.
+    if (conflict.isPresent()
+        && set.image()
+            .isRegistered(
+                new Hosting.Host(node.self(), node.incarnation(), declared.retention()))) {
+      throw new IllegalArgumentException(conflict.get());
+    }
+    if (hosted.putIfAbsent(
+            topic,
+            new Hosted(new TopicDeclarationSender(system, node, declared), dispatcher, state))
+        != null) {
+      throw new IllegalStateException("this node already hosts the topic " + topic);
+    }
+    apply(set.host(topic));
+  }
+
+  /** This node's one client of a topic. Its reads go to this node's replicas. */
+  public SessionClient client(String topic) {
+    return clients.computeIfAbsent(topic, it -> new SessionClient(system, nodes, it, node.self()));
+  }
+
+  /** The status of each replica here, from a moment ago. Never waits. */
+  public List<StandbyStatus> status() {
+    return running.values().stream()
+        .map(it -> it.status)
+        .filter(Objects::nonNull)
+        .sorted(
+            Comparator.comparing(StandbyStatus::topic)
+                .thenComparingInt(it -> it.partition().partition()))
+        .toList();
+  }
+
+  @Override
+  public synchronized void metadataChanged(MetadataImage newer) {
+    apply(set.imageChanged(newer));
+  }
+
+  private void apply(StandbySet.Changes changes) {
+    changes.stopped().forEach(this::stop);
+    changes.told().forEach(this::tell);
+    hosted.values().forEach(it -> it.declarer().imageChanged(set.image()));
+  }
+
+  private void tell(PartitionId partition) {
+    Hosted kind = hosted.get(set.image().topicsById().get(partition.topicId()).name());
+    Running one = running.computeIfAbsent(partition, it -> start(it, kind));
+    if (one != null) {
+      one.actor.tell(new CoordinatorRuntimeActor.ImageChanged(set.image()));
+    }
+  }
+
+  /** Returns null when the actor system is terminating. */
+  private Running start(PartitionId partition, Hosted kind) {
+    Running one = new Running();
+    one.inbox =
+        new StandbyInbox(MemoryBudgetExtension.of(system).open(MemoryCategory.WRITES, "standbys"));
+    Standby.Setup core =
+        new Standby.Setup(
+            node.self(),
+            partition,
+            kind.state(),
+            status -> reported(one, status),
+            SessionRequest.SESSION_TIMEOUT_NANOS,
+            LocalStorage.get(system)::diskFull,
+            MemoryBudgetExtension.of(system));
+    CoordinatorRuntimeActor.Setup setup =
+        new CoordinatorRuntimeActor.Setup(
+            node.self(),
+            firstRequestId -> new Standby(core, firstRequestId, System::nanoTime),
+            (request, answer) -> node.replicas().ask(request, true, answer::accept),
+            node.remote(),
+            (request, answer) -> {
+              throw new IllegalArgumentException("a standby does not ask the controller");
+            },
+            node.replicas()::limitCompaction);
+    try {
+      one.actor =
+          system.systemActorOf(
+              ActorFailurePolicy.KEEP_RESTARTING.supervise(CoordinatorRuntimeActor.create(setup)),
+              "tidemark-standby-" + UUID.randomUUID(),
+              DispatcherSelector.fromConfig(kind.dispatcher()));
+    } catch (IllegalStateException terminating) {
+      return null;
+    }
+    node.replicas()
+        .attach(partition, (request, answer) -> one.inbox.offer(request, answer, one.actor));
+    return one;
+  }
+
+  private synchronized void reported(Running one, StandbyStatus status) {
+    one.status = status;
+    set.reported(status, System.nanoTime());
+  }
+
+  /** Whether the states have loaded what their logs had at this node's start. */
+  public synchronized boolean haveLoaded() {
+    return firstLoad.isDone(set.image(), hosted.keySet(), System.nanoTime());
+  }
+
+  private long applied(PartitionId partition) {
+    Running one = running.get(partition);
+    return one == null || one.status == null ? -1 : one.status.applied();
+  }
+
+  /** The partitions whose standbys could lead at once. */
+  public synchronized List<PartitionId> loaded() {
+    return set.loaded(System.nanoTime());
+  }
+
+  private void stop(PartitionId partition) {
+    Running one = running.remove(partition);
+    if (one != null) {
+      node.replicas().detach(partition);
+      one.actor.tell(new CoordinatorRuntimeActor.Stop());
+      one.inbox.close();
+    }
+  }
+
+  @Override
+  public void processEnded(UUID incarnation) {}
+}

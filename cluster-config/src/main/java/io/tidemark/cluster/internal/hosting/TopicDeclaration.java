@@ -1,0 +1,28 @@
+package io.tidemark.cluster.internal.hosting;
+
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.metadata.Retention;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The wishes of this node's code for the topic of a replicated state.
+ *
+ * @param defaults further settings of a new topic
+ */
+public record TopicDeclaration(
+    String topic, int partitions, Map<String, String> defaults, Retention retention) {
+  /** The error for a topic with another number of partitions. */
+  public String conflictWith(int actual) {
+    return "this code declares %s partitions, but topic '%s' has %s. Their number decides where each state is, and cannot change. Declare %s, or use a new name"
+        .formatted(partitions, topic, actual, actual);
+  }
+
+  Optional<String> conflictIn(MetadataImage image) {
+    return Optional.ofNullable(image.topicsByName().get(topic))
+        .map(TopicImage::partitions)
+        .filter(it -> it != partitions)
+        .map(this::conflictWith);
+  }
+}

@@ -1,0 +1,126 @@
+package io.tidemark.cluster.internal.hosting;
+
+import akka.actor.typed.ActorSystem;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.HostState;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.Hosting.Host;
+import io.tidemark.internal.protocol.metadata.ReplicaCount;
+import io.tidemark.internal.protocol.metadata.Retention;
+import io.tidemark.internal.security.Caller;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends one declaration to the controller whenever the metadata lacks it: at the start, and after a
+ * restore. Thread-safe.
+ */
+final class TopicDeclarationSender {
+
+  private static final Logger LOG = LoggerFactory.getLogger(TopicDeclarationSender.class);
+  private static final Duration AGAIN = Duration.ofMillis(250);
+
+  /** At a cluster's first start, the other nodes register a little later. */
+  private static final int QUIET_REFUSALS = 40;
+
+  private final ActorSystem<?> system;
+  private final HostingContext node;
+  private final TopicDeclaration declared;
+  private final Host host;
+  private final AtomicLong refusals = new AtomicLong();
+  private MetadataImage image = MetadataImage.EMPTY;
+  private boolean isAsking;
+  private boolean isListed;
+
+  TopicDeclarationSender(ActorSystem<?> system, HostingContext node, TopicDeclaration declared) {
+    this.system = system;
+    this.node = node;
+    this.declared = declared;
+    this.host = new Host(node.self(), node.incarnation(), declared.retention());
+  }
+
+  synchronized void imageChanged(MetadataImage newer) {
+    image = newer;
+    boolean wasListed = isListed;
+    isListed = image.hosting(declared.topic()).hosts().contains(host);
+    if (isListed && !wasListed) {
+      reportDifferences();
+    } else if (!isListed
+        && !isAsking
+        && !image.backups().isClosed()
+        && image.isRegistered(host)
+        && image.brokers().get(node.self()).eligible()) {
+      isAsking = true;
+      int replicas =
+          Math.min(
+              ReplicaCount.SAFE, Math.max(node.voters().getAsInt(), image.activeBrokers().size()));
+      CreateTopic topic =
+          new CreateTopic(
+              UUID.randomUUID(),
+              declared.topic(),
+              declared.partitions(),
+              replicas,
+              declared.defaults());
+      // Without this thread's locks, because the broker's actor may run on the sender's thread.
+      later(
+          Duration.ZERO,
+          () ->
+              node.broker()
+                  .control(Caller.APPLICATION, new HostState(topic, host), this::answered));
+    }
+  }
+
+  private void answered(ControllerResponse response) {
+    String work = "Declaring the topic " + declared.topic();
+    if (!(response instanceof ControllerResponse.Failed failed)) {
+      refusals.set(0);
+      BackgroundFailures.get(system).clear(work);
+    } else if (refusals.incrementAndGet() >= QUIET_REFUSALS) {
+      BackgroundFailures.get(system).reportBriefly(work, failed.message());
+      if (refusals.get() == QUIET_REFUSALS) {
+        LOG.warn(
+            "Node {} cannot declare the topic {} yet, and retries: {}",
+            node.self(),
+            declared.topic(),
+            failed.message());
+      }
+    }
+    later(AGAIN, this::checkAgain);
+  }
+
+  private synchronized void checkAgain() {
+    isAsking = false;
+    imageChanged(image);
+  }
+
+  private void later(Duration delay, Runnable task) {
+    try {
+      system.scheduler().scheduleOnce(delay, task, system.executionContext());
+    } catch (IllegalStateException terminating) {
+      LOG.debug("Node {} ends, and no longer declares {}", node.self(), declared.topic());
+    }
+  }
+
+  private void reportDifferences() {
+    declared
+        .conflictIn(image)
+        .ifPresent(
+            it -> LOG.error("Node {} fails its calls to these machines: {}", node.self(), it));
+    Retention own = declared.retention();
+    Retention kept = image.hosting(declared.topic()).newest();
+    if (kept.eventsMs() > own.eventsMs() || kept.idempotencyMs() > own.idempotencyMs()) {
+      LOG.warn(
+          "Topic {} refuses the shorter retention of node {}, which may be rolled back. It keeps events for {} ms and idempotency keys for {} ms. To shorten these, raise the type's version above {}",
+          declared.topic(),
+          node.self(),
+          kept.eventsMs(),
+          kept.idempotencyMs(),
+          kept.version());
+    }
+  }
+}

@@ -1,0 +1,177 @@
+package io.tidemark.cluster.internal.join;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Decides which Akka cluster a node joins: the one of the controller quorum's leader. A pure core.
+ *
+ * <p>Only the leader forms a new cluster. Its broker must be registered, which shows that a
+ * majority follows it. And every voter and running broker must answer that it is in no cluster. The
+ * leader waits for a silent one, which may be in one.
+ */
+final class ClusterJoinCore {
+  /** Older answers are ignored. */
+  static final long FRESH_NANOS = 1_000_000_000L;
+
+  /** A node that is silent for longer counts as down, if most voters answer. */
+  static final long SILENCE_NANOS = 5_000_000_000L;
+
+  /** A leader that is in no cluster after this time forms none: it waits to be let into one. */
+  private static final long BLOCKED_NANOS = 2 * SILENCE_NANOS;
+
+  /** Members see each other within seconds. After this time, a difference means two clusters. */
+  static final long STRAY_NANOS = 15_000_000_000L;
+
+  /** A member that has found itself in the leader's cluster checks that only so often. */
+  static final long CONFIRMED_NANOS = 5_000_000_000L;
+
+  /** The next step. */
+  sealed interface Decision {
+    record Wait() implements Decision {}
+
+    /** Form a cluster. */
+    record Form() implements Decision {}
+
+    record Join(String address) implements Decision {}
+
+    /** This node is in another cluster than the leader, and has to restart. */
+    record RestartNode() implements Decision {}
+  }
+
+  /**
+   * @param leader the address of the quorum's leader, null while it is not known
+   * @param registered whether the quorum has accepted this node's broker
+   * @param joined whether this node is in a cluster
+   * @param oldest the oldest member of that cluster, which identifies it; null for none
+   */
+  record JoinState(String leader, boolean registered, boolean joined, String oldest) {}
+
+  private record Answer(boolean joined, String oldest, long at) {}
+
+  private static final Decision WAIT = new Decision.Wait();
+
+  private final String self;
+  private List<String> voters;
+
+  /** The voters, and the other brokers that run. Those may have outlived all voters. */
+  private List<String> nodes;
+
+  private final Map<String, Answer> answers = new HashMap<>();
+  private String leader;
+  private long probingSince;
+  private long strayedSince = -1;
+  private long confirmedUntil;
+  private boolean isConfirmed;
+  private boolean isLeaderBlocked;
+
+  ClusterJoinCore(String self, List<String> voters) {
+    this.self = self;
+    this.voters = List.copyOf(voters);
+    this.nodes = this.voters;
+  }
+
+  /**
+   * @param recorded the voters that the quorum has recorded. Those of the settings may be gone for
+   *     good
+   * @param unfenced the brokers that run, as far as the controller knows
+   */
+  void nodesChanged(List<String> recorded, List<String> unfenced) {
+    voters = recorded;
+    nodes = Stream.concat(recorded.stream(), unfenced.stream()).distinct().toList();
+  }
+
+  /** The nodes to ask whether they are in a cluster. */
+  List<String> toAsk(JoinState joinState) {
+    if (joinState.leader() == null || (isConfirmed && joinState.joined())) {
+      return List.of();
+    }
+    if (!joinState.leader().equals(self) && (joinState.joined() || !isLeaderBlocked)) {
+      return List.of(joinState.leader());
+    }
+    return joinState.joined()
+        ? List.of()
+        : nodes.stream().filter(node -> !node.equals(self)).toList();
+  }
+
+  void answered(String address, boolean joined, String oldest, long now) {
+    answers.put(address, new Answer(joined, oldest, now));
+  }
+
+  Decision decide(JoinState joinState, long now) {
+    if (joinState.leader() == null) {
+      leader = null;
+      return WAIT;
+    }
+    if (!joinState.leader().equals(leader)) {
+      leader = joinState.leader();
+      probingSince = now;
+      confirmedUntil = now;
+      strayedSince = -1;
+      answers.clear();
+    }
+    answers.values().removeIf(answer -> now - answer.at() > FRESH_NANOS);
+    if (joinState.joined()) {
+      return checkCluster(joinState, now);
+    }
+    strayedSince = -1;
+    if (!leader.equals(self)) {
+      return follow(now);
+    }
+    return joinState.registered() ? lead(now) : WAIT;
+  }
+
+  /**
+   * Akka lets no restarted node in while a member is unreachable. That member may be this node's
+   * former process, which Akka downs when this node asks to join. So the leader may wait for it.
+   */
+  private Decision follow(long now) {
+    if (isMember(leader)) {
+      return new Decision.Join(leader);
+    }
+    isLeaderBlocked = hasAnswered(leader) && now - probingSince >= BLOCKED_NANOS;
+    return isLeaderBlocked ? joinFirstMember().orElse(WAIT) : WAIT;
+  }
+
+  private Decision lead(long now) {
+    long free = voters.stream().filter(this::hasAnswered).count();
+    boolean waitedLong = now - probingSince >= SILENCE_NANOS && 2 * free > voters.size();
+    boolean mayForm = nodes.stream().allMatch(this::hasAnswered) || waitedLong;
+    return joinFirstMember().orElse(mayForm ? new Decision.Form() : WAIT);
+  }
+
+  private Optional<Decision> joinFirstMember() {
+    return nodes.stream().filter(this::isMember).findFirst().map(Decision.Join::new);
+  }
+
+  private boolean isMember(String node) {
+    Answer answer = answers.get(node);
+    return answer != null && answer.joined();
+  }
+
+  private boolean hasAnswered(String node) {
+    return node.equals(self) || answers.containsKey(node);
+  }
+
+  private Decision checkCluster(JoinState joinState, long now) {
+    Answer answer = leader.equals(self) ? null : answers.get(leader);
+    boolean differs =
+        answer != null
+            && answer.joined()
+            && answer.oldest() != null
+            && !answer.oldest().equals(joinState.oldest());
+    if (answer != null && !differs) {
+      strayedSince = -1;
+    } else if (differs && strayedSince < 0) {
+      strayedSince = now;
+    }
+    if (answer != null && answer.oldest() != null && !differs) {
+      confirmedUntil = answer.at() + CONFIRMED_NANOS;
+    }
+    isConfirmed = now < confirmedUntil;
+    return differs && now - strayedSince >= STRAY_NANOS ? new Decision.RestartNode() : WAIT;
+  }
+}

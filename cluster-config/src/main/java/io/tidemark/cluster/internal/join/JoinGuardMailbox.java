@@ -1,0 +1,157 @@
+package io.tidemark.cluster.internal.join;
+
+import akka.actor.ActorIdentity;
+import akka.actor.ActorRef;
+import akka.actor.ActorSystem;
+import akka.actor.Identify;
+import akka.actor.typed.javadsl.Adapter;
+import akka.dispatch.Envelope;
+import akka.dispatch.MailboxType;
+import akka.dispatch.MessageQueue;
+import akka.dispatch.ProducesMessageQueue;
+import akka.dispatch.UnboundedMailbox;
+import akka.pattern.Patterns;
+import com.typesafe.config.Config;
+import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
+import io.tidemark.internal.protocol.IdentityCheck;
+import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.quorum.ClusterIdentityCheck;
+import io.tidemark.internal.security.RateLimitedLogger;
+import io.tidemark.internal.wire.ActorSystemIdentity;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
+import org.slf4j.LoggerFactory;
+import scala.Option;
+
+/**
+ * The mailbox of Akka's cluster daemon. It holds each request to join until both nodes have
+ * accepted each other's identity. All ways to join end here: seed nodes, Cluster Bootstrap, and
+ * {@link ClusterJoinActor}. Akka's own check of a joining node sees only settings.
+ *
+ * <p>The question is an {@link Identify}, which a member without Tidemark answers, too.
+ */
+public final class JoinGuardMailbox
+    implements MailboxType, ProducesMessageQueue<UnboundedMailbox.MessageQueue> {
+  private static final Set<String> JOINS =
+      Set.of(
+          "akka.cluster.InternalClusterAction$InitJoin", "akka.cluster.InternalClusterAction$Join");
+  private static final Duration ANSWER = Duration.ofSeconds(10);
+  private static final int MAX_HELD = 1_000;
+
+  /** An application that has no node after this time probably waits for the join. */
+  private static final long LATE_NANOS = 10_000_000_000L;
+
+  private record Admitted(Envelope join) implements akka.actor.NoSerializationVerificationNeeded {}
+
+  /** Made by Akka, of the mailbox's settings. */
+  public JoinGuardMailbox(ActorSystem.Settings settings, Config config) {}
+
+  @Override
+  public MessageQueue create(Option<ActorRef> owner, Option<ActorSystem> system) {
+    Guard guard = new Guard(system.get());
+    return new UnboundedMailbox.MessageQueue() {
+      @Override
+      public void enqueue(ActorRef daemon, Envelope envelope) {
+        Object message = envelope.message();
+        if (message instanceof Identify it && it.messageId() instanceof byte[] member) {
+          guard.answer(member, envelope.sender());
+        } else if (JOINS.contains(message.getClass().getName())
+            && envelope.sender().path().address().hasGlobalScope()) {
+          guard.hold(daemon, envelope);
+        } else {
+          super.enqueue(daemon, message instanceof Admitted it ? it.join() : envelope);
+        }
+      }
+    };
+  }
+
+  private static final class Guard {
+    private final RateLimitedLogger log =
+        new RateLimitedLogger(LoggerFactory.getLogger(JoinGuardMailbox.class));
+    private final Semaphore room = new Semaphore(MAX_HELD);
+    private final long startedAt = System.nanoTime();
+    private final ActorSystem system;
+
+    Guard(ActorSystem system) {
+      this.system = system;
+    }
+
+    /** Akka repeats a request that is dropped. */
+    void hold(ActorRef daemon, Envelope join) {
+      String joiner = daemon.path().toStringWithAddress(join.sender().path().address());
+      withOwnCheck(
+          own -> {
+            var admitted =
+                own.isEmpty() ? CompletableFuture.completedFuture(true) : ask(joiner, own.get());
+            return admitted.thenAccept(
+                yes -> {
+                  if (yes) {
+                    daemon.tell(new Admitted(join), join.sender());
+                  }
+                });
+          });
+    }
+
+    private CompletionStage<Boolean> ask(String joiner, ClusterIdentityCheck own) {
+      return Patterns.ask(system.actorSelection(joiner), new Identify(own.self().encode()), ANSWER)
+          .thenApply(
+              it ->
+                  it instanceof byte[] peer
+                      ? accepts(own, peer, false)
+                      : it instanceof ActorIdentity);
+    }
+
+    void answer(byte[] member, ActorRef replyTo) {
+      withOwnCheck(
+          own -> {
+            Object answer =
+                own.<Object>map(it -> accepts(it, member, true) ? it.self().encode() : "rejected")
+                    .orElseGet(NodeIdentity.UNKNOWN::encode);
+            replyTo.tell(answer, ActorRef.noSender());
+            return CompletableFuture.completedFuture(null);
+          });
+    }
+
+    private boolean accepts(ClusterIdentityCheck own, byte[] peer, boolean wasAsked) {
+      var rejection = own.check(NodeIdentity.decode(ByteBuffer.wrap(peer)), wasAsked);
+      rejection
+          .filter(IdentityCheck.Rejection::lasts)
+          .ifPresent(
+              it ->
+                  log.warn(
+                      () -> "This node forms no Akka cluster with another one: " + it.reason()));
+      return rejection.isEmpty();
+    }
+
+    /** On another thread, because it may read the disk. */
+    private void withOwnCheck(
+        Function<Optional<ClusterIdentityCheck>, CompletionStage<Void>> work) {
+      if (room.tryAcquire()) {
+        CompletableFuture.supplyAsync(
+                this::ownCheck, system.dispatchers().lookup("tidemark.blocking-dispatcher"))
+            .thenCompose(work)
+            .whenComplete((done, failure) -> room.release());
+      }
+    }
+
+    private Optional<ClusterIdentityCheck> ownCheck() {
+      var typed = Adapter.toTyped(system);
+      boolean isLate = System.nanoTime() - startedAt > LATE_NANOS;
+      return ActorSystemIdentity.get(typed)
+          .ofNode()
+          .map(ClusterIdentityCheck.class::cast)
+          .or(
+              () ->
+                  StartupIdentity.read(
+                      system.settings().config(),
+                      BrokerShardAllocationStrategy.hostPort(typed.address()),
+                      isLate));
+    }
+  }
+}

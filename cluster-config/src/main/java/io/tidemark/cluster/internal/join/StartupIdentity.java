@@ -1,0 +1,56 @@
+package io.tidemark.cluster.internal.join;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
+import io.tidemark.cluster.internal.TidemarkSettings;
+import io.tidemark.common.StorageException;
+import io.tidemark.internal.journal.directory.DirectoryIdentity;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.quorum.ClusterIdentityCheck;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+
+/** The identity of a node before it has read its metadata. */
+public final class StartupIdentity {
+  private StartupIdentity() {}
+
+  /**
+   * @param stored null before the directory exists
+   * @param isLate whether the application seems to start its node only after it has joined the Akka
+   *     cluster. So the join cannot wait for news from the quorum
+   */
+  public static ClusterIdentityCheck check(
+      TidemarkSettings settings, String address, DirectoryIdentity stored, boolean isLate) {
+    long generation = stored == null ? 0 : stored.generation();
+    var self =
+        new NodeIdentity(
+            stored == null ? null : stored.clusterId().orElse(null),
+            isLate ? NodeIdentity.ANY_GENERATION : generation,
+            null,
+            settings.brokerId(),
+            stored == null ? null : stored.directoryId(),
+            address,
+            NodeIdentity.hashesOf(settings.voters()),
+            Long.MAX_VALUE);
+    return new ClusterIdentityCheck(self, MetadataImage.EMPTY, Map.of(), false, isLate);
+  }
+
+  /** Reads the directory without opening it. Empty if no node can start with these settings. */
+  static Optional<ClusterIdentityCheck> read(Config config, String address, boolean isLate) {
+    try {
+      TidemarkSettings settings = TidemarkSettings.from(config);
+      Path directory = Path.of(config.getString("tidemark.storage.directory").trim());
+      boolean exists =
+          settings.hasStorage() && Files.exists(directory.resolve(DirectoryIdentity.META));
+      return Optional.of(
+          check(settings, address, exists ? DirectoryIdentity.read(directory) : null, isLate));
+    } catch (IOException | StorageException | ConfigException | IllegalArgumentException e) {
+      // This member runs no node, or Tidemark.get reports the same error.
+      return Optional.empty();
+    }
+  }
+}

@@ -1,0 +1,166 @@
+package io.tidemark.cluster.internal.journal;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.stream.StreamHead;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * A change of one partition of the replicated journal. The leader knows only streams and numbers:
+ * it never looks into a value.
+ */
+public sealed interface JournalCommand {
+  /** For a condition that is not checked. */
+  long ANY = -2;
+
+  /** The most that a record takes in the log besides its key and its value. */
+  int RECORD_BYTES = 160;
+
+  /**
+   * Appends all entries to a stream, or none if its head is not the expected one.
+   *
+   * @param number the expected highest number, or {@link #ANY}
+   * @param offset the expected offset of the last record, or {@link #ANY}
+   * @param since the entity must not have been purged at or after this offset; or {@link #ANY}
+   */
+  record Append(String key, long number, long offset, long since, List<Entry> entries)
+      implements JournalCommand {}
+
+  /**
+   * @param number the stream's highest number becomes this one, unless it is higher already
+   * @param keepFrom the stream's records below this offset are no longer needed
+   * @param previous where its link leads, to skip records; {@link #ANY} for the stream's last one
+   */
+  record Entry(long number, long keepFrom, long previous, ByteBuffer value) {
+    public static final long KEEP_ALL = 0;
+    public static final long KEEP_NONE = Long.MAX_VALUE;
+
+    public Entry(long number, long keepFrom, ByteBuffer value) {
+      this(number, keepFrom, ANY, value);
+    }
+  }
+
+  /**
+   * Removes all streams of an entity, with their highest numbers.
+   *
+   * @param stateTag that of its durable state, so that queries by this tag learn of it
+   */
+  record Purge(String persistenceId, String stateTag) implements JournalCommand {}
+
+  /**
+   * Reads a head for a recovery (J8). As a command, it follows all writes that the leader has, and
+   * ends those that its session has given up.
+   */
+  record Recover(String key) implements JournalCommand {}
+
+  /**
+   * A command that must not run once its caller may have given up (J3).
+   *
+   * @param deadlineMs in the log's time
+   */
+  record Before(long deadlineMs, JournalCommand command) implements JournalCommand {}
+
+  /**
+   * Keeps the cleaner below an offset for a reader. The offset of a hold never decreases.
+   *
+   * @param offset {@link #RELEASE} removes the hold
+   */
+  record Hold(String reader, long offset) implements JournalCommand {
+    public static final long RELEASE = -1;
+  }
+
+  /**
+   * @param head of the stream after the command; for a hold, its number is the held offset
+   * @param position the log's end for a {@link Recover}, or after a missed deadline; otherwise −1
+   * @param timeMs the log's time, if there is a position
+   */
+  record Result(boolean accepted, StreamHead head, long position, long timeMs) {
+    public Result(boolean accepted, StreamHead head) {
+      this(accepted, head, -1, 0);
+    }
+
+    public ByteBuffer encode() {
+      FieldWriter out = new FieldWriter().number(ErrorCode.NONE.code());
+      out.number((accepted ? 1 : 0) + (position < 0 ? 0 : 2))
+          .number(head.number())
+          .number(head.offset());
+      return ByteBuffer.wrap((position < 0 ? out : out.number(position).number(timeMs)).toArray());
+    }
+
+    /** The reply to a command that did not run. */
+    public static ByteBuffer failure(ErrorCode error, String reason) {
+      return ByteBuffer.wrap(new FieldWriter().number(error.code()).text(reason).toArray());
+    }
+
+    /**
+     * @throws JournalException for a {@link #failure}
+     */
+    public static Result decode(ByteBuffer bytes) {
+      FieldReader in = new FieldReader(bytes);
+      ErrorCode error = ErrorCode.of((short) in.number());
+      if (error != ErrorCode.NONE) {
+        throw new JournalException(error, in.text());
+      }
+      long flags = in.number();
+      StreamHead head = new StreamHead(in.number(), in.number());
+      return flags < 2
+          ? new Result(flags == 1, head)
+          : new Result(flags == 3, head, in.number(), in.number());
+    }
+  }
+
+  default ByteBuffer encode() {
+    FieldWriter out = new FieldWriter();
+    write(out);
+    return out.toBuffer();
+  }
+
+  private void write(FieldWriter out) {
+    if (this instanceof Append it) {
+      out.number(1).text(it.key()).number(it.number()).number(it.offset()).number(it.since());
+      out.list(
+          it.entries(),
+          (to, e) ->
+              to.number(e.number()).number(e.keepFrom()).number(e.previous()).bytes(e.value()));
+    } else if (this instanceof Purge it) {
+      out.number(2).text(it.persistenceId()).text(it.stateTag());
+    } else if (this instanceof Recover it) {
+      out.number(4).text(it.key());
+    } else if (this instanceof Before it) {
+      it.command().write(out.number(5).number(it.deadlineMs()));
+    } else if (this instanceof Hold it) {
+      out.number(3).text(it.reader()).number(it.offset());
+    } else {
+      throw new IllegalArgumentException("unknown command " + this);
+    }
+  }
+
+  /**
+   * @throws IllegalArgumentException when the bytes are no command
+   */
+  static JournalCommand decode(ByteBuffer bytes) {
+    FieldReader in = new FieldReader(bytes);
+    int kind = (int) in.number();
+    return kind == 5 ? new Before(in.number(), read((int) in.number(), in)) : read(kind, in);
+  }
+
+  private static JournalCommand read(int kind, FieldReader in) {
+    return switch (kind) {
+      case 1 ->
+          new Append(
+              in.text(),
+              in.number(),
+              in.number(),
+              in.number(),
+              in.list(it -> new Entry(it.number(), it.number(), it.number(), it.bytes())));
+      case 2 -> new Purge(in.text(), in.text());
+      case 3 -> new Hold(in.text(), in.number());
+      case 4 -> new Recover(in.text());
+      default -> throw NewerFormatException.ofKind("journal command", kind);
+    };
+  }
+}

@@ -1,0 +1,134 @@
+package io.tidemark.cluster.internal.journal;
+
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+
+/** The value of a record in a stream. docs/internals/storage-format.md has the bytes. */
+public sealed interface JournalRecord {
+  /** The first bytes of a value have all fields except events, states and snapshots. */
+  int FIELDS_BYTES = 64;
+
+  /**
+   * One atomic write. Without events, it only raises the highest number.
+   *
+   * @param node the writer's broker ID; negative for a copy from another journal
+   */
+  record Events(int node, List<StoredEvent> events) implements JournalRecord {
+    public boolean migrated() {
+      return node < 0;
+    }
+  }
+
+  /** Some bytes of a {@link Large} value. Without that record, they mean nothing. */
+  record Part(ByteBuffer bytes) implements JournalRecord {}
+
+  /**
+   * Stands for {@link Events} or a {@link State} that one record cannot take. See {@code
+   * LargeValueStore}.
+   *
+   * @param firstPart an offset, as is the next one
+   * @param tags all that the value has, each once
+   */
+  record Large(long firstPart, long lastPart, boolean migrated, List<String> tags)
+      implements JournalRecord {}
+
+  /** Hides the earlier events up to this sequence number. */
+  record EventsDeleted(long toSequenceNr) implements JournalRecord {}
+
+  /**
+   * A part of a snapshot. The parts follow each other in their stream, and count only with the
+   * last.
+   *
+   * @param index from 0
+   */
+  record SnapshotPart(long sequenceNr, long timestamp, int index, int count, ByteBuffer bytes)
+      implements JournalRecord {
+    public boolean isLast() {
+      return index + 1 == count;
+    }
+  }
+
+  /** Hides the earlier snapshots within these inclusive limits. It also describes a search. */
+  record SnapshotRange(long minSequenceNr, long maxSequenceNr, long minTimestamp, long maxTimestamp)
+      implements JournalRecord {
+    public static final SnapshotRange ALL = new SnapshotRange(0, Long.MAX_VALUE, 0, Long.MAX_VALUE);
+
+    public boolean contains(SnapshotPart it) {
+      return minSequenceNr <= it.sequenceNr()
+          && it.sequenceNr() <= maxSequenceNr
+          && minTimestamp <= it.timestamp()
+          && it.timestamp() <= maxTimestamp;
+    }
+  }
+
+  /**
+   * A durable state. It replaces all records before it.
+   *
+   * @param value empty for a deleted state
+   */
+  record State(int node, long revision, long timestamp, String tag, Optional<Payload> value)
+      implements JournalRecord {}
+
+  default ByteBuffer encode() {
+    FieldWriter out = new FieldWriter();
+    if (this instanceof Events it) {
+      out.number(1).number(it.node()).list(it.events(), StoredEvent::write);
+    } else if (this instanceof EventsDeleted it) {
+      out.number(2).number(it.toSequenceNr());
+    } else if (this instanceof SnapshotPart it) {
+      out.number(3).number(it.sequenceNr()).number(it.timestamp());
+      out.number(it.index()).number(it.count()).rest(it.bytes());
+    } else if (this instanceof SnapshotRange it) {
+      out.number(4).number(it.minSequenceNr()).number(it.maxSequenceNr());
+      out.number(it.minTimestamp()).number(it.maxTimestamp());
+    } else if (this instanceof State it) {
+      out.number(5).number(it.node()).number(it.revision()).number(it.timestamp()).text(it.tag());
+      Payload.writeOptional(out, it.value());
+    } else if (this instanceof Part it) {
+      out.number(6).rest(it.bytes());
+    } else if (this instanceof Large it) {
+      out.number(7).number(it.firstPart()).number(it.lastPart()).number(it.migrated() ? 1 : 0);
+      out.list(it.tags(), FieldWriter::text);
+    } else {
+      throw new IllegalArgumentException("unknown record " + this);
+    }
+    return out.toBuffer();
+  }
+
+  /**
+   * Decodes a value of a stream of events without its events and tags. So it may be cut after
+   * {@link #FIELDS_BYTES}.
+   */
+  static JournalRecord fieldsOf(ByteBuffer value) {
+    FieldReader in = new FieldReader(value);
+    int kind = (int) in.number();
+    return switch (kind) {
+      case 1 -> new Events((int) in.number(), List.of());
+      case 7 -> new Large(in.number(), in.number(), in.number() == 1, List.of());
+      default -> decode(value);
+    };
+  }
+
+  static JournalRecord decode(ByteBuffer value) {
+    FieldReader in = new FieldReader(value);
+    int kind = (int) in.number();
+    return switch (kind) {
+      case 1 -> new Events((int) in.number(), in.list(StoredEvent::read));
+      case 2 -> new EventsDeleted(in.number());
+      case 3 ->
+          new SnapshotPart(
+              in.number(), in.number(), (int) in.number(), (int) in.number(), in.rest());
+      case 4 -> new SnapshotRange(in.number(), in.number(), in.number(), in.number());
+      case 5 ->
+          new State(
+              (int) in.number(), in.number(), in.number(), in.text(), Payload.readOptional(in));
+      case 6 -> new Part(in.rest());
+      case 7 -> new Large(in.number(), in.number(), in.number() == 1, in.list(FieldReader::text));
+      default -> throw NewerFormatException.ofKind("journal record", kind);
+    };
+  }
+}

@@ -1,0 +1,141 @@
+package io.tidemark.cluster.internal.journal;
+
+import io.tidemark.common.Header;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.stream.StreamLink;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * A record of an entity, as a scan finds it.
+ *
+ * @param link has the number 0 for a purge
+ * @param value an encoded {@link JournalRecord}, or empty. The purge of a state has its deletion
+ */
+public record LogEntry(
+    StreamId id, long offset, int epoch, StreamLink link, Status status, ByteBuffer value) {
+  /** The header of a tombstone with the value for its readers. */
+  private static final String PURGE_NOTE = "tidemark.purged";
+
+  public static final ByteBuffer NO_VALUE = ByteBuffer.allocate(0);
+
+  private static final int OBJECT_BYTES = 224;
+  private static final int MAX_NOTED_TAG_CHARS = 4_000;
+
+  /** The record's meaning at the time of the scan. */
+  public enum Status {
+    VALID,
+    PURGE,
+
+    /** A state whose newest revision is beyond the scan's end. */
+    REPLACED
+  }
+
+  /** Makes the tombstone of a state a deletion for its readers. */
+  public static Header purgeNote(long revision, long timestamp, String tag) {
+    String noted = tag.length() > MAX_NOTED_TAG_CHARS ? "" : tag;
+    return new Header(
+        PURGE_NOTE,
+        new JournalRecord.State(0, revision, timestamp, noted, Optional.empty()).encode());
+  }
+
+  /** Returns null if the record belongs to no entity. */
+  public static LogEntry of(Record record, int epoch) {
+    StreamId id = StreamId.parse(record.key());
+    if (id == null) {
+      return null;
+    }
+    StreamLink link = record.value() == null ? null : StreamLink.in(record.headers());
+    if (link != null) {
+      return new LogEntry(id, record.offset(), epoch, link, Status.VALID, record.value());
+    }
+    ByteBuffer note = NO_VALUE;
+    for (Header header : record.headers()) {
+      note = header.key().equals(PURGE_NOTE) ? header.value() : note;
+    }
+    return purge(id, record.offset(), epoch, note);
+  }
+
+  public static LogEntry purge(StreamId id, long offset, int epoch, ByteBuffer note) {
+    return new LogEntry(id, offset, epoch, new StreamLink(-1, 0), Status.PURGE, note);
+  }
+
+  public LogEntry with(Status newStatus, ByteBuffer newValue) {
+    return new LogEntry(id, offset, epoch, link, newStatus, newValue);
+  }
+
+  /** Returns whether it has events that a migration has copied. */
+  public boolean isMigrated() {
+    JournalRecord fields = value.hasRemaining() ? JournalRecord.fieldsOf(value) : null;
+    return fields instanceof JournalRecord.Events write && write.migrated()
+        || fields instanceof JournalRecord.Large large && large.migrated();
+  }
+
+  public boolean isPurge() {
+    return status == Status.PURGE;
+  }
+
+  /** Null without a value. */
+  public JournalRecord content() {
+    return value.hasRemaining() ? JournalRecord.decode(value) : null;
+  }
+
+  /** About the heap that it takes, and more than its encoded size. */
+  public int bytes() {
+    return OBJECT_BYTES + 3 * id.persistenceId().length() + value.remaining();
+  }
+
+  /** May have a term twice. A part that counts only with a later record has none. */
+  public List<Term> terms() {
+    JournalRecord content;
+    try {
+      content = content();
+    } catch (IllegalArgumentException e) {
+      // Leaders accept any value, so it must not fail a replica. It fails the entity's readers.
+      content = null;
+    }
+    if (content instanceof JournalRecord.Part
+        || (content instanceof JournalRecord.SnapshotPart part && !part.isLast())) {
+      return List.of();
+    }
+    List<Term> terms = new ArrayList<>();
+    terms.add(Term.all(id.kind()));
+    terms.add(Term.type(id.kind(), id.entityType()));
+    terms.add(Term.entity(id));
+    Consumer<String> addTag = tag -> terms.add(Term.tag(id.kind(), tag));
+    if (content instanceof JournalRecord.Events write) {
+      write.events().forEach(it -> it.tags().forEach(addTag));
+    } else if (content instanceof JournalRecord.Large large) {
+      large.tags().forEach(addTag);
+    } else if (content instanceof JournalRecord.State state) {
+      addTag.accept(state.tag());
+    }
+    return terms;
+  }
+
+  static void write(FieldWriter out, LogEntry it) {
+    out.text(it.id.key()).number(it.offset).number(it.epoch);
+    out.number(it.link.previous()).number(it.link.number());
+    out.text(it.status.name()).bytes(it.value);
+  }
+
+  static LogEntry read(FieldReader in) {
+    return new LogEntry(
+        StreamId.parse(in.bytes()),
+        in.number(),
+        (int) in.number(),
+        new StreamLink(in.number(), in.number()),
+        Status.valueOf(in.text()),
+        copyOf(in.bytes()));
+  }
+
+  /** A view would keep its whole page in memory. */
+  private static ByteBuffer copyOf(ByteBuffer view) {
+    return ByteBuffer.allocate(view.remaining()).put(view).flip();
+  }
+}

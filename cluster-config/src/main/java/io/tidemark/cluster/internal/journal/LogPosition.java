@@ -1,0 +1,24 @@
+package io.tidemark.cluster.internal.journal;
+
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+
+/**
+ * A place between two records of a partition. Leader epochs never repeat, so it also identifies the
+ * history before it.
+ *
+ * @param journal a hash of the topic's ID; 0 when unknown
+ * @param offset of the next record
+ * @param epoch leader epoch of the record before it; −1 when unknown
+ */
+public record LogPosition(int journal, long offset, int epoch) {
+  public static final LogPosition START = new LogPosition(0, 0, -1);
+
+  FieldWriter write(FieldWriter out) {
+    return out.number(journal).number(offset).number(epoch);
+  }
+
+  static LogPosition read(FieldReader in) {
+    return new LogPosition((int) in.number(), in.number(), (int) in.number());
+  }
+}

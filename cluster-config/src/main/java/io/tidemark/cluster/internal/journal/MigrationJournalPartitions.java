@@ -1,0 +1,68 @@
+package io.tidemark.cluster.internal.journal;
+
+import io.tidemark.cluster.internal.journal.JournalCommand.Append;
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.stream.StreamWalk;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/** A journal as a migration writes it: also while it is closed, and after any purge. */
+public record MigrationJournalPartitions(JournalPartitions streams) implements JournalPartitions {
+  /** While a partition has this hold, it accepts no recovery, and only a migration's appends. */
+  public static final String HOLD = "migration";
+
+  public static final long SINCE = Long.MAX_VALUE;
+
+  /** A closed partition refuses entities, which would continue from an incomplete history. */
+  public CompletionStage<JournalCommand.Result> setClosed(int partition, boolean isClosed) {
+    return run(
+        partition,
+        new JournalCommand.Hold(HOLD, isClosed ? Long.MAX_VALUE : JournalCommand.Hold.RELEASE));
+  }
+
+  @Override
+  public CompletionStage<JournalCommand.Result> run(int partition, JournalCommand command) {
+    return streams.run(
+        partition,
+        command instanceof Append it
+            ? new Append(it.key(), it.number(), it.offset(), SINCE, it.entries())
+            : command);
+  }
+
+  @Override
+  public JournalTopic journal() {
+    return streams.journal();
+  }
+
+  @Override
+  public CompletionStage<StreamHead> head(int partition, String key) {
+    return streams.head(partition, key);
+  }
+
+  @Override
+  public CompletionStage<ScanPage> scan(SessionRequest.Kind kind, int partition, Scan scan) {
+    return streams.scan(kind, partition, scan);
+  }
+
+  @Override
+  public CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk) {
+    return streams.read(partition, walk);
+  }
+
+  @Override
+  public <T> CompletionStage<T> withMemory(long bytes, Supplier<CompletionStage<T>> load) {
+    return streams.withMemory(bytes, load);
+  }
+
+  @Override
+  public int maxBytes() {
+    return streams.maxBytes();
+  }
+
+  @Override
+  public int node() {
+    return streams.node();
+  }
+}

@@ -1,0 +1,45 @@
+package io.tidemark.cluster.internal.journal;
+
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import java.nio.ByteBuffer;
+
+/**
+ * A query for the next records of a partition that match a filter.
+ *
+ * @param until the offset at which it ends
+ * @param maxBytes size of the page, which its first record may exceed. With 0, the replica only
+ *     checks the position, and reads nothing
+ */
+public record Scan(ScanFilter filter, LogPosition from, long until, int maxBytes) {
+  public static Scan check(LogPosition position) {
+    return new Scan(ScanFilter.of(), position, position.offset(), 0);
+  }
+
+  /** Its page has the stream's last purge as an entry, if the replica knows one. */
+  public static Scan lastPurgeOf(StreamId id) {
+    return new Scan(ScanFilter.of(Term.entity(id)), LogPosition.START, 0, 0);
+  }
+
+  /** No key of a stream begins with a zero. */
+  public static boolean isScan(ByteBuffer query) {
+    return query.hasRemaining() && query.get(query.position()) == 0;
+  }
+
+  public ByteBuffer encode() {
+    FieldWriter out = new FieldWriter().number(0).list(filter.terms(), Term::write);
+    out.number(filter.minSlice()).number(filter.maxSlice()).number(filter.needsValues() ? 1 : 0);
+    return from.write(out).number(until).number(maxBytes).toBuffer();
+  }
+
+  /**
+   * @throws IllegalArgumentException when the bytes are no scan
+   */
+  public static Scan decode(ByteBuffer bytes) {
+    FieldReader in = new FieldReader(bytes);
+    in.number();
+    ScanFilter filter =
+        new ScanFilter(in.list(Term::read), (int) in.number(), (int) in.number(), in.number() == 1);
+    return new Scan(filter, LogPosition.read(in), in.number(), (int) in.number());
+  }
+}

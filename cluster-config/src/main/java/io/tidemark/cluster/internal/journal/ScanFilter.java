@@ -1,0 +1,44 @@
+package io.tidemark.cluster.internal.journal;
+
+import java.util.Collections;
+import java.util.List;
+
+/**
+ * Selects the records that have one of the terms, within an inclusive range of slices.
+ *
+ * @param needsValues if false, a scan may leave the values out
+ */
+public record ScanFilter(List<Term> terms, int minSlice, int maxSlice, boolean needsValues) {
+  private static final int MAX_TERMS = 4;
+
+  public ScanFilter {
+    if (minSlice < 0 || maxSlice < minSlice || maxSlice >= StreamId.SLICES) {
+      throw new IllegalArgumentException(
+          "slices %s to %s; allowed: a range within 0 to 1023".formatted(minSlice, maxSlice));
+    }
+    if (terms.size() > MAX_TERMS) {
+      throw new IllegalArgumentException(
+          "%s terms; allowed: %s".formatted(terms.size(), MAX_TERMS));
+    }
+  }
+
+  public static ScanFilter of(Term... terms) {
+    return new ScanFilter(List.of(terms), 0, StreamId.SLICES - 1, true);
+  }
+
+  public ScanFilter inSlices(int min, int max) {
+    return new ScanFilter(terms, min, max, needsValues);
+  }
+
+  public ScanFilter withoutValues() {
+    return new ScanFilter(terms, minSlice, maxSlice, false);
+  }
+
+  public boolean hasSliceOf(StreamId id) {
+    return minSlice <= id.slice() && id.slice() <= maxSlice;
+  }
+
+  public boolean matches(LogEntry entry) {
+    return hasSliceOf(entry.id()) && !Collections.disjoint(entry.terms(), terms);
+  }
+}

@@ -1,0 +1,44 @@
+package io.tidemark.cluster.internal.journal;
+
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * An event of an entity.
+ *
+ * @param timestamp ms since the epoch, on the writer's clock
+ * @param writer Akka's ID of the actor's incarnation
+ * @param adapterManifest from the journal's event adapter; empty without one
+ */
+public record StoredEvent(
+    long sequenceNr,
+    long timestamp,
+    String writer,
+    String adapterManifest,
+    List<String> tags,
+    Payload payload,
+    Optional<Payload> metadata) {
+
+  /** With its own length, so that a later release can add fields. */
+  static void write(FieldWriter to, StoredEvent it) {
+    FieldWriter out = new FieldWriter().number(it.sequenceNr).number(it.timestamp);
+    out.text(it.writer).text(it.adapterManifest).list(it.tags, FieldWriter::text);
+    Payload.write(out, it.payload);
+    Payload.writeOptional(out, it.metadata);
+    to.bytes(out.toBuffer());
+  }
+
+  static StoredEvent read(FieldReader from) {
+    FieldReader in = new FieldReader(from.bytes());
+    return new StoredEvent(
+        in.number(),
+        in.number(),
+        in.text(),
+        in.text(),
+        in.list(FieldReader::text),
+        Payload.read(in),
+        Payload.readOptional(in));
+  }
+}

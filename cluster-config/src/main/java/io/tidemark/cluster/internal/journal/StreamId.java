@@ -1,0 +1,56 @@
+package io.tidemark.cluster.internal.journal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+
+/** One of an entity's streams. All of them are in the same partition. */
+public record StreamId(Kind kind, String persistenceId) {
+  public static final int SLICES = 1_024;
+
+  /** The content of a stream. */
+  public enum Kind {
+    EVENTS("events/"),
+    SNAPSHOTS("snapshots/"),
+    STATE("state/");
+
+    private final String prefix;
+
+    Kind(String prefix) {
+      this.prefix = prefix;
+    }
+
+    public String prefix() {
+      return prefix;
+    }
+
+    public StreamId of(String persistenceId) {
+      return new StreamId(this, persistenceId);
+    }
+  }
+
+  /** Returns null for the keys of other records, such as those of sessions. */
+  public static StreamId parse(ByteBuffer key) {
+    String text = key == null ? "" : UTF_8.decode(key.duplicate()).toString();
+    for (Kind kind : Kind.values()) {
+      if (text.startsWith(kind.prefix)) {
+        return kind.of(text.substring(kind.prefix.length()));
+      }
+    }
+    return null;
+  }
+
+  public String key() {
+    return kind.prefix + persistenceId;
+  }
+
+  /** As Akka computes it. */
+  public int slice() {
+    return Math.abs(persistenceId.hashCode() % SLICES);
+  }
+
+  /** As Akka extracts it: the part before the first bar, and empty without one. */
+  public String entityType() {
+    return persistenceId.substring(0, Math.max(0, persistenceId.indexOf('|')));
+  }
+}

@@ -1,0 +1,411 @@
+package io.tidemark.cluster.internal.journal.state;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.cluster.internal.journal.JournalCommand;
+import io.tidemark.cluster.internal.journal.JournalCommand.Append;
+import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
+import io.tidemark.cluster.internal.journal.JournalCommand.Hold;
+import io.tidemark.cluster.internal.journal.JournalCommand.Purge;
+import io.tidemark.cluster.internal.journal.JournalCommand.Result;
+import io.tidemark.cluster.internal.journal.JournalReplicaStatus;
+import io.tidemark.cluster.internal.journal.LogEntry;
+import io.tidemark.cluster.internal.journal.MigrationJournalPartitions;
+import io.tidemark.cluster.internal.journal.Scan;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.cluster.internal.journal.store.EntityStream;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.Header;
+import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.memory.CapacityLimit;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.standby.ReplicatedState;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.stream.IndexCheckpoint;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.stream.StreamIndex;
+import io.tidemark.internal.stream.StreamLink;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * One partition of the journal on one replica. A command is a {@link JournalCommand}. A query is a
+ * stream's key, and its answer is the head; or it is a {@link Scan}.
+ *
+ * <p>Invariant: the index has only committed records, so it is never rewound. The leader checks an
+ * append against the writes in flight first, and then against the index.
+ */
+public final class JournalState implements ReplicatedState {
+  /**
+   * The keys of holds begin with it. Their records have a link, whose number is the held offset.
+   */
+  public static final String HOLDS = "holds/";
+
+  /** No reader needs an old revision, so these streams do not wait for the minimum lag (J18). */
+  private static final String STATES = StreamId.Kind.STATE.prefix();
+
+  private static final int MAX_HOLDS = 1_000;
+  private static final int REPLY_BYTES = 32;
+
+  /**
+   * @param salt secret, for a new index
+   * @param checkpoint the last one that was written; null for none
+   * @param writer stores a checkpoint, and may block
+   * @param checkpointBytes least size of the records between two checkpoints
+   */
+  public record Setup(
+      UUID salt,
+      IndexCheckpoint checkpoint,
+      Consumer<IndexCheckpoint> writer,
+      long checkpointBytes) {}
+
+  /** A record in flight. Each has its own offset, so only the key's last one equals its entry. */
+  private record Pending(String key, long offset, StreamHead head) {}
+
+  private final ReplicatedStateContext host;
+  private final Consumer<IndexCheckpoint> writer;
+  private final long checkpointBytes;
+  private final Map<String, Pending> inFlight = new HashMap<>();
+  private final Map<String, Long> holds = new TreeMap<>();
+  private final RecentPurges purges = new RecentPurges();
+  private final ObsoleteRevisionEstimator oldRevisions = new ObsoleteRevisionEstimator();
+  private final StreamIndex index;
+  private final ScanExecutor scans;
+  private final MemoryAccount indexMemory;
+  private final MemoryAccount copyMemory;
+  private ByteBuffer restored;
+  private ReplicatedStateLog log;
+  private long bytesSinceCheckpoint;
+
+  private long refusedWrites;
+
+  public JournalState(ReplicatedStateContext host, Setup setup) {
+    this.host = host;
+    this.writer = setup.writer();
+    this.checkpointBytes = setup.checkpointBytes();
+    IndexCheckpoint checkpoint = host.isReload() ? null : setup.checkpoint();
+    this.index = checkpoint == null ? new StreamIndex(setup.salt()) : checkpoint.index();
+    this.indexMemory = host.memory(MemoryCategory.INDEXES);
+    this.copyMemory = host.memory(MemoryCategory.COMPACTION);
+    indexMemory.set(index.bytes());
+    this.scans = new ScanExecutor(host, index, purges);
+    if (checkpoint != null) {
+      FieldReader in = new FieldReader(ByteBuffer.wrap(checkpoint.rest()));
+      restored = in.bytes();
+      in.list(it -> holds.put(it.text(), it.number()));
+      purges.read(in);
+      scans.read(in);
+    }
+  }
+
+  @Override
+  public ByteBuffer restored() {
+    return restored;
+  }
+
+  @Override
+  public void apply(Record record, Object attachment) {
+    StreamLink link = record.value() == null ? null : StreamLink.in(record.headers());
+    if (startsWith(record.key(), HOLDS)) {
+      holds.compute(
+          UTF_8.decode(record.key().duplicate()).toString(),
+          (key, old) -> link == null ? null : link.number());
+    } else if (link == null) {
+      index.remove(record.key());
+      purges.applied(UTF_8.decode(record.key().duplicate()).toString(), record.offset());
+    } else {
+      index.put(record.key(), new StreamHead(link.number(), record.offset()));
+      if (link.previous() >= 0 && startsWith(record.key(), STATES)) {
+        oldRevisions.add(record.offset(), record.value().remaining() + JournalCommand.RECORD_BYTES);
+      }
+    }
+    scans.apply(record);
+    if (attachment instanceof Pending pending) {
+      inFlight.remove(pending.key(), pending);
+    }
+    bytesSinceCheckpoint +=
+        record.key().remaining() + (link == null ? 0 : record.value().remaining());
+  }
+
+  @Override
+  public void epochAt(int leaderEpoch, long offset) {
+    scans.epochAt(leaderEpoch, offset);
+  }
+
+  @Override
+  public void afterApply() {
+    indexMemory.set(index.bytes());
+    scans.afterApply();
+  }
+
+  private static boolean startsWith(ByteBuffer key, String prefix) {
+    for (int i = 0; i < prefix.length(); i++) {
+      if (i == key.remaining() || key.get(key.position() + i) != prefix.charAt(i)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  @Override
+  public void lead(ReplicatedStateLog led) {
+    log = led;
+  }
+
+  @Override
+  public void stepDown() {
+    log = null;
+    inFlight.clear();
+    purges.stepDown();
+  }
+
+  @Override
+  public ByteBuffer command(ByteBuffer bytes) {
+    JournalCommand command;
+    try {
+      command = JournalCommand.decode(bytes);
+    } catch (IllegalArgumentException e) {
+      return Result.failure(ErrorCode.INVALID_REQUEST, e.getMessage());
+    }
+    return run(command);
+  }
+
+  @Override
+  public ByteBuffer refusal(ErrorCode error, String reason) {
+    return Result.failure(error, reason);
+  }
+
+  private ByteBuffer run(JournalCommand command) {
+    if (command instanceof Append append) {
+      return append(append);
+    } else if (command instanceof Purge purge) {
+      return purge(purge.persistenceId(), purge.stateTag());
+    } else if (command instanceof JournalCommand.Recover it) {
+      return isClosed() ? closed() : withPosition(true, headOf(it.key(), keyOf(it.key())));
+    } else if (command instanceof JournalCommand.Before it) {
+      return log.timestamp() < it.deadlineMs()
+          ? run(it.command())
+          : withPosition(false, StreamHead.NONE);
+    } else if (command instanceof Hold hold) {
+      return hold(hold);
+    }
+    throw new IllegalArgumentException("unknown command " + command);
+  }
+
+  private ByteBuffer withPosition(boolean accepted, StreamHead head) {
+    return new Result(accepted, head, log.nextOffset(), log.timestamp()).encode();
+  }
+
+  private boolean isClosed() {
+    return holds.containsKey(HOLDS + MigrationJournalPartitions.HOLD)
+        || inFlight.containsKey(HOLDS + MigrationJournalPartitions.HOLD);
+  }
+
+  private static ByteBuffer closed() {
+    return Result.failure(
+        ErrorCode.INVALID_REQUEST,
+        "a migration into this journal has not finished, or its entities have moved to another one. Nothing was written. To use this journal, stop the application, and run the migration into it until it prints Done");
+  }
+
+  private ByteBuffer append(Append append) {
+    ByteBuffer key = keyOf(append.key());
+    ByteBuffer failure = check(append.key(), key, append.entries());
+    if (failure != null) {
+      return failure;
+    }
+    if (append.since() != MigrationJournalPartitions.SINCE && isClosed()) {
+      return closed();
+    }
+    if (!purges.isEmpty() && isFromBeforePurge(append, StreamId.parse(key))) {
+      return Result.failure(
+          ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+          "it was purged while it ran. Nothing was written; the entity must recover again");
+    }
+    StreamHead head = headOf(append.key(), key);
+    if (!matches(append.number(), head.number()) || !matches(append.offset(), head.offset())) {
+      refusedWrites++;
+      return new Result(false, head).encode();
+    }
+    if (head.offset() < 0 && !indexMemory.hasRoom(index.growthFor(inFlight.size() + 1))) {
+      return Result.failure(
+          ErrorCode.MEMORY_FULL, "nothing was written, because " + indexMemory.refusal());
+    }
+    for (Entry entry : append.entries()) {
+      long offset = log.nextOffset();
+      long previous = entry.previous() == JournalCommand.ANY ? head.offset() : entry.previous();
+      StreamLink link = new StreamLink(previous, Math.max(head.number(), entry.number()));
+      long keepFrom = Math.max(0, Math.min(entry.keepFrom(), offset));
+      head = new StreamHead(link.number(), offset);
+      List<Header> headers =
+          append.key().startsWith(STATES) && previous >= 0
+              ? link.headers(keepFrom, KeepFromHeader.NO_LAG)
+              : link.headers(keepFrom);
+      write(append.key(), key, entry.value(), headers, head);
+    }
+    return new Result(true, head).encode();
+  }
+
+  /** J13. The snapshot of an unknown writer is too old if the events have not reached it again. */
+  private boolean isFromBeforePurge(Append append, StreamId id) {
+    if (id == null) {
+      return false;
+    }
+    StreamId events = StreamId.Kind.EVENTS.of(id.persistenceId());
+    if (append.since() != JournalCommand.ANY) {
+      return purges.offsetOf(events) >= append.since()
+          || purges.offsetOf(StreamId.Kind.SNAPSHOTS.of(id.persistenceId())) >= append.since();
+    }
+    return id.kind() == StreamId.Kind.SNAPSHOTS
+        && purges.offsetOf(events) >= 0
+        && append.entries().stream()
+            .anyMatch(it -> it.number() > headOf(events.key(), keyOf(events.key())).number());
+  }
+
+  private static boolean matches(long expected, long actual) {
+    return expected == JournalCommand.ANY || expected == actual;
+  }
+
+  /** Returns the reply to a write that cannot run; otherwise null. */
+  private ByteBuffer check(String name, ByteBuffer key, List<Entry> entries) {
+    if (name.isEmpty() || name.charAt(0) == 0 || name.startsWith(HOLDS)) {
+      return Result.failure(ErrorCode.INVALID_REQUEST, "this key is reserved");
+    }
+    long bytes = (long) REPLY_BYTES + key.remaining() + JournalCommand.RECORD_BYTES;
+    for (int i = 0; i < entries.size(); i++) {
+      bytes += entries.get(i).value().remaining();
+      bytes += i == 0 ? 0 : key.remaining() + JournalCommand.RECORD_BYTES;
+    }
+    if (bytes > host.maxBytes()) {
+      return Result.failure(
+          ErrorCode.MESSAGE_TOO_LARGE,
+          "the write has %s bytes, but the leader's limit is %s; make it smaller"
+              .formatted(bytes, host.maxBytes()));
+    }
+    // Deletions change no number, and let the cleaner free records.
+    boolean freesSpace =
+        entries.stream().allMatch(it -> it.number() == 0 && it.keepFrom() != Entry.KEEP_ALL);
+    String full = freesSpace ? null : host.diskFull();
+    return full == null
+        ? null
+        : Result.failure(ErrorCode.DISK_FULL, "nothing was written. " + full);
+  }
+
+  private ByteBuffer purge(String persistenceId, String stateTag) {
+    if (persistenceId.length() > EntityStream.MAX_ID_CHARS) {
+      return Result.failure(ErrorCode.INVALID_REQUEST, "this ID is too long");
+    }
+    for (StreamId.Kind kind : StreamId.Kind.values()) {
+      String name = kind.of(persistenceId).key();
+      StreamHead head = headOf(name, keyOf(name));
+      if (head.offset() >= 0) {
+        purges.appended(name, log.nextOffset());
+        List<Header> note =
+            kind == StreamId.Kind.STATE
+                ? List.of(LogEntry.purgeNote(head.number() + 1, log.timestamp(), stateTag))
+                : List.of();
+        write(name, keyOf(name), null, note, StreamHead.NONE);
+      }
+    }
+    return new Result(true, StreamHead.NONE).encode();
+  }
+
+  private ByteBuffer hold(Hold hold) {
+    String name = HOLDS + hold.reader();
+    Pending pending = inFlight.get(name);
+    long held = pending == null ? holds.getOrDefault(name, Hold.RELEASE) : pending.head().number();
+    boolean releases = hold.offset() < 0;
+    if (name.length() > 255 || !releases && held < 0 && holds.size() >= MAX_HOLDS) {
+      return Result.failure(
+          ErrorCode.INVALID_REQUEST,
+          "allowed are %s outboxes with names of 249 characters; remove one".formatted(MAX_HOLDS));
+    }
+    if (releases && held >= 0) {
+      write(name, keyOf(name), null, List.of(), new StreamHead(Hold.RELEASE, -1));
+    } else if (hold.offset() > held) {
+      List<Header> link = List.of(new StreamLink(-1, hold.offset()).header());
+      write(name, keyOf(name), ByteBuffer.allocate(0), link, new StreamHead(hold.offset(), -1));
+    }
+    return new Result(true, new StreamHead(Math.max(held, hold.offset()), -1)).encode();
+  }
+
+  private static ByteBuffer keyOf(String name) {
+    return ByteBuffer.wrap(name.getBytes(UTF_8));
+  }
+
+  private StreamHead headOf(String name, ByteBuffer key) {
+    Pending pending = inFlight.get(name);
+    return pending == null ? index.get(key) : pending.head();
+  }
+
+  private void write(
+      String name, ByteBuffer key, ByteBuffer value, List<Header> headers, StreamHead head) {
+    Pending pending = new Pending(name, log.nextOffset(), head);
+    inFlight.put(name, pending);
+    log.append(key, value, headers, pending);
+  }
+
+  @Override
+  public void query(ByteBuffer query, Consumer<ByteBuffer> answer) {
+    if (Scan.isScan(query)) {
+      scans.query(query, answer);
+    } else {
+      answer.accept(new Result(true, index.get(query)).encode());
+    }
+  }
+
+  @Override
+  public Runnable watch(ByteBuffer query, long offset, Runnable changed) {
+    return scans.watch(offset, changed);
+  }
+
+  @Override
+  public long compactionLimit(long applied) {
+    return holds.values().stream().reduce(applied, Math::min);
+  }
+
+  @Override
+  public long noLagBytes() {
+    return oldRevisions.releaseBelow(compactionLimit(host.applied()));
+  }
+
+  /** A checkpoint never writes more than the records since the last one did. */
+  @Override
+  public void timePassed() {
+    scans.timePassed();
+    indexMemory.report(CapacityLimit.OUTBOXES, (double) holds.size() / MAX_HOLDS);
+    if (copyMemory.bytes() > 0
+        || bytesSinceCheckpoint < Math.max(checkpointBytes, index.bytes())
+        || !host.isCaughtUp()
+        || !copyMemory.admits(index.bytes())) {
+      return;
+    }
+    FieldWriter rest = new FieldWriter().bytes(host.checkpoint());
+    rest.list(holds.entrySet(), (out, it) -> out.text(it.getKey()).number(it.getValue()));
+    purges.write(rest);
+    scans.write(rest);
+    IndexCheckpoint checkpoint = new IndexCheckpoint(index.copy(), rest.toArray());
+    bytesSinceCheckpoint = 0;
+    copyMemory.set(index.bytes());
+    host.offload(
+        () -> {
+          writer.accept(checkpoint);
+          return 0L;
+        },
+        copyMemory::set);
+  }
+
+  @Override
+  public JournalReplicaStatus status() {
+    return new JournalReplicaStatus(index.size(), index.bytes(), refusedWrites);
+  }
+}

@@ -1,0 +1,125 @@
+package io.tidemark.cluster.internal.journal.state;
+
+import io.tidemark.cluster.internal.journal.Term;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The ranges of offsets in which each term occurs. It never misses a record, but a range may have
+ * others, too. It takes about a MiB at most: then it joins the ranges of the most frequent terms,
+ * so that rare ones stay exact.
+ */
+final class OffsetRangeIndex {
+  /** Further terms share as many entries. */
+  static final int MAX_TERMS = 2_048;
+
+  static final int MAX_RANGES = 32 << 10;
+
+  /** To read over so many records costs no more than to seek. */
+  private static final int LEAST_GAP = 128;
+
+  /** The end is exclusive. */
+  record Range(long start, long end) {
+    static final Range NONE = new Range(Long.MAX_VALUE, Long.MAX_VALUE);
+  }
+
+  private final Map<Long, Ranges> terms = new HashMap<>();
+  private int ranges;
+
+  /** Offsets must not decrease. */
+  void add(Term term, long offset) {
+    Ranges own = terms.computeIfAbsent(keyOf(term), key -> new Ranges());
+    ranges += own.add(offset, offset + 1);
+    if (ranges > MAX_RANGES) {
+      shrink();
+    }
+  }
+
+  /** No entry is ever removed, so a term keeps its key. */
+  private long keyOf(Term term) {
+    long own = term.indexKey();
+    return terms.size() < MAX_TERMS || terms.containsKey(own)
+        ? own
+        : Long.MIN_VALUE + Math.floorMod(own, MAX_TERMS);
+  }
+
+  private void shrink() {
+    while (ranges > MAX_RANGES / 4 * 3) {
+      int most = terms.values().stream().mapToInt(it -> it.size).max().orElseThrow();
+      terms.replaceAll((key, it) -> it.size > most / 2 ? it.coarser() : it);
+      ranges = terms.values().stream().mapToInt(it -> it.size / 2).sum();
+    }
+  }
+
+  /** The first range at or after an offset that may have one of the terms. */
+  Range next(List<Term> wanted, long from) {
+    Range first = Range.NONE;
+    for (Term term : wanted) {
+      Ranges own = terms.get(keyOf(term));
+      Range found = own == null ? Range.NONE : own.next(from);
+      first = found.start() < first.start() ? found : first;
+    }
+    return first;
+  }
+
+  void write(FieldWriter out) {
+    out.number(terms.size());
+    terms.forEach(
+        (key, it) -> {
+          out.number(key).number(it.gap).number(it.size / 2);
+          Arrays.stream(it.bounds, 0, it.size).forEach(out::number);
+        });
+  }
+
+  void read(FieldReader in) {
+    for (long left = in.number(); left > 0; left--) {
+      Ranges own = new Ranges();
+      terms.put(in.number(), own);
+      own.gap = in.number();
+      for (long count = in.number(); count > 0; count--) {
+        ranges += own.add(in.number(), in.number());
+      }
+    }
+  }
+
+  private static final class Ranges {
+    /** Starts and ends in turn, strictly increasing. */
+    private long[] bounds = new long[2];
+
+    private int size;
+    private long gap = LEAST_GAP;
+
+    /** Returns the number of new ranges. */
+    int add(long start, long end) {
+      if (size > 0 && start - bounds[size - 1] <= gap) {
+        bounds[size - 1] = end;
+        return 0;
+      }
+      bounds = size < bounds.length ? bounds : Arrays.copyOf(bounds, 2 * size);
+      bounds[size++] = start;
+      bounds[size++] = end;
+      return 1;
+    }
+
+    Ranges coarser() {
+      Ranges joined = new Ranges();
+      joined.gap = 2 * gap;
+      for (int i = 0; i < size; i += 2) {
+        joined.add(bounds[i], bounds[i + 1]);
+      }
+      return joined;
+    }
+
+    Range next(long from) {
+      int found = Arrays.binarySearch(bounds, 0, size, from);
+      int start = (found >= 0 ? found + 1 : -found - 1) / 2 * 2;
+      return start == size
+          ? Range.NONE
+          : new Range(Math.max(from, bounds[start]), bounds[start + 1]);
+    }
+  }
+}

@@ -1,0 +1,92 @@
+package io.tidemark.cluster.internal.journal.state;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * The offsets of a partition's last purges. Numbers begin again after a purge, so they alone cannot
+ * stop an entity that still runs. It has only hashes, which keeps the IDs out of checkpoints.
+ */
+final class RecentPurges {
+  private static final int KEPT_STREAMS = 10_000;
+
+  /** The oldest first. */
+  private final Map<Long, Long> committed = new LinkedHashMap<>();
+
+  private final Map<Long, Long> inFlight = new HashMap<>();
+  private long last = -1;
+
+  void appended(String key, long offset) {
+    inFlight.put(hash(key), offset);
+  }
+
+  void applied(String key, long offset) {
+    long hash = hash(key);
+    inFlight.remove(hash, offset);
+    committed.remove(hash);
+    committed.put(hash, offset);
+    last = offset;
+  }
+
+  /** The offset of the last committed purge; −1 for none. */
+  long last() {
+    return last;
+  }
+
+  /** Returns whether a committed purge follows this record. */
+  boolean hides(StreamId id, long offset) {
+    return offset < last && offset < lastOf(id);
+  }
+
+  /** The offset of a stream's last committed purge; −1 if none is known. */
+  long lastOf(StreamId id) {
+    return committed.getOrDefault(hash(id.key()), -1L);
+  }
+
+  boolean hasSurplus() {
+    return committed.size() > KEPT_STREAMS;
+  }
+
+  /** Scans need a purge until the cleaner has removed its tombstone. */
+  void forgetBelow(long offset) {
+    Iterator<Long> oldest = committed.values().iterator();
+    while (hasSurplus() && oldest.next() < offset) {
+      oldest.remove();
+    }
+  }
+
+  void stepDown() {
+    inFlight.clear();
+  }
+
+  boolean isEmpty() {
+    return committed.isEmpty() && inFlight.isEmpty();
+  }
+
+  /** Returns −1 if no purge of the stream is known. */
+  long offsetOf(StreamId id) {
+    long hash = hash(id.key());
+    return inFlight.getOrDefault(hash, committed.getOrDefault(hash, -1L));
+  }
+
+  void write(FieldWriter to) {
+    to.list(committed.entrySet(), (out, it) -> out.number(it.getKey()).number(it.getValue()));
+  }
+
+  void read(FieldReader in) {
+    in.list(it -> committed.put(it.number(), it.number()));
+    last = committed.values().stream().reduce(-1L, Math::max);
+  }
+
+  private static long hash(String key) {
+    return UUID.nameUUIDFromBytes(key.getBytes(UTF_8)).getLeastSignificantBits();
+  }
+}

@@ -1,0 +1,90 @@
+package io.tidemark.cluster.internal.journal.store;
+
+import io.tidemark.cluster.internal.journal.JournalCommand;
+import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
+import io.tidemark.cluster.internal.journal.JournalPartitions;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.internal.stream.StreamHead;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * One life of an event-sourced actor, from its recovery on (J2). Its numbers run ahead of the
+ * journal's after a rejected write, or after a snapshot whose events are gone. This class knows
+ * such a gap, so the leader can still check that nobody else has written.
+ *
+ * <p>Start a call only when the one before it has completed.
+ */
+public final class EntityIncarnation {
+  private final String persistenceId;
+
+  /** The actor's last number, and the journal's highest one as far as the actor knows. */
+  private long last;
+
+  private long stored;
+  private volatile long since = JournalCommand.ANY;
+
+  public EntityIncarnation(String persistenceId) {
+    this.persistenceId = persistenceId;
+  }
+
+  public String persistenceId() {
+    return persistenceId;
+  }
+
+  /** The actor's state is from before each purge at or above this offset. Any thread may ask. */
+  public long since() {
+    return since;
+  }
+
+  /**
+   * The head to replay from. A write that has failed before this call is in it, or is never stored.
+   *
+   * @param snapshot the sequence number that the actor already has; 0 for none
+   */
+  public CompletionStage<StreamHead> recover(EventStore store, long snapshot) {
+    EntityStream events = store.stream(persistenceId, since);
+    return events
+        .recover()
+        .thenCompose(
+            it -> {
+              stored = it.head().number();
+              last = Math.max(stored, snapshot);
+              since = it.position();
+              return stored == 0 && snapshot > 0
+                  ? checkSnapshot(events.streams()).thenApply(done -> it.head())
+                  : CompletableFuture.completedFuture(it.head());
+            });
+  }
+
+  /** A snapshot that this journal does not have may be older than any purge. */
+  private CompletionStage<Void> checkSnapshot(JournalPartitions streams) {
+    return new EntityStream(streams, StreamId.Kind.SNAPSHOTS.of(persistenceId))
+        .head()
+        .thenAccept(head -> since = Math.max(0, head.offset()));
+  }
+
+  /**
+   * Uses up an inclusive range of numbers.
+   *
+   * @param entries the writes in it that were not rejected; possibly none
+   */
+  public CompletionStage<Void> write(EventStore store, long from, long to, List<Entry> entries) {
+    stored = from == last + 1 ? stored : from - 1;
+    if (entries.isEmpty()) {
+      last = to;
+      return CompletableFuture.completedFuture(null);
+    }
+    last = from - 1;
+    // An actor without any state has nothing that a purge could have removed.
+    EntityStream stream = store.stream(persistenceId, from == 1 ? JournalCommand.ANY : since);
+    return LargeValueStore.appendAfter(stream, stored, entries)
+        .thenAccept(
+            head -> {
+              stored = head.number();
+              last = to;
+              since = head.offset();
+            });
+  }
+}

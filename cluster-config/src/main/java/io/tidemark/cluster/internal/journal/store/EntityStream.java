@@ -1,0 +1,230 @@
+package io.tidemark.cluster.internal.journal.store;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.cluster.internal.journal.JournalCommand;
+import io.tidemark.cluster.internal.journal.JournalCommand.Append;
+import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
+import io.tidemark.cluster.internal.journal.JournalCommand.Result;
+import io.tidemark.cluster.internal.journal.JournalPartitions;
+import io.tidemark.cluster.internal.journal.JournalRecord;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.common.TidemarkException;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.stream.StreamPage;
+import io.tidemark.internal.stream.StreamWalk;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * The operations on one stream, with errors that name its entity.
+ *
+ * @param since see {@link Append}
+ */
+public record EntityStream(JournalPartitions streams, StreamId id, long since) {
+  /** It fits into the smallest frames of Akka's transport. */
+  static final int PAGE_BYTES = 128 << 10;
+
+  public static final int MAX_ID_CHARS = 1_000;
+
+  /** How often a read starts again when the cleaner or another writer has overtaken it. */
+  private static final int ATTEMPTS = 5;
+
+  public EntityStream {
+    String text = id.persistenceId();
+    // Half of a surrogate pair would become '?', and so the key of another entity.
+    if (text.length() > MAX_ID_CHARS
+        || text.codePoints().anyMatch(it -> Character.getType(it) == Character.SURROGATE)) {
+      throw new JournalException(
+          ErrorCode.INVALID_REQUEST,
+          "Entity %.100s: allowed are IDs of up to %s whole characters"
+              .formatted(text, MAX_ID_CHARS));
+    }
+  }
+
+  EntityStream(JournalPartitions streams, StreamId id) {
+    this(streams, id, JournalCommand.ANY);
+  }
+
+  private int partition() {
+    return streams.journal().partitionOf(id);
+  }
+
+  CompletionStage<Result> recover() {
+    return named(streams.run(partition(), new JournalCommand.Recover(id.key())));
+  }
+
+  CompletionStage<StreamHead> head() {
+    return named(streams.head(partition(), id.key()));
+  }
+
+  private CompletionStage<Result> append(long number, long offset, List<Entry> entries) {
+    return named(streams.run(partition(), new Append(id.key(), number, offset, since, entries)));
+  }
+
+  /** One command. It is overtaken if the head has this number, but another offset. */
+  CompletionStage<StreamHead> appendBehind(long number, long offset, List<Entry> entries) {
+    return append(number, offset, entries)
+        .thenCompose(
+            result -> {
+              StreamHead head = result.head();
+              if (result.accepted()) {
+                return CompletableFuture.completedFuture(head);
+              }
+              if (number == JournalCommand.ANY || number == head.number()) {
+                throw failure(
+                    ErrorCode.INVALID_UPDATE_VERSION,
+                    "another node changes it at the same time. Nothing was written; try again");
+              }
+              return writerOf(head)
+                  .thenApply(
+                      writer -> {
+                        throw refusal(number + 1, head, writer);
+                      });
+            });
+  }
+
+  CompletionStage<Void> purge(String stateTag) {
+    return named(streams.run(partition(), new JournalCommand.Purge(id.persistenceId(), stateTag)))
+        .thenApply(result -> null);
+  }
+
+  CompletionStage<StreamPage> page(StreamWalk walk) {
+    if (walk.hasEnded()) {
+      return CompletableFuture.completedFuture(StreamPage.EMPTY);
+    }
+    return named(streams.read(partition(), walk))
+        .thenApply(
+            response -> {
+              if (response.error() != ErrorCode.NONE) {
+                throw failure(
+                    response.error(),
+                    "its records from offset %s back cannot be read (%s). Check the replicas of %s-%s"
+                        .formatted(
+                            walk.offset(),
+                            response.error(),
+                            streams.journal().topic(),
+                            partition()));
+              }
+              return response.page();
+            });
+  }
+
+  /** Loads a value of this size, which is in the heap both in parts and as a whole. */
+  <T> CompletionStage<T> withMemory(long bytes, Supplier<CompletionStage<T>> load) {
+    return streams.withMemory(2 * bytes, load);
+  }
+
+  /** Passes the records to the visitor, the newest first, until it returns false. */
+  CompletionStage<Void> walk(StreamWalk walk, Predicate<Record> visitor) {
+    return page(walk)
+        .thenCompose(
+            page -> {
+              for (Record record : recordsOf(page)) {
+                if (!visitor.test(record)) {
+                  return CompletableFuture.completedFuture(null);
+                }
+              }
+              return page.next() < 0
+                  ? CompletableFuture.completedFuture(null)
+                  : walk(walk.after(page), visitor);
+            });
+  }
+
+  /** The index has only hashes, so this is the check that the records are the entity's own. */
+  List<Record> recordsOf(StreamPage page) {
+    List<Record> records = page.records();
+    if (!records.isEmpty() && !UTF_8.encode(id.key()).equals(records.get(0).key())) {
+      throw failure(
+          ErrorCode.CORRUPT_MESSAGE,
+          "its link leads to another stream at offset %s of %s-%s"
+              .formatted(page.offset(), streams.journal().topic(), partition()));
+    }
+    return records;
+  }
+
+  /** Runs an operation from the current head, and again from a newer one if it was overtaken. */
+  <T> CompletionStage<T> fromHead(Function<StreamHead, CompletionStage<T>> operation) {
+    return fromHead(head(), operation);
+  }
+
+  <T> CompletionStage<T> fromHead(
+      CompletionStage<StreamHead> head, Function<StreamHead, CompletionStage<T>> operation) {
+    CompletionStage<T> result = head.thenCompose(operation);
+    for (int i = 1; i < ATTEMPTS; i++) {
+      result =
+          result.exceptionallyCompose(
+              it ->
+                  isOvertaken(it)
+                      ? head().thenCompose(operation)
+                      : CompletableFuture.failedFuture(it));
+    }
+    return result;
+  }
+
+  static boolean isOvertaken(Throwable failure) {
+    return FailureCauses.cause(failure) instanceof JournalException it
+        && (it.error() == ErrorCode.OFFSET_OUT_OF_RANGE
+            || it.error() == ErrorCode.INVALID_UPDATE_VERSION);
+  }
+
+  /** The most bytes that the values of one append can have. */
+  int room() {
+    return streams.maxBytes() - 2 * JournalCommand.RECORD_BYTES - id.key().getBytes(UTF_8).length;
+  }
+
+  JournalException failure(ErrorCode error, String reason) {
+    return new JournalException(error, "Entity %s: %s".formatted(id.persistenceId(), reason));
+  }
+
+  private JournalException refusal(long number, StreamHead head, String writer) {
+    String reason =
+        head.number() >= number
+            ? "%s has written up to %s. The entity runs twice, or a write has arrived late"
+                .formatted(writer, head.number())
+            : "its highest number is %s. It was purged, or an earlier write has failed"
+                .formatted(head.number());
+    return failure(
+        ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+        "the journal refuses number %s from node %s, because %s. Nothing was written; the entity must recover again"
+            .formatted(number, streams.node(), reason));
+  }
+
+  private CompletionStage<String> writerOf(StreamHead head) {
+    String[] writer = {"another writer"};
+    return walk(
+            new StreamWalk(head.offset(), 0, head.number(), 0, Integer.MAX_VALUE),
+            record -> {
+              JournalRecord value = JournalRecord.decode(record.value());
+              if (value instanceof JournalRecord.State state) {
+                writer[0] = "a writer on node " + state.node();
+              } else if (value instanceof JournalRecord.Events it && !it.events().isEmpty()) {
+                writer[0] =
+                    "the writer %s on node %s".formatted(it.events().get(0).writer(), it.node());
+              } else {
+                return !(value instanceof JournalRecord.Large);
+              }
+              return false;
+            })
+        .handle((done, failure) -> writer[0]);
+  }
+
+  private <T> CompletionStage<T> named(CompletionStage<T> call) {
+    return call.exceptionally(
+        thrown -> {
+          Throwable cause = FailureCauses.cause(thrown);
+          throw new JournalException(
+              cause instanceof TidemarkException it ? it.error() : ErrorCode.UNKNOWN_SERVER_ERROR,
+              "Entity %s: %s".formatted(id.persistenceId(), cause.getMessage()),
+              cause);
+        });
+  }
+}

@@ -1,0 +1,189 @@
+package io.tidemark.cluster.internal.journal.store;
+
+import io.tidemark.cluster.internal.journal.JournalRecord;
+import io.tidemark.cluster.internal.journal.StoredEvent;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamWalk;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Reads an entity's events in their order, one page at a time. Links lead only backwards. So it
+ * first walks back and notes where each page begins, and then reads the pages again, the oldest
+ * first. A usual history has one page, which is read once.
+ */
+public final class EventReplay {
+  private final EntityStream stream;
+  private final long to;
+
+  /** The pages that are left, the oldest first. */
+  private final Deque<StreamWalk> pages = new ArrayDeque<>();
+
+  /** The rest of the current page, the oldest first. Its large writes are loaded one at a time. */
+  private final Deque<Record> unread = new ArrayDeque<>();
+
+  /** Null once the walk back has begun. */
+  private StreamHead head;
+
+  /** The head of the history that is read. Events up to {@code to} after it follow a purge. */
+  private long lastOffset;
+
+  private int pageBytes = EntityStream.PAGE_BYTES;
+  private long from;
+  private long deletedTo;
+
+  /** The offset of the last large write whose load has begun. */
+  private long loaded = -1;
+
+  private boolean hasEmitted;
+
+  EventReplay(EntityStream stream, StreamHead head, long from, long to) {
+    this.stream = stream;
+    this.head = head;
+    this.from = Math.max(1, from);
+    this.to = Math.min(to, head.number());
+  }
+
+  /** Call it before the first page. */
+  public EventReplay withPageBytes(int bytes) {
+    pageBytes = bytes;
+    return this;
+  }
+
+  public boolean hasNext() {
+    return from <= to && (head != null || !pages.isEmpty() || !unread.isEmpty());
+  }
+
+  /** The highest deleted sequence number in the range, known after the first page; else 0. */
+  public long deletedTo() {
+    return deletedTo;
+  }
+
+  /** The next events, possibly none. Call it again only when the result has completed. */
+  public CompletionStage<List<StoredEvent>> next() {
+    if (head != null) {
+      StreamHead known = head;
+      head = null;
+      return stream.fromHead(CompletableFuture.completedFuture(known), this::walkBack);
+    }
+    return (unread.isEmpty() ? nextPage() : nextLarge())
+        .exceptionallyCompose(
+            failure ->
+                EntityStream.isOvertaken(failure)
+                    ? stream.fromHead(this::walkBack)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private CompletionStage<List<StoredEvent>> nextPage() {
+    return stream
+        .page(pages.remove())
+        .thenCompose(
+            page ->
+                // In other batches than at the first read, a page can end earlier.
+                page.next() >= 0
+                    ? stream.fromHead(this::walkBack)
+                    : CompletableFuture.completedFuture(eventsOf(stream.recordsOf(page))));
+  }
+
+  private CompletionStage<List<StoredEvent>> nextLarge() {
+    if (loaded == unread.element().offset()) {
+      return CompletableFuture.failedFuture(
+          stream.failure(
+              ErrorCode.CORRUPT_MESSAGE, "its write at offset %s lacks a part".formatted(loaded)));
+    }
+    loaded = unread.element().offset();
+    var large = (JournalRecord.Large) JournalRecord.decode(unread.element().value());
+    return LargeValueStore.load(stream, large)
+        .thenApply(
+            value -> {
+              List<StoredEvent> events = new ArrayList<>();
+              take(JournalRecord.decode(value), events);
+              return takeUntilLarge(events);
+            });
+  }
+
+  private CompletionStage<List<StoredEvent>> walkBack(StreamHead current) {
+    if (current.number() < to) {
+      throw purged();
+    }
+    lastOffset = hasEmitted ? lastOffset : current.offset();
+    pages.clear();
+    unread.clear();
+    return walkBack(new StreamWalk(current.offset(), 0, from, pageBytes, Integer.MAX_VALUE));
+  }
+
+  private CompletionStage<List<StoredEvent>> walkBack(StreamWalk walk) {
+    return stream
+        .page(walk)
+        .thenCompose(
+            page -> {
+              List<Record> records = stream.recordsOf(page);
+              records.forEach(it -> deletedTo = Math.max(deletedTo, deletedBy(it)));
+              if (page.next() >= 0) {
+                long floor = records.get(records.size() - 1).offset();
+                pages.push(
+                    new StreamWalk(walk.offset(), floor, 0, Integer.MAX_VALUE, Integer.MAX_VALUE));
+                return walkBack(walk.after(page));
+              }
+              if (hasEmitted && deletedTo >= from) {
+                throw stream.failure(
+                    ErrorCode.INVALID_REQUEST,
+                    "its events up to %s were deleted while they were read; read again"
+                        .formatted(deletedTo));
+              }
+              return CompletableFuture.completedFuture(eventsOf(records));
+            });
+  }
+
+  private List<StoredEvent> eventsOf(List<Record> newestFirst) {
+    newestFirst.forEach(unread::push);
+    return takeUntilLarge(new ArrayList<>());
+  }
+
+  private List<StoredEvent> takeUntilLarge(List<StoredEvent> events) {
+    while (!unread.isEmpty()) {
+      JournalRecord value = JournalRecord.decode(unread.element().value());
+      if (value instanceof JournalRecord.Large) {
+        break;
+      }
+      take(value, events);
+    }
+    hasEmitted |= !events.isEmpty();
+    return events;
+  }
+
+  /** Removes the first unread record, which has this value. */
+  private void take(JournalRecord value, List<StoredEvent> events) {
+    Record record = unread.remove();
+    if (value instanceof JournalRecord.Events write) {
+      for (StoredEvent it : write.events()) {
+        if (it.sequenceNr() >= from && it.sequenceNr() > deletedTo && it.sequenceNr() <= to) {
+          if (record.offset() > lastOffset) {
+            throw purged();
+          }
+          events.add(it);
+        }
+      }
+    }
+    from = Math.max(from, StreamLink.in(record.headers()).number() + 1);
+  }
+
+  private JournalException purged() {
+    return stream.failure(ErrorCode.INVALID_REQUEST, "it was purged while its events were read");
+  }
+
+  /** A deletion hides no event that follows it, even if a purge has lowered the numbers. */
+  static long deletedBy(Record record) {
+    return JournalRecord.fieldsOf(record.value()) instanceof JournalRecord.EventsDeleted it
+        ? Math.min(it.toSequenceNr(), StreamLink.in(record.headers()).number())
+        : 0;
+  }
+}

@@ -1,0 +1,161 @@
+package io.tidemark.cluster.internal.journal.store;
+
+import io.tidemark.cluster.internal.journal.JournalCommand;
+import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
+import io.tidemark.cluster.internal.journal.JournalPartitions;
+import io.tidemark.cluster.internal.journal.JournalRecord;
+import io.tidemark.cluster.internal.journal.StoredEvent;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.common.JournalException;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamWalk;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The events of entities. A record is one atomic write, and its number is that of its last event.
+ * Thread-safe.
+ */
+public final class EventStore {
+  private final JournalPartitions streams;
+
+  public EventStore(JournalPartitions streams) {
+    this.streams = streams;
+  }
+
+  /**
+   * The record of an atomic write.
+   *
+   * @throws JournalException when it is too large
+   */
+  public Entry entryOf(String persistenceId, List<StoredEvent> events) {
+
+    long last = events.get(events.size() - 1).sequenceNr();
+    return LargeValueStore.entryOf(
+        stream(persistenceId),
+        last,
+        Entry.KEEP_ALL,
+        new JournalRecord.Events(streams.node(), events));
+  }
+
+  /**
+   * The same for events that another journal had first. Without any, it only raises the number.
+   *
+   * @param origin a negative number that stands for that journal
+   */
+  public Entry migrated(String persistenceId, int origin, long highest, List<StoredEvent> events) {
+    return LargeValueStore.entryOf(
+        stream(persistenceId), highest, Entry.KEEP_ALL, new JournalRecord.Events(origin, events));
+  }
+
+  /** Appends records if the entity's highest sequence number is this one. They may leave gaps. */
+  public CompletionStage<Void> append(String persistenceId, long highest, List<Entry> entries) {
+    return LargeValueStore.appendAfter(stream(persistenceId), highest, entries)
+        .thenApply(head -> null);
+  }
+
+  /** Includes all writes that were acknowledged before the call. */
+  public CompletionStage<StreamHead> head(String persistenceId) {
+    return stream(persistenceId).head();
+  }
+
+  /** Reads the undeleted events between two inclusive sequence numbers, up to a head. */
+  public EventReplay replay(String persistenceId, StreamHead head, long from, long to) {
+    return new EventReplay(stream(persistenceId), head, from, to);
+  }
+
+  /**
+   * The offset of the record with the entity's last event; −1 when it has none.
+   *
+   * @param countsDeletions whether a deletion of events counts as one
+   */
+  public CompletionStage<Long> lastEventOffset(String persistenceId, boolean countsDeletions) {
+    EntityStream stream = stream(persistenceId);
+    return stream.fromHead(
+        head -> {
+          long[] found = {-1};
+          return stream
+              .walk(
+                  new StreamWalk(head.offset(), 0, 0, 0, Integer.MAX_VALUE),
+                  record -> {
+                    JournalRecord value = JournalRecord.decode(record.value());
+                    if (value instanceof JournalRecord.Large
+                        || (countsDeletions && value instanceof JournalRecord.EventsDeleted)
+                        || (value instanceof JournalRecord.Events it && !it.events().isEmpty())) {
+                      found[0] = record.offset();
+                    }
+                    return found[0] < 0;
+                  })
+              .thenApply(done -> found[0]);
+        });
+  }
+
+  /** Hides the events up to a sequence number, and lets the cleaner remove their records. */
+  public CompletionStage<Void> delete(String persistenceId, long toSequenceNr) {
+    return delete(persistenceId, toSequenceNr, JournalCommand.ANY);
+  }
+
+  /**
+   * @param since that of the {@link EntityIncarnation} that asks for it
+   */
+  public CompletionStage<Void> delete(String persistenceId, long toSequenceNr, long since) {
+    return stream(persistenceId)
+        .fromHead(
+            head ->
+                delete(
+                    stream(persistenceId, since == JournalCommand.ANY ? head.offset() : since),
+                    head,
+                    Math.min(toSequenceNr, head.number())));
+  }
+
+  private static CompletionStage<Void> delete(EntityStream stream, StreamHead head, long to) {
+    // Later events may be appended meanwhile. An atomic write stays until its last event is
+    // deleted, and parts stay because their write may still end.
+    long[] keepFrom = {head.offset() + 1};
+    boolean[] isNeeded = {to > 0};
+    return stream
+        .walk(
+            new StreamWalk(
+                head.offset(), 0, to, EntityStream.PAGE_BYTES, JournalRecord.FIELDS_BYTES),
+            record -> {
+              JournalRecord value = JournalRecord.fieldsOf(record.value());
+              if (StreamLink.in(record.headers()).number() > to
+                  || value instanceof JournalRecord.Part) {
+                keepFrom[0] =
+                    value instanceof JournalRecord.Large it ? it.firstPart() : record.offset();
+              }
+              isNeeded[0] &= EventReplay.deletedBy(record) < to;
+              return isNeeded[0];
+            })
+        .thenCompose(
+            done -> {
+              if (!isNeeded[0]) {
+                return CompletableFuture.completedFuture(null);
+              }
+              Entry entry = new Entry(0, keepFrom[0], new JournalRecord.EventsDeleted(to).encode());
+              return stream
+                  .appendBehind(JournalCommand.ANY, JournalCommand.ANY, List.of(entry))
+                  .thenApply(result -> null);
+            });
+  }
+
+  /** Removes all streams of an entity, so that it starts again at number 1. */
+  public CompletionStage<Void> purge(String persistenceId) {
+    return purge(persistenceId, "");
+  }
+
+  /** The same for an entity whose durable state has a tag. */
+  public CompletionStage<Void> purge(String persistenceId, String stateTag) {
+    return stream(persistenceId).purge(stateTag);
+  }
+
+  private EntityStream stream(String persistenceId) {
+    return stream(persistenceId, JournalCommand.ANY);
+  }
+
+  EntityStream stream(String persistenceId, long since) {
+    return new EntityStream(streams, StreamId.Kind.EVENTS.of(persistenceId), since);
+  }
+}

@@ -1,0 +1,158 @@
+package io.tidemark.cluster.internal.journal.store;
+
+import io.tidemark.cluster.internal.journal.JournalCommand;
+import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
+import io.tidemark.cluster.internal.journal.JournalPartitions;
+import io.tidemark.cluster.internal.journal.JournalRecord;
+import io.tidemark.cluster.internal.journal.JournalRecord.Large;
+import io.tidemark.cluster.internal.journal.JournalRecord.Part;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.stream.StreamWalk;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Atomic writes and durable states that exceed a record (J1). Their bytes are {@link Part}s, which
+ * leave the highest number as it is. One {@link Large} record then makes them count. Its link skips
+ * the parts, so a walk meets only those of unfinished writes.
+ *
+ * <p>Invariant: no other record of the stream is between the first part and the large record.
+ */
+public final class LargeValueStore {
+  /** Writers and readers have a whole value on the heap, several times. */
+  private static final int MAX_BYTES = 64 << 20;
+
+  private LargeValueStore() {}
+
+  /** The encoded events or state; empty if they were deleted, and the cleaner has removed them. */
+  public static CompletionStage<Optional<ByteBuffer>> load(
+      JournalPartitions streams, StreamId id, Large large) {
+    return load(new EntityStream(streams, id), large)
+        .thenApply(Optional::of)
+        .exceptionallyCompose(
+            it ->
+                EntityStream.isOvertaken(it)
+                    ? CompletableFuture.completedFuture(Optional.empty())
+                    : CompletableFuture.failedFuture(it));
+  }
+
+  static CompletionStage<ByteBuffer> load(EntityStream stream, Large large) {
+    long most = Math.min(MAX_BYTES, (large.lastPart() - large.firstPart() + 1) * stream.room());
+    return stream.withMemory(most, () -> join(stream, large));
+  }
+
+  private static CompletionStage<ByteBuffer> join(EntityStream stream, Large large) {
+    Deque<ByteBuffer> parts = new ArrayDeque<>();
+    return stream
+        .walk(
+            new StreamWalk(
+                large.lastPart(), large.firstPart(), 0, EntityStream.PAGE_BYTES, Integer.MAX_VALUE),
+            it -> parts.offerFirst(((Part) JournalRecord.decode(it.value())).bytes()))
+        .thenApply(
+            done -> {
+              ByteBuffer all =
+                  ByteBuffer.allocate(parts.stream().mapToInt(ByteBuffer::remaining).sum());
+              parts.forEach(all::put);
+              return all.flip();
+            });
+  }
+
+  /** Encodes events or a state, and throws if they are too large even for parts. */
+  static Entry entryOf(EntityStream stream, long number, long keepFrom, JournalRecord record) {
+    ByteBuffer value = record.encode();
+    if (value.remaining() > stream.room()) {
+      require(stream, "write " + number, value, MAX_BYTES);
+      require(
+          stream,
+          "the list of tags of write " + number,
+          standIn(record, Long.MAX_VALUE, Long.MAX_VALUE),
+          stream.room());
+    }
+    return new Entry(number, keepFrom, value);
+  }
+
+  private static void require(EntityStream stream, String what, ByteBuffer value, int limit) {
+    if (value.remaining() > limit) {
+      throw stream.failure(
+          ErrorCode.MESSAGE_TOO_LARGE,
+          "%s has %s bytes, but the limit is %s. Make it smaller"
+              .formatted(what, value.remaining(), limit));
+    }
+  }
+
+  private static ByteBuffer standIn(JournalRecord record, long firstPart, long lastPart) {
+    if (record instanceof JournalRecord.Events write) {
+      List<String> tags =
+          write.events().stream().flatMap(it -> it.tags().stream()).distinct().toList();
+      return new Large(firstPart, lastPart, write.migrated(), tags).encode();
+    }
+    var state = (JournalRecord.State) record;
+    return new Large(firstPart, lastPart, state.node() < 0, List.of(state.tag())).encode();
+  }
+
+  /**
+   * Appends entries of any size if the highest number is this one, and otherwise fails with the
+   * other writer.
+   *
+   * <p>A command waits for the one before it. Otherwise, when that one is refused, it could fit
+   * behind the events of the other writer.
+   */
+  static CompletionStage<StreamHead> appendAfter(
+      EntityStream stream, long number, List<Entry> entries) {
+    int overhead = JournalCommand.RECORD_BYTES + 3 * stream.id().key().length();
+    int room = stream.room();
+    int count = 1;
+    long bytes = entries.get(0).value().remaining();
+    boolean isLarge = bytes > room;
+    while (count < entries.size()
+        && (bytes += overhead + entries.get(count).value().remaining()) <= room) {
+      count++;
+    }
+    CompletionStage<StreamHead> first =
+        isLarge
+            ? append(stream, number, entries.get(0))
+            : stream.appendBehind(number, JournalCommand.ANY, entries.subList(0, count));
+    List<Entry> rest = entries.subList(count, entries.size());
+    return rest.isEmpty()
+        ? first
+        : first.thenCompose(head -> appendAfter(stream, head.number(), rest));
+  }
+
+  /** It starts again if a deletion comes between its parts. */
+  private static CompletionStage<StreamHead> append(
+      EntityStream stream, long highest, Entry whole) {
+    return stream.fromHead(
+        head ->
+            new Attempt(stream, highest, whole, head.offset()).continueAt(0, -1, head.offset()));
+  }
+
+  /**
+   * @param before offset of the record before the parts
+   */
+  private record Attempt(EntityStream stream, long highest, Entry whole, long before) {
+    CompletionStage<StreamHead> continueAt(int written, long firstPart, long last) {
+      ByteBuffer all = whole.value();
+      int size = Math.min(all.remaining() - written, stream.room() - JournalRecord.FIELDS_BYTES);
+      if (size == 0) {
+        ByteBuffer large = standIn(JournalRecord.decode(all), firstPart, last);
+        long keepFrom = Math.min(whole.keepFrom(), firstPart);
+        return stream.appendBehind(
+            highest, last, List.of(new Entry(whole.number(), keepFrom, before, large)));
+      }
+      ByteBuffer part = new Part(all.slice(all.position() + written, size)).encode();
+      return stream
+          .appendBehind(highest, last, List.of(new Entry(0, Entry.KEEP_ALL, part)))
+          .thenCompose(
+              head ->
+                  continueAt(
+                      written + size, written == 0 ? head.offset() : firstPart, head.offset()));
+    }
+  }
+}

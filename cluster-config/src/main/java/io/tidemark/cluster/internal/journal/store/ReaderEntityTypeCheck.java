@@ -1,0 +1,85 @@
+package io.tidemark.cluster.internal.journal.store;
+
+import static io.tidemark.cluster.internal.journal.JournalCommand.ANY;
+
+import io.tidemark.cluster.internal.journal.JournalCommand.Append;
+import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
+import io.tidemark.cluster.internal.journal.JournalCommand.Result;
+import io.tidemark.cluster.internal.journal.JournalPartitions;
+import io.tidemark.cluster.internal.journal.MigrationJournalPartitions;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.stream.StreamWalk;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The entity type that an outbox or a projection reads in a partition. Its offset also passes the
+ * events of other types, so it must not continue with one of those.
+ *
+ * @param reader such as outbox/orders
+ */
+public record ReaderEntityTypeCheck(JournalPartitions streams, String reader, int partition) {
+  /** Notes the first type, and fails for any other. */
+  public CompletionStage<Void> require(String type) {
+    return streams
+        .head(partition, key())
+        .thenCompose(
+            head ->
+                read(head)
+                    .thenCompose(
+                        noted -> {
+                          if (noted.isEmpty()) {
+                            return write(head.offset(), List.of(type))
+                                .thenCompose(result -> require(type));
+                          }
+                          if (!noted.contains(type)) {
+                            throw new JournalException(
+                                ErrorCode.INVALID_CONFIG,
+                                "%s has read the entity type '%s', so it would skip the earlier events of '%s'. Give it a new name"
+                                    .formatted(reader, noted.get(0), type));
+                          }
+                          return CompletableFuture.completedFuture(null);
+                        }));
+  }
+
+  /** For a reader whose offset is deleted. */
+  public CompletionStage<Result> forget() {
+    return write(ANY, List.of());
+  }
+
+  private CompletionStage<List<String>> read(StreamHead head) {
+    if (head.offset() < 0) {
+      return CompletableFuture.completedFuture(List.of());
+    }
+    return streams
+        .read(partition, new StreamWalk(head.offset(), 0, 0, 0, Integer.MAX_VALUE))
+        .thenApply(
+            it -> {
+              if (it.error() != ErrorCode.NONE) {
+                throw new JournalException(
+                    it.error(),
+                    "%s cannot read its entity type (%s). Check the replicas of %s-%s"
+                        .formatted(reader, it.error(), streams.journal().topic(), partition));
+              }
+              return new FieldReader(it.page().records().get(0).value()).list(FieldReader::text);
+            });
+  }
+
+  private CompletionStage<Result> write(long behind, List<String> types) {
+    Entry entry =
+        new Entry(0, Entry.KEEP_NONE, new FieldWriter().list(types, FieldWriter::text).toBuffer());
+    // It changes no entity, so a journal that a migration has closed takes it, too.
+    return streams.run(
+        partition,
+        new Append(key(), ANY, behind, MigrationJournalPartitions.SINCE, List.of(entry)));
+  }
+
+  private String key() {
+    return "types/" + reader;
+  }
+}

@@ -1,0 +1,86 @@
+package io.tidemark.cluster.internal.journal.store;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.cluster.internal.journal.JournalCommand;
+import io.tidemark.cluster.internal.journal.JournalPartitions;
+import io.tidemark.cluster.internal.journal.LogEntry;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.stream.StreamWalk;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The events at which an outbox or a projection fails, and those that an operator has skipped. Both
+ * are streams in the event's partition. They have no persistence ID, which a purge could not erase.
+ *
+ * @param reader such as outbox/orders
+ */
+public record SkippedEventStore(JournalPartitions streams, String reader) {
+  /** Replaces the reader's last failure in this partition. */
+  public CompletionStage<?> noteFailure(LogEntry write, long sequenceNr) {
+    FieldWriter value =
+        new FieldWriter().text(hashOf(write.id(), sequenceNr)).number(write.offset());
+    return put(partitionOf(write.id()), failureKey(), value.toBuffer());
+  }
+
+  public CompletionStage<Boolean> isSkipped(LogEntry write, long sequenceNr) {
+    return streams
+        .head(partitionOf(write.id()), skipKey(write.offset(), sequenceNr))
+        .thenApply(head -> head.offset() >= 0);
+  }
+
+  /** Fails with INVALID_REQUEST unless this is the reader's last failure in its partition. */
+  public CompletionStage<?> skip(String persistenceId, long sequenceNr) {
+    StreamId id = StreamId.Kind.EVENTS.of(persistenceId);
+    return streams
+        .head(partitionOf(id), failureKey())
+        .thenCompose(
+            head ->
+                new EntityStream(streams, id)
+                    .page(new StreamWalk(head.offset(), 0, 0, 0, Integer.MAX_VALUE)))
+        .thenCompose(
+            page -> {
+              for (Record failure : page.records()) {
+                FieldReader in = new FieldReader(failure.value());
+                if (in.text().equals(hashOf(id, sequenceNr))) {
+                  return put(
+                      partitionOf(id), skipKey(in.number(), sequenceNr), ByteBuffer.allocate(0));
+                }
+              }
+              throw new JournalException(
+                  ErrorCode.INVALID_REQUEST,
+                  "%s does not fail at event %s of %s, so nothing was skipped. bin/tidemark status names the failing events"
+                      .formatted(reader, sequenceNr, persistenceId));
+            });
+  }
+
+  private CompletionStage<JournalCommand.Result> put(int partition, String key, ByteBuffer value) {
+    long any = JournalCommand.ANY;
+    var entry = new JournalCommand.Entry(0, JournalCommand.Entry.KEEP_NONE, value);
+    return streams.run(partition, new JournalCommand.Append(key, any, any, any, List.of(entry)));
+  }
+
+  private int partitionOf(StreamId id) {
+    return streams.journal().partitionOf(id);
+  }
+
+  private String failureKey() {
+    return "failures/" + reader;
+  }
+
+  private String skipKey(long offset, long sequenceNr) {
+    return "skips/" + reader + "/" + offset + "/" + sequenceNr;
+  }
+
+  private static String hashOf(StreamId id, long sequenceNr) {
+    return UUID.nameUUIDFromBytes((sequenceNr + id.key()).getBytes(UTF_8)).toString();
+  }
+}

@@ -1,0 +1,231 @@
+package io.tidemark.cluster.internal.journal.store;
+
+import io.tidemark.cluster.internal.journal.JournalCommand;
+import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
+import io.tidemark.cluster.internal.journal.JournalPartitions;
+import io.tidemark.cluster.internal.journal.JournalRecord;
+import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotPart;
+import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotRange;
+import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.dispatch.PerEntitySequencer;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamWalk;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The snapshots of entities. A stream's number is the highest sequence number of any part, so a
+ * search knows when no better snapshot can follow. Thread-safe.
+ *
+ * <p>Invariant: each further part of a snapshot, and each deletion, is appended directly behind the
+ * record that its writer has seen last. So no deletion cuts a snapshot that is being saved.
+ */
+public final class SnapshotStore {
+  private static final int SEARCH_BYTES = 16 << 10;
+
+  /**
+   * @param timestamp ms since the epoch
+   */
+  public record Snapshot(
+      long sequenceNr, long timestamp, Payload state, Optional<Payload> metadata) {}
+
+  private final JournalPartitions streams;
+  private final PerEntitySequencer order = new PerEntitySequencer();
+
+  public SnapshotStore(JournalPartitions streams) {
+    this.streams = streams;
+  }
+
+  public CompletionStage<Void> save(String persistenceId, Snapshot snapshot) {
+    return save(persistenceId, snapshot, JournalCommand.ANY);
+  }
+
+  /**
+   * @param since that of the {@link EntityIncarnation} whose state it is
+   */
+  public CompletionStage<Void> save(String persistenceId, Snapshot snapshot, long since) {
+    FieldWriter out = new FieldWriter();
+    Payload.write(out, snapshot.state());
+    Payload.writeOptional(out, snapshot.metadata());
+    return order.run(
+        persistenceId,
+        () -> save(stream(persistenceId, since), snapshot, out.toBuffer(), 0, JournalCommand.ANY));
+  }
+
+  private static CompletionStage<Void> save(
+      EntityStream stream, Snapshot snapshot, ByteBuffer all, int index, long behind) {
+    int size = Math.min(EntityStream.PAGE_BYTES, stream.room() - JournalRecord.FIELDS_BYTES);
+    int count = (all.remaining() - 1) / size + 1;
+    ByteBuffer bytes = all.slice(index * size, Math.min(size, all.remaining() - index * size));
+    var part = new SnapshotPart(snapshot.sequenceNr(), snapshot.timestamp(), index, count, bytes);
+
+    return appendBehind(
+            stream, behind, new Entry(snapshot.sequenceNr(), Entry.KEEP_ALL, part.encode()))
+        .thenCompose(
+            offset ->
+                part.isLast()
+                    ? CompletableFuture.completedFuture(null)
+                    : save(stream, snapshot, all, index + 1, offset));
+  }
+
+  /** The snapshot in the range with the highest sequence number; of several, the last saved. */
+  public CompletionStage<Optional<Snapshot>> load(String persistenceId, SnapshotRange range) {
+    EntityStream stream = stream(persistenceId, JournalCommand.ANY);
+    return order.run(
+        persistenceId, () -> stream.fromHead(head -> load(stream, head, new Search(range, 1))));
+  }
+
+  /** A search that meets a large snapshot begins again when there is memory for that. */
+  private static CompletionStage<Optional<Snapshot>> load(
+      EntityStream stream, StreamHead head, Search search) {
+    var walk = new StreamWalk(head.offset(), 0, 0, SEARCH_BYTES, Integer.MAX_VALUE);
+    return stream
+        .walk(walk, search::visit)
+        .thenCompose(
+            done ->
+                search.neededParts == 0
+                    ? CompletableFuture.completedFuture(search.result(stream))
+                    : stream.withMemory(
+                        (long) search.neededParts * EntityStream.PAGE_BYTES,
+                        () -> load(stream, head, new Search(search.range, Integer.MAX_VALUE))));
+  }
+
+  /** The space of a deleted snapshot returns when all snapshots before it are deleted, too. */
+  public CompletionStage<Void> delete(String persistenceId, SnapshotRange range) {
+    return delete(persistenceId, range, JournalCommand.ANY);
+  }
+
+  public CompletionStage<Void> delete(String persistenceId, SnapshotRange range, long since) {
+    EntityStream stream = stream(persistenceId, since);
+    return order.run(persistenceId, () -> stream.fromHead(head -> delete(stream, head, range)));
+  }
+
+  private static CompletionStage<Void> delete(
+      EntityStream stream, StreamHead head, SnapshotRange range) {
+    Undeleted undeleted = new Undeleted();
+    long[] keepFrom = {Entry.KEEP_NONE};
+    boolean[] isNeeded = {false};
+    return stream
+        .walk(
+            new StreamWalk(
+                head.offset(), 0, 0, EntityStream.PAGE_BYTES, JournalRecord.FIELDS_BYTES),
+            record -> {
+              SnapshotPart part = undeleted.partIn(record);
+              if (part != null && range.contains(part)) {
+                isNeeded[0] = true;
+              } else if (part != null) {
+                keepFrom[0] = record.offset();
+              }
+              return true;
+            })
+        .thenCompose(
+            done ->
+                isNeeded[0]
+                    ? appendBehind(stream, head.offset(), new Entry(0, keepFrom[0], range.encode()))
+                        .thenApply(offset -> null)
+                    : CompletableFuture.completedFuture(null));
+  }
+
+  private static CompletionStage<Long> appendBehind(EntityStream stream, long offset, Entry entry) {
+    return stream
+        .appendBehind(JournalCommand.ANY, offset, List.of(entry))
+        .thenApply(StreamHead::offset);
+  }
+
+  private EntityStream stream(String persistenceId, long since) {
+    return new EntityStream(streams, StreamId.Kind.SNAPSHOTS.of(persistenceId), since);
+  }
+
+  /** Picks the parts of whole, undeleted snapshots from a walk. */
+  private static final class Undeleted {
+    private final List<SnapshotRange> deleted = new ArrayList<>();
+
+    /** The index of the part that must come next; −1 between snapshots. */
+    private int expected = -1;
+
+    SnapshotPart partIn(Record record) {
+      JournalRecord value = JournalRecord.decode(record.value());
+      if (value instanceof SnapshotRange range) {
+        deleted.add(range);
+      } else if (value instanceof SnapshotPart part
+          && (part.isLast() || part.index() == expected)) {
+        expected = part.index() - 1;
+        return deleted.stream().anyMatch(it -> it.contains(part)) ? null : part;
+      }
+      return null;
+    }
+  }
+
+  private static final class Search {
+    private final Undeleted undeleted = new Undeleted();
+    private final SnapshotRange range;
+
+    /** The parts of the best snapshot so far, the first one first. */
+    private final Deque<SnapshotPart> best = new ArrayDeque<>();
+
+    private final int maxParts;
+
+    /** Not 0 if it has stopped at a snapshot with more parts. */
+    private int neededParts;
+
+    Search(SnapshotRange range, int maxParts) {
+      this.maxParts = maxParts;
+      this.range = range;
+    }
+
+    boolean visit(Record record) {
+      SnapshotPart part = undeleted.partIn(record);
+      if (part != null && isIncomplete()) {
+        best.push(part);
+      } else if (part != null
+          && part.isLast()
+          && range.contains(part)
+          && (best.isEmpty() || part.sequenceNr() > best.peek().sequenceNr())) {
+        best.clear();
+        if (part.count() > maxParts) {
+          neededParts = part.count();
+          return false;
+        }
+        best.push(part);
+      }
+      long possible = Math.min(range.maxSequenceNr(), StreamLink.in(record.headers()).number());
+      return best.isEmpty() || isIncomplete() || best.peek().sequenceNr() < possible;
+    }
+
+    private boolean isIncomplete() {
+      return !best.isEmpty() && best.peek().index() > 0;
+    }
+
+    Optional<Snapshot> result(EntityStream stream) {
+      if (best.isEmpty()) {
+        return Optional.empty();
+      }
+      SnapshotPart first = best.peek();
+      if (best.size() != first.count()) {
+        throw stream.failure(
+            ErrorCode.CORRUPT_MESSAGE,
+            "its snapshot %s has only %s of %s parts"
+                .formatted(first.sequenceNr(), best.size(), first.count()));
+      }
+      ByteBuffer all =
+          ByteBuffer.allocate(best.stream().mapToInt(it -> it.bytes().remaining()).sum());
+      best.forEach(it -> all.put(it.bytes()));
+      FieldReader in = new FieldReader(all.flip());
+      return Optional.of(
+          new Snapshot(
+              first.sequenceNr(), first.timestamp(), Payload.read(in), Payload.readOptional(in)));
+    }
+  }
+}

@@ -1,0 +1,119 @@
+package io.tidemark.cluster.internal.journal.store;
+
+import io.tidemark.cluster.internal.journal.JournalCommand;
+import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
+import io.tidemark.cluster.internal.journal.JournalPartitions;
+import io.tidemark.cluster.internal.journal.JournalRecord;
+import io.tidemark.cluster.internal.journal.JournalRecord.State;
+import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.dispatch.PerEntitySequencer;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.stream.StreamWalk;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The durable states of entities. A change needs the next revision, and a deleted state keeps its
+ * revision. Thread-safe.
+ */
+public final class StateStore {
+  private final JournalPartitions streams;
+
+  /** Akka does not wait for a deletion before it sends the next change. */
+  private final PerEntitySequencer order = new PerEntitySequencer();
+
+  public StateStore(JournalPartitions streams) {
+    this.streams = streams;
+  }
+
+  /** Empty if the entity has never had a state, or was purged. */
+  public CompletionStage<Optional<State>> get(String persistenceId) {
+    return order.run(persistenceId, () -> read(stream(persistenceId)));
+  }
+
+  /** Like {@link #get}. A change that has failed before this call is in it, or is never stored. */
+  public CompletionStage<Optional<State>> recover(String persistenceId) {
+    EntityStream stream = stream(persistenceId);
+    return order.run(
+        persistenceId,
+        () ->
+            stream.fromHead(
+                stream.recover().thenApply(JournalCommand.Result::head),
+                head -> read(stream, head)));
+  }
+
+  public CompletionStage<Void> put(
+      String persistenceId, long revision, long timestamp, String tag, Payload value) {
+    State state = new State(streams.node(), revision, timestamp, tag, Optional.of(value));
+    return replace(persistenceId, revision - 1, state);
+  }
+
+  /** Stores a state with any higher revision, if the current one is this one; 0 for none. */
+  public CompletionStage<Void> replace(String persistenceId, long current, State state) {
+    return order.run(persistenceId, () -> write(stream(persistenceId), current, state));
+  }
+
+  /**
+   * The record has the tag of the deleted state, so that queries by tag see it.
+   *
+   * @param revision 0 for whichever is next
+   */
+  public CompletionStage<Void> delete(String persistenceId, long revision, long timestamp) {
+    EntityStream stream = stream(persistenceId);
+    return order.run(
+        persistenceId,
+        () ->
+            read(stream)
+                .thenCompose(
+                    old -> {
+                      if (revision == 0 && old.isEmpty()) {
+                        return CompletableFuture.completedFuture(null);
+                      }
+                      long next = revision > 0 ? revision : old.map(State::revision).orElse(0L) + 1;
+                      String tag = old.map(State::tag).orElse("");
+                      return write(
+                          stream,
+                          next - 1,
+                          new State(streams.node(), next, timestamp, tag, Optional.empty()));
+                    }));
+  }
+
+  private static CompletionStage<Optional<State>> read(EntityStream stream) {
+    return stream.fromHead(head -> read(stream, head));
+  }
+
+  private static CompletionStage<Optional<State>> read(EntityStream stream, StreamHead head) {
+    JournalRecord[] last = {null};
+    return stream
+        .walk(
+            new StreamWalk(head.offset(), 0, 1, 0, Integer.MAX_VALUE),
+            it -> {
+              last[0] = JournalRecord.decode(it.value());
+              return last[0] instanceof JournalRecord.Part;
+            })
+        .thenCompose(
+            done ->
+                last[0] instanceof JournalRecord.Large large
+                    ? LargeValueStore.load(stream, large).thenApply(JournalRecord::decode)
+                    : CompletableFuture.completedFuture(last[0]))
+        .thenApply(it -> Optional.ofNullable((State) it));
+  }
+
+  private static CompletionStage<Void> write(EntityStream stream, long current, State state) {
+    if (state.revision() <= Math.max(0, current)) {
+      throw stream.failure(
+          ErrorCode.INVALID_REQUEST,
+          "revisions begin at 1 and rise, but this is " + state.revision());
+    }
+    Entry entry = LargeValueStore.entryOf(stream, state.revision(), Entry.KEEP_NONE, state);
+    return LargeValueStore.appendAfter(stream, current, List.of(entry)).thenApply(head -> null);
+  }
+
+  private EntityStream stream(String persistenceId) {
+    return new EntityStream(streams, StreamId.Kind.STATE.of(persistenceId));
+  }
+}

@@ -1,0 +1,87 @@
+package io.tidemark.cluster.internal.node;
+
+import akka.actor.typed.ActorSystem;
+import com.typesafe.config.Config;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.broker.access.ClientPort;
+import io.tidemark.internal.broker.access.ResponseDispatchingBroker;
+import io.tidemark.internal.channel.ClientRequestHandler;
+import io.tidemark.internal.channel.ConnectionsExtension;
+import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.channel.handshake.PortKind;
+import io.tidemark.internal.channel.socket.PortListener;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryBudgetExtension;
+import io.tidemark.internal.metadata.RuntimeSettings;
+import io.tidemark.internal.protocol.metadata.SettingsOwner;
+import io.tidemark.internal.security.ClientQuotas;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
+import java.util.Optional;
+import java.util.ServiceLoader;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** A node's ports for clients: Tidemark's own, and that for Kafka's clients if it is on. */
+final class ClientPorts {
+  private final Config config;
+  private final FatalFailureMonitor supervisor;
+  private final BackgroundFailures failures;
+  private final ClientQuotas quotas;
+  private final MemoryBudget memory;
+  private final ConnectionsExtension connections;
+  private final PortListener own;
+  private final Optional<ClientPort> kafka;
+
+  /** Listens, but answers nothing yet. */
+  ClientPorts(ActorSystem<?> system) {
+    this.config = system.settings().config();
+    this.supervisor = FatalFailureMonitor.get(system);
+    this.failures = BackgroundFailures.get(system);
+    this.memory = MemoryBudgetExtension.of(system);
+    this.quotas = new ClientQuotas(config);
+    this.connections = ConnectionsExtension.get(system);
+    this.own = connections.listen(PortKind.CLIENT);
+    this.kafka =
+        ServiceLoader.load(ClientPort.Provider.class, ClientPorts.class.getClassLoader()).stream()
+            .flatMap(it -> it.get().open(config).stream())
+            .findFirst();
+    kafka.ifPresent(it -> system.classicSystem().registerOnTermination(it::close));
+  }
+
+  void limitBy(RuntimeSettings changed) {
+    quotas.change(changed.of(SettingsOwner.Kind.QUOTA));
+  }
+
+  int port() {
+    return own.number();
+  }
+
+  /** Empty when there is no such port. */
+  String kafkaAddress() {
+    return kafka.map(ClientPort::address).orElse("");
+  }
+
+  /**
+   * @param ready connections are accepted when it has completed
+   */
+  void serve(int brokerId, BrokerApi broker, CompletionStage<?> ready) {
+    int maxFetchBytes = DataChannels.largestMessage(config);
+    Function<Executor, ClientRequestHandler> requests =
+        thread ->
+            new ClientPortRequestHandler(
+                brokerId,
+                new ResponseDispatchingBroker(thread::execute, broker),
+                quotas,
+                maxFetchBytes);
+    ready.thenRun(() -> connections.serveClients(own, requests));
+    Consumer<String> keysFailed =
+        it -> failures.reportBriefly("Reading the changed files of tidemark.kafka.tls", it);
+    kafka.ifPresent(
+        it ->
+            ready.thenRun(
+                it.prepare(brokerId, broker, quotas, memory, supervisor::start, keysFailed)));
+  }
+}

@@ -1,0 +1,37 @@
+package io.tidemark.cluster.internal.node;
+
+import io.tidemark.cluster.internal.TidemarkSettings;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.security.Caller;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Tells the controller how full this node's disk is, whenever the metadata says otherwise. */
+final class DiskUsageReporter {
+  private final TidemarkSettings settings;
+  private final LocalStorage storage;
+  private final AtomicBoolean reporting = new AtomicBoolean();
+
+  DiskUsageReporter(TidemarkSettings settings, LocalStorage storage) {
+    this.settings = settings;
+    this.storage = storage;
+  }
+
+  void compareWith(MetadataImage image, BrokerApi broker) {
+    NodeState.Disk disk = NodeState.Disk.of(storage.usedPercent(), settings.maxDiskUsage());
+    if (storage.diskFull() != null && disk == NodeState.Disk.FREE) {
+      disk = NodeState.Disk.CROWDED;
+    }
+    if (settings.hasStorage()
+        && disk != image.nodes().of(settings.brokerId()).disk()
+        && reporting.compareAndSet(false, true)) {
+      broker.control(
+          Caller.node(""),
+          new ControllerRequest.ReportDisk(settings.brokerId(), disk),
+          answer -> reporting.set(false));
+    }
+  }
+}

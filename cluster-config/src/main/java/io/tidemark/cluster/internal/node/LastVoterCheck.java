@@ -1,0 +1,35 @@
+package io.tidemark.cluster.internal.node;
+
+import io.tidemark.internal.metadata.RegisteredBroker;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+
+/** Decides whether a stopping node can still hand over its partitions. A pure core. */
+final class LastVoterCheck {
+  private LastVoterCheck() {}
+
+  /**
+   * Whether too few voters are left to elect a controller, or soon will be.
+   *
+   * @param self the address of the stopping node
+   * @param controller the address of the active controller; null when it is not known
+   * @param dead the brokers whose processes have ended
+   */
+  static boolean isLast(
+      String self,
+      List<String> voters,
+      String controller,
+      Collection<RegisteredBroker> brokers,
+      Set<Integer> dead) {
+    List<String> gone =
+        brokers.stream()
+            .filter(it -> !it.address().equals(self))
+            .filter(it -> dead.contains(it.id()) || it.shuttingDown())
+            .map(RegisteredBroker::address)
+            .filter(voters::contains)
+            .toList();
+    boolean isLed = controller != null && !controller.equals(self) && !gone.contains(controller);
+    return 2 * gone.size() >= voters.size() && !isLed;
+  }
+}

@@ -1,0 +1,566 @@
+package io.tidemark.cluster.internal.node;
+
+import akka.Done;
+import akka.actor.CoordinatedShutdown;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.Extension;
+import akka.actor.typed.ExtensionId;
+import akka.actor.typed.Props;
+import akka.cluster.MemberStatus;
+import akka.cluster.UniqueAddress;
+import akka.cluster.typed.Cluster;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.cluster.internal.FailoverHistory;
+import io.tidemark.cluster.internal.NodeMetadataCache;
+import io.tidemark.cluster.internal.NodeObserver;
+import io.tidemark.cluster.internal.PeerCrashDetector;
+import io.tidemark.cluster.internal.TidemarkSettings;
+import io.tidemark.cluster.internal.hosting.HostingContext;
+import io.tidemark.cluster.internal.hosting.NodeJournal;
+import io.tidemark.cluster.internal.hosting.NodeJournalRegistry;
+import io.tidemark.cluster.internal.hosting.StandbyHost;
+import io.tidemark.cluster.internal.join.ClusterJoinActor;
+import io.tidemark.cluster.internal.join.StartupIdentity;
+import io.tidemark.cluster.internal.journal.JournalTopic;
+import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
+import io.tidemark.cluster.internal.replica.NodeDirectory;
+import io.tidemark.cluster.internal.replica.NodeReplicas;
+import io.tidemark.cluster.internal.replica.ReplicaDataLossCheck;
+import io.tidemark.cluster.internal.replica.ReplicaFiles;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.StorageException;
+import io.tidemark.internal.broker.BrokerEffect;
+import io.tidemark.internal.broker.access.AclAuthorizer;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.broker.actor.BrokerActor;
+import io.tidemark.internal.broker.actor.LocalBroker;
+import io.tidemark.internal.channel.ConnectionsExtension;
+import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.channel.LimitingProxies;
+import io.tidemark.internal.clock.actor.ClusterClock;
+import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.metadata.RuntimeSettings;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
+import io.tidemark.internal.quorum.model.QuorumMember;
+import io.tidemark.internal.security.RequestGate;
+import io.tidemark.internal.security.RequestStatistics;
+import io.tidemark.internal.security.SecuritySettings;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.version.BuildVersion;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Builds the parts of a node and connects them. Applications see it through {@code Tidemark};
+ * Tidemark's own modules use it directly.
+ */
+public final class Node implements Extension {
+  /** For heartbeats, leases and the quorum: an application may block the default dispatcher. */
+  public static final String CONTROL_DISPATCHER = "tidemark.control-dispatcher";
+
+  private static final Props OWN_THREADS = DispatcherSelector.fromConfig(CONTROL_DISPATCHER);
+  private static final Logger LOG = LoggerFactory.getLogger(Node.class);
+
+  private static final class Id extends ExtensionId<Node> {
+    private static final Id INSTANCE = new Id();
+
+    @Override
+    public Node createExtension(ActorSystem<?> system) {
+      return new Node(system);
+    }
+  }
+
+  private final ActorSystem<?> system;
+  private final TidemarkSettings settings;
+  private final FatalFailureMonitor supervisor;
+  private final LocalStorage storage;
+  private final DiskUsageReporter disk;
+  private final NodeDirectory directory;
+  private final UUID incarnation;
+  private final String address;
+  private final NodeMetadataCache view;
+  private final RequestGate gate;
+  private final NodeReplicas replicas;
+  private final PeerCrashDetector liveness;
+  private final ClientPorts clientPorts;
+  private final ActorRef<NodeActor.Command> actor;
+  private final TidemarkClient client;
+  private final BrokerApi broker;
+  private final StandbyHost standbys;
+  private final NodeJournalRegistry journals;
+  private final FailoverHistory failovers = new FailoverHistory();
+  private final CompletableFuture<String> refusal = new CompletableFuture<>();
+  private final CompletableFuture<Done> ready = new CompletableFuture<>();
+  private final CompletableFuture<Void> registered = new CompletableFuture<>();
+  private final CompletableFuture<Done> released = new CompletableFuture<>();
+  private final AtomicBoolean startAccepted = new AtomicBoolean();
+
+  /** Only the broker's actor uses it. Null before the first metadata. */
+  private RuntimeSettings applied;
+
+  /** Only for {@code Tidemark.get}, which ends the actor system when the start fails. */
+  public static Node start(ActorSystem<?> system) {
+    return Id.INSTANCE.apply(system);
+  }
+
+  /**
+   * The node that {@code Tidemark.get} has started in this system.
+   *
+   * @throws IllegalStateException when there is none
+   */
+  public static Node of(ActorSystem<?> system) {
+    if (!system.hasExtension(Id.INSTANCE)) {
+      throw new IllegalStateException(
+          "No node runs in the actor system %s. Call Tidemark.get first".formatted(system.name()));
+    }
+    return Id.INSTANCE.apply(system);
+  }
+
+  private Node(ActorSystem<?> system) {
+    this.system = system;
+    TidemarkSettings.check(system.settings().config());
+    this.settings =
+        TidemarkSettings.from(
+            system.settings().config(), Cluster.get(system).selfMember().uniqueAddress().longUid());
+    settings.warnings().forEach(LOG::warn);
+    SecuritySettings security = SecuritySettings.from(system.settings().config());
+    security.checkExposure(system.settings().config()).forEach(LOG::warn);
+    this.supervisor = FatalFailureMonitor.get(system);
+    supervisor.endsWhen(this::isLeaving);
+    SlowLifecycleLogger waits =
+        new SlowLifecycleLogger(system, settings.brokerId(), Duration.ofSeconds(10));
+    this.storage = LocalStorage.get(system);
+    this.disk = new DiskUsageReporter(settings, storage);
+    this.directory = new NodeDirectory(system, storage.directory(), refusal);
+    directory.requireNoDuplicate();
+    List<PartitionId> lost = ReplicaDataLossCheck.in(storage, settings.brokerId());
+    UniqueAddress unique = Cluster.get(system).selfMember().uniqueAddress();
+    this.incarnation = new UUID(UUID.randomUUID().getMostSignificantBits(), unique.longUid());
+    this.address = BrokerShardAllocationStrategy.hostPort(unique.address());
+    if (!settings.hasStorage() && settings.voters().contains(address)) {
+      throw new IllegalArgumentException(
+          "tidemark.broker.storage is off, but tidemark.controller.voters lists this node, %s; a voter needs storage"
+              .formatted(address));
+    }
+    directory.identityChanged(
+        StartupIdentity.check(settings, address, storage.directory().identity(), false));
+    ClusterClock.get(system)
+        .lastRanAt(storage.directory().recordedTime().orElseGet(System::currentTimeMillis));
+    this.view = new NodeMetadataCache(settings.brokerId(), incarnation);
+    this.gate = new RequestGate(new AclAuthorizer(security, view::image), view::topicOf);
+    this.replicas = new NodeReplicas(system, settings, storage, view, gate);
+    LimitingProxies.forArtery(system);
+    this.liveness =
+        new PeerCrashDetector(ConnectionsExtension.get(system), this::resolve, this::peerDied);
+    DataChannels.get(system).listen(replicas.peers()::received);
+    this.clientPorts = new ClientPorts(system);
+
+    this.actor =
+        system.systemActorOf(
+            ActorFailurePolicy.FAIL_NODE.supervise(
+                NodeActor.create(
+                    BrokerActor.create(brokerSetup(lost)),
+                    it -> replicas.start(address, directory, it))),
+            "tidemark",
+            OWN_THREADS);
+    this.client = TidemarkClient.connectByRemoting(system, List.of(address));
+    this.broker =
+        new LocalBroker(
+            system,
+            message -> actor.tell(new NodeActor.ToBroker(message)),
+            replicas.running(),
+            view::image,
+            gate);
+    this.standbys =
+        new StandbyHost(
+            system,
+            new HostingContext(
+                settings.brokerId(),
+                incarnation,
+                this::expectedVoters,
+                address,
+                broker,
+                replicas.running(),
+                replicas.peers()));
+    view.observe(standbys);
+    this.journals = new NodeJournalRegistry(system, settings, broker, standbys, registered);
+    view.observe(journals);
+    // Until it has registered, this node may have no ACLs, or old ones.
+    clientPorts.serve(
+        settings.brokerId(),
+        broker,
+        security.authorization() ? registered : CompletableFuture.completedFuture(null));
+    system
+        .getWhenTerminated()
+        .thenRun(
+            () ->
+                ready.completeExceptionally(
+                    new IllegalStateException(
+                        "Node %s has ended before it was ready".formatted(settings.brokerId()))));
+    CoordinatedShutdown.get(system)
+        .addTask(
+            CoordinatedShutdown.PhaseBeforeClusterShutdown(),
+            "tidemark-leave",
+            () ->
+                new ControlledShutdown(system, actor, settings.brokerId())
+                    .run(this::isLastOfVoters)
+                    .whenComplete((done, failure) -> replicas.stopStarting()));
+    waits.startWaitsFor(this::awaitedForStart);
+  }
+
+  /** Producers, readers and topics. */
+  public TidemarkClient client() {
+    return client;
+  }
+
+  /** This node's broker, for modules that bring other protocols, or management. */
+  public BrokerApi broker() {
+    return broker;
+  }
+
+  /** The replicated states that this node hosts, and its clients of them. */
+  public StandbyHost standbys() {
+    return standbys;
+  }
+
+  public NodeJournalRegistry journals() {
+    return journals;
+  }
+
+  /** The replicated journal with the default settings. */
+  public NodeJournal journal() {
+    return journals.of(JournalTopic.DEFAULT);
+  }
+
+  /** The actor system in which this node runs. */
+  public ActorSystem<?> system() {
+    return system;
+  }
+
+  /** This node's storage, for its metrics. */
+  public LocalStorage storage() {
+    return storage;
+  }
+
+  /** Counts of the requests to this node since its start, by kind. */
+  public List<RequestStatistics> requests() {
+    return gate.counts();
+  }
+
+  /** This node's broker id. */
+  public int brokerId() {
+    return settings.brokerId();
+  }
+
+  /** Whether the controller has accepted this node, and the node knows a controller. */
+  public boolean isReady() {
+    return view.isReady() && !supervisor.hasFailed();
+  }
+
+  /** Whether this node is meant to vote, but cannot yet, because its directory is new. */
+  public boolean awaitsVote() {
+    return view.awaitsVote();
+  }
+
+  /** Whether this node would know no other node to ask, if its directory were empty. */
+  public boolean hasOutdatedVoters() {
+    List<String> others =
+        view.image().activeBrokers().stream()
+            .map(RegisteredBroker::address)
+            .filter(it -> !it.equals(address))
+            .toList();
+    return !others.isEmpty() && others.stream().noneMatch(settings.voters()::contains);
+  }
+
+  /** How many voters run with the directory that has their vote. */
+  public long workingVoters() {
+    return view.workingVoters();
+  }
+
+  /** Whether this node is in the Akka cluster, and each of its replicas has recovered its log. */
+  public boolean runsAllReplicas() {
+    return isMember() && replicas.haveStarted(view.image());
+  }
+
+  /**
+   * Whether the store is the one with the records that have left this disk. Ask it after {@link
+   * #runsAllReplicas}.
+   */
+  public boolean findsTieredRecords() {
+    return replicas.findTieredRecords(view.image());
+  }
+
+  private boolean isMember() {
+    MemberStatus status = Cluster.get(system).selfMember().status();
+    return status.equals(MemberStatus.up()) || status.equals(MemberStatus.weaklyUp());
+  }
+
+  private boolean isLeaving() {
+    Cluster cluster = Cluster.get(system);
+    return cluster.isTerminated()
+        || List.of(MemberStatus.leaving(), MemberStatus.exiting(), MemberStatus.down())
+            .contains(cluster.selfMember().status());
+  }
+
+  /** Null when the start is complete. */
+  private String awaitedForStart() {
+    if (view.image().backups().isClosed()) {
+      return "the restore from tidemark.restore.from, which 'tidemark status' shows";
+    }
+    if (!ready.isDone()) {
+      String controller = view.controllerAddress();
+      return controller == null
+          ? "a controller, which the voters %s must elect".formatted(voterAddresses())
+          : "the controller at %s to accept it".formatted(controller);
+    }
+    if (!isMember()) {
+      return "the Akka cluster to let it join";
+    }
+    return runsAllReplicas() ? null : "its replicas to start and recover their logs";
+  }
+
+  /** The addresses of the voters that the quorum has recorded; at first, those of the settings. */
+  public List<String> voterAddresses() {
+    List<String> recorded = view.voters();
+    return recorded.isEmpty() ? settings.voters() : recorded;
+  }
+
+  /** Completes when the node is ready for the first time; fails if its system ends before. */
+  public CompletionStage<Done> whenReady() {
+    return ready.copy();
+  }
+
+  /** Completes when the cluster has a topic, and no rehearsal of a restore holds its work. */
+  public CompletionStage<Done> whenReleased() {
+    return released.copy();
+  }
+
+  /** Whether this node is the active controller, as far as it knows. Never waits. */
+  public boolean isController() {
+    return address.equals(view.controllerAddress());
+  }
+
+  /** Whether that {@code host:port} is the active controller's, as far as this node knows. */
+  public boolean isController(String hostAndPort) {
+    return hostAndPort.equals(view.controllerAddress());
+  }
+
+  /** The module {@code entities} writes it. */
+  public FailoverHistory failovers() {
+    return failovers;
+  }
+
+  /**
+   * The observer gets the present metadata first, then all news. The lower half of a broker's
+   * incarnation is the {@code longUid} of its actor system.
+   */
+  public void observe(NodeObserver observer) {
+    view.observe(observer);
+  }
+
+  /** Forms the controller quorum with this node alone. */
+  public void createQuorum() {
+    if (settings.bootstrap() != QuorumMember.Bootstrap.MANUAL) {
+      throw new IllegalStateException(
+          "tidemark.controller.bootstrap is not 'manual': the voters form the quorum by themselves"
+              + " when all of them run");
+    }
+    if (!settings.voters().contains(address)) {
+      throw new IllegalStateException(
+          "this node calls itself %s, and tidemark.controller.voters has only %s"
+              .formatted(address, settings.voters()));
+    }
+    actor.tell(new NodeActor.CreateQuorum());
+  }
+
+  /** Runs the application's callbacks for a node that has failed. */
+  public void reportFailure(String reason) {
+    ready.completeExceptionally(new IllegalStateException(reason));
+    refusal.complete(reason);
+  }
+
+  /** Completes when the node has failed, or its directory has the data of another cluster. */
+  public CompletionStage<String> refused() {
+    return refusal;
+  }
+
+  /** The {@code host:port} for {@link TidemarkClient#connect}. */
+  public String clientAddress() {
+    return system.address().getHost().orElseThrow() + ":" + clientPorts.port();
+  }
+
+  /** Joins the Akka cluster of the active controller, or forms it. */
+  public void joinCluster(Runnable restartNode) {
+    system.systemActorOf(
+        ActorFailurePolicy.RESTART.supervise(
+            ClusterJoinActor.create(
+                new ClusterJoinActor.Node(
+                    this::voterAddresses,
+                    view::unfenced,
+                    view::controllerAddress,
+                    () -> view.isRegistered(view.image()),
+                    restartNode))),
+        ClusterJoinActor.NAME,
+        OWN_THREADS);
+  }
+
+  private CompletionStage<InetSocketAddress> resolve(PeerCrashDetector.Peer peer) {
+    return CompletableFuture.supplyAsync(
+        () -> new InetSocketAddress(peer.host(), peer.port()),
+        system.dispatchers().lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher")));
+  }
+
+  private void peerDied(int brokerId, UUID ended) {
+    // Null while the constructor runs.
+    if (actor != null) {
+      actor.tell(new NodeActor.PeerDied(brokerId, ended));
+    }
+    view.processEnded(ended);
+  }
+
+  private BrokerActor.Setup brokerSetup(List<PartitionId> lost) {
+    RegisterBroker registration =
+        new RegisterBroker(
+            settings.brokerId(),
+            incarnation,
+            storage.directory().directoryId(),
+            storage.directory().identity().clusterId().orElse(null),
+            address,
+            liveness.port(),
+            settings.rack(),
+            settings.maxMessageBytes(),
+            storage.replicasAreComplete(),
+            lost,
+            clientPorts.kafkaAddress(),
+            clientPorts.port(),
+            !settings.hasStorage(),
+            0,
+            BuildVersion.CURRENT.version(),
+            BuildVersion.CURRENT.minLevel(),
+            BuildVersion.CURRENT.maxLevel(),
+            settings.restore());
+    return new BrokerActor.Setup(
+        registration,
+        replicas::tell,
+        replicas.running(),
+        replicas.stored(),
+        new ReplicaFiles(
+            storage,
+            settings.brokerId(),
+            system
+                .dispatchers()
+                .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"))),
+        settings.replication().flushTimeMaxMs(),
+        this::imageChanged,
+        this::controllerMoved,
+        settings.voters().size(),
+        settings.groups(),
+        replicas.peers(),
+        gate,
+        this::wasRefused);
+  }
+
+  private void wasRefused(BrokerEffect.RegistrationRejected refused) {
+    if (refused.error() == ErrorCode.UNSUPPORTED_VERSION) {
+      supervisor.fail(refused.reason());
+    } else if (refused.error() == ErrorCode.FENCED_INSTANCE_ID) {
+      directory.idIsTaken(refused.reason());
+    } else {
+      refusal.completeAsync(refused::reason, system.executionContext());
+    }
+  }
+
+  private void imageChanged(MetadataImage newer) {
+    if (!newer.settings().equals(applied)) {
+      applied = newer.settings();
+      replicas.limitBy(applied);
+      clientPorts.limitBy(applied);
+    }
+    view.imageChanged(newer);
+    if (view.isRegistered(newer) && !startAccepted.getAndSet(true)) {
+      if (settings.restore().exists() && !newer.backups().isClosed()) {
+        LOG.info("Node {} ignores tidemark.restore.from, because its cluster has data", brokerId());
+      }
+      // Not in the broker's actor, whose heartbeats must not wait for the disk or for a port.
+      system
+          .dispatchers()
+          .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"))
+          .execute(() -> acceptStart(newer.clusterId()));
+    }
+    if (view.isRegistered(newer)) {
+      directory.record(newer.versions().level());
+      directory.recordTime(ClusterClock.get(system).believedMs());
+    }
+    // Before its registration, a node of a fork still reads the original's metadata.
+    if (!released.isDone()
+        && view.isRegistered(newer)
+        && !newer.topicsById().isEmpty()
+        && !newer.backups().holdsWork()) {
+      released.completeAsync(Done::getInstance, system.executionContext());
+    }
+    liveness.watch(view.peersIn(newer));
+    // Null while the constructor runs.
+    if (broker != null && view.isRegistered(newer)) {
+      disk.compareWith(newer, broker);
+    }
+    replicas.peers().connectToOthers(settings.brokerId());
+    reportReady();
+  }
+
+  private void controllerMoved(String controller) {
+    view.controllerMoved(controller);
+    reportReady();
+  }
+
+  /** On another thread: an application's callbacks must not run in the broker's actor. */
+  private void reportReady() {
+    if (!ready.isDone() && isReady()) {
+      ready.completeAsync(Done::getInstance, system.executionContext());
+    }
+  }
+
+  /**
+   * The controller knows now how the last run ended. So the directory may take note of this run and
+   * of the cluster's id.
+   */
+  private void acceptStart(UUID clusterId) {
+    registered.complete(null);
+    try {
+      storage.directory().acceptStart();
+      storage.directory().recordCluster(clusterId);
+    } catch (IOException | StorageException e) {
+      BackgroundFailures.get(system).reportBriefly("Storing the start of this run", e);
+      LOG.warn("Cannot write the start of this run to {}", storage.directory().path(), e);
+    }
+  }
+
+  /** The setting may name only one voter, or those of long ago. It counts only for late voters. */
+  private int expectedVoters() {
+    boolean hasLateVoters = settings.bootstrap() == QuorumMember.Bootstrap.MANUAL;
+    return Math.max(voterAddresses().size(), hasLateVoters ? settings.voters().size() : 0);
+  }
+
+  private boolean isLastOfVoters() {
+    return LastVoterCheck.isLast(
+        address,
+        voterAddresses(),
+        view.controllerAddress(),
+        view.image().brokers().values(),
+        liveness.dead());
+  }
+}

@@ -1,0 +1,153 @@
+package io.tidemark.cluster.internal.node;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.ChildFailed;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.Terminated;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.internal.broker.actor.BrokerActor;
+import io.tidemark.internal.controller.actor.ControllerReplica;
+import io.tidemark.internal.retry.RestartBackoff;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.version.UnsupportedFeatureLevelException;
+import io.tidemark.internal.wire.BrokerMessage;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.util.UUID;
+import java.util.function.Function;
+
+/** The parent of a node's Tidemark actors: its broker, and its member of the controller quorum. */
+final class NodeActor extends AbstractBehavior<NodeActor.Command> {
+
+  sealed interface Command {}
+
+  /** Hand over everything and stop taking part. */
+  record Leave(ActorRef<BrokerActor.Left> replyTo) implements Command {}
+
+  /** For the broker, from within the process. */
+  record ToBroker(BrokerMessage message) implements Command {}
+
+  /** An operator says that there has never been a quorum. */
+  record CreateQuorum() implements Command {}
+
+  /** The process of that incarnation of a broker was seen to end. */
+  record PeerDied(int brokerId, UUID incarnation) implements Command {}
+
+  private record RestartController() implements Command {}
+
+  private final TimerScheduler<Command> timers;
+  private final Behavior<ReplicaMessage> controllerBehavior;
+  private final ActorRef<BrokerMessage> broker;
+  private final RestartBackoff restarts = new RestartBackoff();
+  private ActorRef<ReplicaMessage> controller;
+
+  private NodeActor(
+      ActorContext<Command> context,
+      TimerScheduler<Command> timers,
+      Behavior<BrokerMessage> broker,
+      Function<ActorRef<BrokerMessage>, Behavior<ReplicaMessage>> controller) {
+    super(context);
+    this.timers = timers;
+    this.broker =
+        context.spawn(
+            ActorFailurePolicy.FAIL_NODE.supervise(broker),
+            "broker",
+            DispatcherSelector.sameAsParent());
+    this.controllerBehavior = controller.apply(this.broker);
+    startController();
+  }
+
+  static Behavior<Command> create(
+      Behavior<BrokerMessage> broker,
+      Function<ActorRef<BrokerMessage>, Behavior<ReplicaMessage>> controller) {
+    return Behaviors.setup(
+        context ->
+            Behaviors.withTimers(timers -> new NodeActor(context, timers, broker, controller)));
+  }
+
+  private void startController() {
+    controller =
+        getContext()
+            .spawn(
+                ActorFailurePolicy.OWNER_DECIDES.supervise(controllerBehavior),
+                "controller",
+                DispatcherSelector.sameAsParent());
+    getContext().watch(controller);
+  }
+
+  @Override
+  public Receive<Command> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(ToBroker.class, this::onToBroker)
+        .onMessage(PeerDied.class, this::onPeerDied)
+        .onMessage(CreateQuorum.class, this::onCreateQuorum)
+        .onMessage(Leave.class, this::onLeave)
+        .onMessage(RestartController.class, this::onRestartController)
+        .onSignal(Terminated.class, this::onControllerTerminated)
+        .build();
+  }
+
+  private Behavior<Command> onToBroker(ToBroker to) {
+    broker.tell(to.message());
+    return this;
+  }
+
+  private Behavior<Command> onPeerDied(PeerDied died) {
+    controller.tell(new ControllerReplica.Suspect(died.brokerId()));
+    broker.tell(new BrokerActor.PeerDied(died.brokerId(), died.incarnation()));
+    return this;
+  }
+
+  private Behavior<Command> onCreateQuorum(CreateQuorum create) {
+    controller.tell(new ControllerReplica.CreateQuorum());
+    return this;
+  }
+
+  private Behavior<Command> onLeave(Leave leave) {
+    ActorRef<BrokerActor.Left> handOverController =
+        getContext()
+            .spawnAnonymous(
+                ActorFailurePolicy.OWNER_DECIDES.supervise(
+                    Behaviors.receiveMessage(
+                        left -> {
+                          controller.tell(new ControllerReplica.Resign());
+                          leave.replyTo().tell(left);
+                          return Behaviors.stopped();
+                        })),
+                DispatcherSelector.sameAsParent());
+    broker.tell(new BrokerActor.Leave(handOverController));
+    return this;
+  }
+
+  /**
+   * Its log is damaged, and may be readable later. The member itself retries after other failures.
+   */
+  private Behavior<Command> onControllerTerminated(Terminated terminated) {
+    FatalFailureMonitor supervisor = FatalFailureMonitor.get(getContext().getSystem());
+    Throwable cause =
+        terminated instanceof ChildFailed failed
+            ? failed.getCause()
+            : new IllegalStateException(
+                "it stops after each restart; see the errors before this one");
+    if (cause instanceof UnsupportedFeatureLevelException) {
+      supervisor.fail(cause.getMessage());
+    } else {
+      restarts
+          .pauseAfterFailure(System.nanoTime())
+          .ifPresentOrElse(
+              pause -> timers.startSingleTimer(new RestartController(), pause),
+              () -> supervisor.failed("member of the controller quorum", cause));
+    }
+    return this;
+  }
+
+  private Behavior<Command> onRestartController(RestartController tick) {
+    startController();
+    return this;
+  }
+}

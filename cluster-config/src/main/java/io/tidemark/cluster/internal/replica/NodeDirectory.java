@@ -1,0 +1,236 @@
+package io.tidemark.cluster.internal.replica;
+
+import akka.actor.CoordinatedShutdown;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
+import io.tidemark.internal.controller.member.QuorumMemberDirectory;
+import io.tidemark.internal.journal.directory.StorageDirectory;
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.quorum.ClusterIdentityCheck;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.version.FeatureLevel;
+import io.tidemark.internal.wire.ActorSystemIdentity;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import scala.concurrent.ExecutionContextExecutor;
+
+/**
+ * Changes the identity of the node's directory when its quorum member or the metadata asks for it.
+ */
+public final class NodeDirectory implements QuorumMemberDirectory {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeDirectory.class);
+  private static final long TIME_STEP_MS = 600_000;
+  private static final String DUPLICATE = "duplicate-id";
+
+  /** A replacement may start while the old node stops. This covers a controlled shutdown. */
+  private static final Duration OVERLAP = Duration.ofSeconds(20);
+
+  private final ActorSystem<?> system;
+  private final StorageDirectory directory;
+  private final AtomicBoolean writing = new AtomicBoolean();
+  private final AtomicBoolean writingLevel = new AtomicBoolean();
+  private final AtomicBoolean writingTime = new AtomicBoolean();
+  private final AtomicBoolean isDuplicate = new AtomicBoolean();
+  private final ActorSystemIdentity identity;
+  private final CompletableFuture<String> refusal;
+  private volatile long generation;
+  private volatile long recordedMs;
+
+  public NodeDirectory(
+      ActorSystem<?> system, StorageDirectory directory, CompletableFuture<String> refusal) {
+    this.identity = ActorSystemIdentity.get(system);
+    this.refusal = refusal;
+    this.system = system;
+    this.directory = directory;
+    this.generation = directory.identity().generation();
+  }
+
+  @Override
+  public UUID clusterId() {
+    return directory.identity().clusterId().orElse(null);
+  }
+
+  @Override
+  public long generation() {
+    return generation;
+  }
+
+  @Override
+  public void adopt(long newer) {
+    alone(
+        writing,
+        () -> {
+          try {
+            directory.recordGeneration(newer);
+            generation = directory.identity().generation();
+          } catch (IOException e) {
+            BackgroundFailures.get(system).reportBriefly("Storing the quorum's generation", e);
+            LOG.warn(
+                "Cannot write the quorum's generation to {}; the node tries again: {}",
+                directory.path(),
+                e.toString());
+          }
+          writing.set(false);
+        });
+  }
+
+  /** It ends the system as the split-brain resolver does, because applications restart it then. */
+  @Override
+  public void renew(long newer, String reason) {
+    alone(
+        writing,
+        () -> {
+          LOG.warn(
+              "The directory {} {}. It gets a new ID and counts as empty, but keeps its logs. The node ends its actor system; when it starts again, it catches up by itself",
+              directory.path(),
+              reason);
+          try {
+            directory.renew(newer);
+          } catch (IOException e) {
+            LOG.error(
+                "Cannot write a new ID to {}; the next start tries again", directory.path(), e);
+          }
+          CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.clusterDowningReason());
+        });
+  }
+
+  @Override
+  public long refusedGeneration() {
+    return directory.identity().refusedGeneration();
+  }
+
+  @Override
+  public void refuse(long rival, String reason) {
+    BackgroundFailures.get(system).reportBriefly("A forced recovery", reason);
+    if (rival > refusedGeneration()) {
+      alone(
+          writing,
+          () -> {
+            try {
+              directory.refuseGeneration(rival);
+            } catch (IOException e) {
+              BackgroundFailures.get(system).reportBriefly("Storing the quorum's generation", e);
+              LOG.warn(
+                  "Cannot write to {}; the node tries again: {}", directory.path(), e.toString());
+            }
+            writing.set(false);
+          });
+    }
+  }
+
+  @Override
+  public void rejected(String reason) {
+    refusal.completeAsync(() -> reason, system.executionContext());
+  }
+
+  @Override
+  public void identityChanged(ClusterIdentityCheck check) {
+    identity.nodeChanged(check);
+  }
+
+  @Override
+  public void idIsTaken(String reason) {
+    if (isDuplicate.compareAndSet(false, true)) {
+      LOG.warn(
+          "This node fails in {} s, unless its ID becomes free: {}", OVERLAP.toSeconds(), reason);
+      system.scheduler().scheduleOnce(OVERLAP, () -> stayOutUnlessAccepted(reason), blocking());
+    }
+  }
+
+  /** Without the mark, a supervisor would restart this node until the owner of its ID is down. */
+  private void stayOutUnlessAccepted(String reason) {
+    if (clusterId() == null) {
+      try {
+        DurableFiles.replace(directory.path().resolve(DUPLICATE), ByteBuffer.allocate(0));
+      } catch (IOException e) {
+        LOG.error("Cannot note in {} that its broker ID is taken", directory.path(), e);
+      }
+      FatalFailureMonitor.get(system).fail(reason);
+    }
+  }
+
+  public void requireNoDuplicate() {
+    Path mark = directory.path().resolve(DUPLICATE);
+    if (clusterId() == null && Files.exists(mark)) {
+      throw new IllegalStateException(
+          "Another node was running with this tidemark.broker.id. Give this node a new ID and an empty directory. If it replaces the other one, stop that, and delete "
+              + mark);
+    }
+  }
+
+  /** The only voter has no controller that could give its vote back. */
+  void checkVote(List<Voter> voters, int self) {
+    String work = "The election of a controller";
+    if (voters.size() == 1
+        && voters.get(0).id() == self
+        && !voters.get(0).directoryId().equals(directory.directoryId())) {
+      BackgroundFailures.get(system)
+          .report(
+              work,
+              "its directory has a new ID, as after the loss of meta.properties. Put that file back. If you cannot, and no other node votes, run 'tidemark quorum recover'");
+    } else {
+      BackgroundFailures.get(system).clear(work);
+    }
+  }
+
+  /** Stores a higher level. Call it for each new image, which repeats a write that has failed. */
+  public void record(FeatureLevel level) {
+    if (level.number() > directory.identity().level().number()) {
+      alone(
+          writingLevel,
+          () -> {
+            try {
+              directory.recordLevel(level);
+            } catch (IOException e) {
+              BackgroundFailures.get(system).reportBriefly("Storing the feature level", e);
+              LOG.warn(
+                  "Cannot write the feature level to {}; the node tries again: {}",
+                  directory.path(),
+                  e.toString());
+            }
+            writingLevel.set(false);
+          });
+    }
+  }
+
+  /** Stores the believed time now and then, so that a doubt about the clock outlasts a restart. */
+  public void recordTime(long ms) {
+    if (Math.abs(ms - recordedMs) > TIME_STEP_MS) {
+      alone(
+          writingTime,
+          () -> {
+            try {
+              directory.recordTime(ms);
+              recordedMs = ms;
+            } catch (IOException e) {
+              BackgroundFailures.get(system).reportBriefly("Storing the time", e);
+            }
+            writingTime.set(false);
+          });
+    }
+  }
+
+  /** Skips the write while another one runs. The message that caused it comes again. */
+  private void alone(AtomicBoolean running, Runnable write) {
+    if (running.compareAndSet(false, true)) {
+      blocking().execute(write);
+    }
+  }
+
+  private ExecutionContextExecutor blocking() {
+    return system
+        .dispatchers()
+        .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"));
+  }
+}

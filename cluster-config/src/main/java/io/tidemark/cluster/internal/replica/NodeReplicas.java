@@ -1,0 +1,195 @@
+package io.tidemark.cluster.internal.replica;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
+import io.tidemark.cluster.internal.NodeMetadataCache;
+import io.tidemark.cluster.internal.TidemarkSettings;
+import io.tidemark.internal.backup.actor.BackupActor;
+import io.tidemark.internal.backup.actor.BackupStores;
+import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.controller.actor.ControllerReplica;
+import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.memory.MemoryBudgetExtension;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RuntimeSettings;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.quorum.model.QuorumMember;
+import io.tidemark.internal.replica.actor.LocalReplicas;
+import io.tidemark.internal.replica.actor.LogAccess;
+import io.tidemark.internal.replica.actor.LogTailCache;
+import io.tidemark.internal.replica.actor.NodeObjectStore;
+import io.tidemark.internal.replica.actor.PartitionReplica;
+import io.tidemark.internal.replica.actor.ThreadSafeThrottle;
+import io.tidemark.internal.replication.throttle.ReplicationThrottle;
+import io.tidemark.internal.security.RequestGate;
+import io.tidemark.internal.wire.BrokerMessage;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/** Starts and finds the replicas of a node: those of partitions, and its member of the quorum. */
+public final class NodeReplicas {
+  private static final String QUORUM_JOURNAL = "tidemark.journal.quorum";
+  private static final String SNAPSHOTS = "tidemark.log-snapshot-store";
+
+  private final ActorSystem<?> system;
+  private final TidemarkSettings settings;
+  private final LocalStorage storage;
+  private final NodeMetadataCache view;
+  private final RequestGate gate;
+  private final LogTailCache.Budget cache;
+  private final ReplicationThrottle throttle;
+  private final LocalReplicas running = new LocalReplicas();
+  private final PeerRequestRouter peers;
+  private final TieredRecordsCheck tiered;
+
+  /** Null without an object store. */
+  private final NodeObjectStore archive;
+
+  /** Null before the start and after the hand-over. */
+  private volatile ReplicaSharding shards;
+
+  public NodeReplicas(
+      ActorSystem<?> system,
+      TidemarkSettings settings,
+      LocalStorage storage,
+      NodeMetadataCache view,
+      RequestGate gate) {
+    this.system = system;
+    this.settings = settings;
+    this.storage = storage;
+    this.view = view;
+    this.gate = gate;
+    this.peers = new PeerRequestRouter(DataChannels.get(system), running, view::image, gate);
+    ObjectStoreConnector store = new ObjectStoreConnector(system, settings, view);
+    this.archive = store.archive();
+    this.tiered = store.tiered();
+    this.cache = new LogTailCache.Budget(MemoryBudgetExtension.of(system));
+    this.throttle =
+        ThreadSafeThrottle.at(
+            settings.throttledRate(),
+            Runtime.getRuntime().availableProcessors(),
+            MemoryBudgetExtension.of(system));
+  }
+
+  public PeerRequestRouter peers() {
+    return peers;
+  }
+
+  /** Null without an object store. */
+  NodeObjectStore archive() {
+    return archive;
+  }
+
+  public LocalReplicas running() {
+    return running;
+  }
+
+  /** A rate that an operator sets at run time replaces those of the node's settings. */
+  public void limitBy(RuntimeSettings changed) {
+    Optional<Long> receiving = changed.rate(settings.brokerId(), RuntimeSettings.FOLLOWER_RATE);
+    throttle
+        .toFollowers()
+        .setRate(
+            changed
+                .rate(settings.brokerId(), RuntimeSettings.LEADER_RATE)
+                .orElse(settings.throttledRate()));
+    throttle.fromLeaders().setRate(receiving.orElse(settings.throttledRate()));
+    throttle.moves().setRate(receiving.orElse(settings.moveRate()));
+  }
+
+  /** Whether each replica of this node runs, and has recovered its log. */
+  public boolean haveStarted(MetadataImage image) {
+    return image.partitionsOn(settings.brokerId()).stream()
+        .allMatch(it -> running.status(it, null, false).endOffset() >= 0);
+  }
+
+  public boolean findTieredRecords(MetadataImage image) {
+    return tiered.hasPassed(
+        image,
+        image.partitionsOn(settings.brokerId()).stream()
+            .map(it -> running.status(it, null, false))
+            .toList());
+  }
+
+  /** The partitions that have a log on this node's disk. */
+  public List<PartitionId> stored() {
+    try {
+      return ReplicaSharding.storedOn(settings.brokerId(), storage.persistenceIds());
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot read " + storage.directory().path(), e);
+    }
+  }
+
+  /**
+   * Sharding starts the replica if it does not run. Before sharding has started, messages are lost,
+   * as on the way to a node that is down.
+   */
+  public void tell(PartitionId partition, ReplicaMessage message) {
+    ActorRef<ReplicaMessage> replica = running.find(partition);
+    ReplicaSharding started = shards;
+    if (replica != null) {
+      replica.tell(message);
+    } else if (started != null) {
+      started.tell(partition, settings.brokerId(), message);
+    }
+  }
+
+  /** Call it after the hand-over: the shard region cannot stop while messages wait in it. */
+  public void stopStarting() {
+    shards = null;
+  }
+
+  /** Starts sharding, and returns the behavior of this node's member of the quorum. */
+  public Behavior<ReplicaMessage> start(
+      String address, NodeDirectory directory, ActorRef<BrokerMessage> broker) {
+    BackupStores stores =
+        new BackupStores(
+            archive == null ? null : archive.store(),
+            system.settings().config(),
+            system.classicSystem().dispatchers().lookup("tidemark.read-ahead-dispatcher"));
+    system.getWhenTerminated().thenRun(stores::close);
+    BackupActor.Setup backups =
+        new BackupActor.Setup(settings.backup(), stores, peers, view.process());
+    PartitionReplica.NodeContext replicas =
+        new PartitionReplica.NodeContext(
+            settings.brokerId(),
+            settings.replication(),
+            throttle,
+            place(settings.journal()),
+            peers,
+            running,
+            broker,
+            partition -> view.image().nameOf(partition),
+            gate,
+            archive,
+            stores);
+    shards =
+        ReplicaSharding.start(
+            system, view::image, partition -> PartitionReplica.create(replicas, partition));
+    UUID directoryId = storage.directory().directoryId();
+    return ControllerReplica.create(
+        new ControllerReplica.Setup(
+            new QuorumMember(
+                settings.brokerId(), directoryId, address, settings.voters(), settings.bootstrap()),
+            settings.quorum(),
+            settings.controller(),
+            place(QUORUM_JOURNAL),
+            directory,
+            broker,
+            (voters, image) -> {
+              view.votersChanged(voters, image, directoryId);
+              directory.checkVote(voters, settings.brokerId());
+            },
+            controller -> BackupActor.create(backups, controller)));
+  }
+
+  private LogAccess.StorageContext place(String journal) {
+    return new LogAccess.StorageContext(
+        journal, SNAPSHOTS, storage.eventReader(), cache, storage::diskFull, storage::freeBytes);
+  }
+}

@@ -1,0 +1,165 @@
+package io.tidemark.cluster.internal.replica;
+
+import akka.actor.typed.ActorSystem;
+import io.tidemark.cluster.internal.NodeMetadataCache;
+import io.tidemark.cluster.internal.TidemarkSettings;
+import io.tidemark.internal.archive.store.ObjectStore;
+import io.tidemark.internal.archive.store.ObjectStores;
+import io.tidemark.internal.archive.store.VerifiedSharedStore;
+import io.tidemark.internal.catalog.BackupCatalog;
+import io.tidemark.internal.catalog.BackupExpiryConstraints;
+import io.tidemark.internal.catalog.FencedObjectStore;
+import io.tidemark.internal.memory.MemoryBudgetExtension;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.replica.actor.NodeObjectStore;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/** Opens a node's object store, and keeps checking that the node agrees with the others on it. */
+final class ObjectStoreConnector implements FencedObjectStore.Host {
+  private static final Duration INTERVAL = Duration.ofSeconds(2);
+  private static final String WORK = "The backup";
+
+  /** Longer than a controller waits for another owner of the folder. */
+  private static final long ADMISSION_MS = 40_000;
+
+  private final ActorSystem<?> system;
+  private final TidemarkSettings settings;
+  private final NodeMetadataCache view;
+  private final TieredRecordsCheck tiered;
+
+  /** All three are null without a store. */
+  private final VerifiedSharedStore shared;
+
+  private final FencedObjectStore fenced;
+  private final NodeObjectStore archive;
+
+  /** The term in which the store has got this node's retention. */
+  private volatile long announcedIn;
+
+  private volatile boolean differed;
+  private volatile long leaseEndsAt = Long.MIN_VALUE;
+
+  ObjectStoreConnector(ActorSystem<?> system, TidemarkSettings settings, NodeMetadataCache view) {
+    this.system = system;
+    this.settings = settings;
+    this.view = view;
+    ObjectStore store =
+        settings.archive() == null
+            ? null
+            : ObjectStores.open(settings.archive().url(), system.settings().config());
+    tiered = new TieredRecordsCheck(system, store);
+    if (store == null) {
+      shared = null;
+      fenced = null;
+      archive = null;
+    } else {
+      shared =
+          new VerifiedSharedStore(
+              store,
+              settings.brokerId(),
+              () -> image().clusterId(),
+              () ->
+                  image().brokers().keySet().stream()
+                      .anyMatch(id -> id != settings.brokerId() && hasStorage(id)),
+              () -> image().backups().status().lastCompleteMs() > 0);
+      fenced = new FencedObjectStore(shared, this);
+      archive =
+          new NodeObjectStore(
+              fenced,
+              settings.archive(),
+              () -> image().clusterId(),
+              MemoryBudgetExtension.of(system));
+      system.classicSystem().registerOnTermination((Runnable) archive::close);
+    }
+    system
+        .scheduler()
+        .scheduleWithFixedDelay(
+            INTERVAL,
+            INTERVAL,
+            FatalFailureMonitor.get(system).vital(this::check),
+            system.executionContext());
+  }
+
+  /** Null without an object store. */
+  NodeObjectStore archive() {
+    return archive;
+  }
+
+  TieredRecordsCheck tiered() {
+    return tiered;
+  }
+
+  private boolean hasStorage(int node) {
+    return image().nodes().of(node).mode() != NodeState.Mode.NO_STORAGE;
+  }
+
+  private void check() {
+    if (archive != null) {
+      archive.announce(this::announce);
+    }
+    boolean differs =
+        view.isRegistered(image())
+            && hasStorage(settings.brokerId())
+            && image().backups().status().enabled() != (archive != null);
+    // A new controller needs a moment to publish its setting.
+    if (differs && differed) {
+      BackgroundFailures.get(system)
+          .report(
+              WORK,
+              (archive == null
+                      ? "this node has no tidemark.backup.url, so it uploads nothing"
+                      : "the controller has no tidemark.backup.url, so it takes no backups")
+                  + ". Give all nodes the same setting");
+    } else {
+      BackgroundFailures.get(system).clear(WORK);
+    }
+    differed = differs;
+  }
+
+  private void announce() {
+    shared.announce();
+    long term = image().backups().writer().mark().term();
+    if (fenced.isAdmitted() && announcedIn != term) {
+      new BackupExpiryConstraints(new BackupCatalog(fenced), image().clusterId())
+          .setRetention(settings.brokerId(), settings.backup().retentionMs());
+      announcedIn = term;
+    }
+  }
+
+  @Override
+  public MetadataImage image() {
+    return view.image();
+  }
+
+  @Override
+  public long process() {
+    return view.process();
+  }
+
+  @Override
+  public void renewLease(Runnable check) {
+    long now = nowMs();
+    if (now >= leaseEndsAt) {
+      check.run();
+      leaseEndsAt = now + settings.backup().leaseMs();
+    }
+  }
+
+  private static long nowMs() {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+  }
+
+  @Override
+  public void await(BooleanSupplier condition) {
+    long end = nowMs() + ADMISSION_MS;
+    while (!condition.getAsBoolean() && nowMs() < end && !system.whenTerminated().isCompleted()) {
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+    }
+  }
+}

@@ -1,0 +1,40 @@
+package io.tidemark.cluster.internal.replica;
+
+import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.actor.PartitionReplica;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Finds out at a node's start which of its replicas have lost records. */
+public final class ReplicaDataLossCheck {
+  private static final Logger LOG = LoggerFactory.getLogger(ReplicaDataLossCheck.class);
+
+  private ReplicaDataLossCheck() {}
+
+  /**
+   * Replicas whose logs were removed from the directory, or may lack records. The controller
+   * removes them from the in-sync replicas, and they copy their logs again.
+   *
+   * @throws IllegalStateException when the quorum's log is among them: this node may have voted
+   */
+  public static List<PartitionId> in(LocalStorage storage, int brokerId) {
+    List<String> missing = storage.directory().missingLogs();
+    if (missing.contains(PartitionReplica.persistenceId(PartitionId.METADATA, brokerId))) {
+      throw new IllegalStateException(
+          "The log of the controller quorum is missing in %s. It had the votes of this node. Restore exactly this log, no older copy. Or delete everything in the directory: then the node copies its data from the other nodes"
+              .formatted(storage.directory().path()));
+    }
+    List<PartitionId> lost = ReplicaSharding.storedOn(brokerId, missing);
+    if (!lost.isEmpty()) {
+      LOG.warn(
+          "{} logs in {} were removed or are incomplete after a disk error. They are copied again"
+              + " from other replicas: {}",
+          lost.size(),
+          storage.directory().path(),
+          lost);
+    }
+    return lost;
+  }
+}

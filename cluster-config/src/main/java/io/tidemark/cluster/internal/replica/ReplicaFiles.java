@@ -1,0 +1,151 @@
+package io.tidemark.cluster.internal.replica;
+
+import io.tidemark.internal.broker.BrokerInput;
+import io.tidemark.internal.broker.actor.LogFileOperations;
+import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.journal.files.DiskOperation;
+import io.tidemark.internal.journal.files.FileHandlePool;
+import io.tidemark.internal.log.repair.MissingRange;
+import io.tidemark.internal.log.repair.RepairProgress;
+import io.tidemark.internal.log.repair.ReplacementBatches;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.actor.PartitionReplica;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+
+/** The logs of a node's replicas in its storage directory. Only the broker's actor calls it. */
+public final class ReplicaFiles implements LogFileOperations {
+  /** Runs work one after the other, so that it leaves threads and the disk to readers. */
+  private final class SerialExecutor {
+    private CompletionStage<?> last = CompletableFuture.completedFuture(null);
+
+    synchronized <T> CompletionStage<T> call(FileHandlePool.Opening<T> work) {
+      CompletionStage<T> result =
+          last.handleAsync(
+              (earlier, failure) -> {
+                try {
+                  return work.run();
+                } catch (IOException e) {
+                  throw new UncheckedIOException(e);
+                }
+              },
+              blocking);
+      last = result.thenRun(() -> {});
+      return result;
+    }
+
+    CompletionStage<Void> run(DiskOperation step) {
+      return call(
+          () -> {
+            step.run();
+            return null;
+          });
+    }
+  }
+
+  private final LocalStorage storage;
+  private final int broker;
+  private final Executor blocking;
+  private final SerialExecutor changes = new SerialExecutor();
+  private final SerialExecutor supplies = new SerialExecutor();
+
+  /** The mending steps in progress. They read bad sectors, so only their own log waits for them. */
+  private final Map<PartitionId, CompletionStage<?>> steps = new ConcurrentHashMap<>();
+
+  public ReplicaFiles(LocalStorage storage, int broker, Executor blocking) {
+    this.storage = storage;
+    this.broker = broker;
+    this.blocking = blocking;
+  }
+
+  private String idOf(PartitionId partition) {
+    return PartitionReplica.persistenceId(partition, broker);
+  }
+
+  @Override
+  public CompletionStage<RepairProgress> mend(
+      PartitionId partition, ReplacementBatches batches, boolean isStopped) {
+    CompletionStage<RepairProgress> step =
+        afterStep(partition)
+            .thenApplyAsync(
+                none -> storage.mender().step(idOf(partition), batches, isStopped), blocking);
+    steps.put(partition, step);
+    return step.whenComplete((progress, failure) -> steps.remove(partition, step));
+  }
+
+  private CompletionStage<Void> afterStep(PartitionId partition) {
+    return steps
+        .getOrDefault(partition, CompletableFuture.completedFuture(null))
+        .handle((progress, failure) -> null);
+  }
+
+  @Override
+  public CompletionStage<Void> keepQuarantined(PartitionId partition) {
+    return changes.run(() -> storage.keepQuarantined(idOf(partition)));
+  }
+
+  @Override
+  public CompletionStage<byte[]> supply(PartitionId partition, MissingRange range, int maxBytes) {
+    return supplies.call(() -> storage.mender().supply(idOf(partition), range, maxBytes));
+  }
+
+  @Override
+  public boolean hasCleaned(PartitionId partition, MissingRange range) {
+    return storage.mender().hasCleaned(idOf(partition), range);
+  }
+
+  @Override
+  public CompletionStage<Void> quarantine(PartitionId partition) {
+    return afterStep(partition)
+        .thenCompose(none -> changes.run(() -> storage.quarantineLog(idOf(partition))));
+  }
+
+  @Override
+  public CompletionStage<Void> erase(PartitionId partition) {
+    return afterStep(partition)
+        .thenCompose(none -> changes.run(() -> storage.deleteLog(idOf(partition))));
+  }
+
+  @Override
+  public CompletionStage<Void> deleteQuarantined(PartitionId partition) {
+    return changes.run(() -> storage.deleteQuarantined(idOf(partition)));
+  }
+
+  @Override
+  public CompletionStage<Void> trimQuarantined(PartitionId partition) {
+    return changes.run(() -> storage.mender().trimQuarantined(idOf(partition)));
+  }
+
+  @Override
+  public void onDamage(BiConsumer<PartitionId, String> listener) {
+    storage.onDamage(
+        (persistenceId, damage) -> {
+          String reason =
+              "%s in %s at position %s".formatted(damage.what(), damage.file(), damage.position());
+          ReplicaSharding.storedOn(broker, List.of(persistenceId))
+              .forEach(partition -> listener.accept(partition, reason));
+        });
+  }
+
+  @Override
+  public BrokerInput.DiskChecked check() {
+    return new BrokerInput.DiskChecked(
+        storage.busyNanos(), storage.diskFull() != null, storage.freeBytes());
+  }
+
+  @Override
+  public List<PartitionId> quarantined() {
+    try {
+      return ReplicaSharding.storedOn(broker, storage.quarantineLog());
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot read " + storage.directory().path(), e);
+    }
+  }
+}

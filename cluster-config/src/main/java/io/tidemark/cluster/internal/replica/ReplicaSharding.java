@@ -1,0 +1,135 @@
+package io.tidemark.cluster.internal.replica;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.javadsl.Adapter;
+import akka.cluster.sharding.typed.ClusterShardingSettings;
+import akka.cluster.sharding.typed.ShardingEnvelope;
+import akka.cluster.sharding.typed.ShardingMessageExtractor;
+import akka.cluster.sharding.typed.javadsl.ClusterSharding;
+import akka.cluster.sharding.typed.javadsl.Entity;
+import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
+import akka.cluster.typed.Cluster;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.actor.PartitionReplica;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+
+/**
+ * Partition replicas as sharded entities: the entity {@code <topic id>-<partition>@<broker>:<uid>}
+ * in the shard {@code <broker>:<uid>}. The uid is that of the node's Akka system. So a node that
+ * restarts after a crash has a new shard. Akka would place the old one only after the split-brain
+ * resolver's margin.
+ */
+public final class ReplicaSharding {
+  public static final EntityTypeKey<ReplicaMessage> KEY =
+      EntityTypeKey.create(ReplicaMessage.class, "tidemark-replica");
+
+  /**
+   * The application's settings must not make the replicas depend on its journal or its leases. Its
+   * role and its time-outs still apply.
+   */
+  private static final Config OWN_SETTINGS =
+      ConfigFactory.parseString(
+          """
+          remember-entities = off
+          remember-entities-store = ddata
+          state-store-mode = ddata
+          use-lease = ""
+          coordinator-singleton.use-lease = ""
+          """);
+
+  private final ActorRef<ShardingEnvelope<ReplicaMessage>> region;
+  private final String incarnation;
+
+  private ReplicaSharding(ActorRef<ShardingEnvelope<ReplicaMessage>> region, long uid) {
+    this.region = region;
+    this.incarnation = ":" + Long.toHexString(uid);
+  }
+
+  /**
+   * Without passivation. Messages to a replica's own ref do not count as activity, so Akka would
+   * stop busy replicas.
+   */
+  static ReplicaSharding start(
+      ActorSystem<?> system,
+      Supplier<MetadataImage> image,
+      Function<PartitionId, Behavior<ReplicaMessage>> replica) {
+    Config inherited = system.settings().config().getConfig("akka.cluster.sharding");
+    ClusterShardingSettings settings =
+        ClusterShardingSettings.fromConfig(OWN_SETTINGS.withFallback(inherited))
+            .withNoPassivationStrategy();
+    ActorRef<ShardingEnvelope<ReplicaMessage>> region =
+        ClusterSharding.get(system)
+            .init(
+                Entity.of(
+                        KEY,
+                        context ->
+                            ActorFailurePolicy.OWNER_DECIDES.supervise(
+                                replica.apply(partitionOf(context.getEntityId()))))
+                    .withMessageExtractor(new Extractor())
+                    .withSettings(settings)
+                    .withEntityProps(DispatcherSelector.fromConfig("tidemark.dispatcher"))
+                    .withStopMessage(new PartitionReplica.Stop())
+                    .withAllocationStrategy(
+                        new BrokerShardAllocationStrategy(Adapter.toClassic(system), image)));
+    FatalFailureMonitor.get(system).watch(Adapter.toClassic(region));
+    return new ReplicaSharding(region, Cluster.get(system).selfMember().uniqueAddress().longUid());
+  }
+
+  /**
+   * @param broker the one on this node
+   */
+  void tell(PartitionId partition, int broker, ReplicaMessage message) {
+    String replica = PartitionReplica.persistenceId(partition, broker);
+    region.tell(new ShardingEnvelope<>(replica + incarnation, message));
+  }
+
+  /** The partitions among these persistence ids that have a replica of this broker. */
+  public static List<PartitionId> storedOn(int broker, List<String> persistenceIds) {
+    Pattern name =
+        Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-[0-9]{1,9}@" + broker);
+    return persistenceIds.stream()
+        .filter(id -> name.matcher(id).matches())
+        .map(ReplicaSharding::partitionOf)
+        .filter(partition -> !partition.equals(PartitionId.METADATA))
+        .toList();
+  }
+
+  private static PartitionId partitionOf(String entityId) {
+    int dash = entityId.lastIndexOf('-');
+    int at = entityId.lastIndexOf('@');
+    return new PartitionId(
+        UUID.fromString(entityId.substring(0, dash)),
+        Integer.parseInt(entityId.substring(dash + 1, at)));
+  }
+
+  private static final class Extractor
+      extends ShardingMessageExtractor<ShardingEnvelope<ReplicaMessage>, ReplicaMessage> {
+    @Override
+    public String entityId(ShardingEnvelope<ReplicaMessage> envelope) {
+      return envelope.entityId();
+    }
+
+    @Override
+    public String shardId(String entityId) {
+      return entityId.substring(entityId.lastIndexOf('@') + 1);
+    }
+
+    @Override
+    public ReplicaMessage unwrapMessage(ShardingEnvelope<ReplicaMessage> envelope) {
+      return envelope.message();
+    }
+  }
+}

@@ -1,0 +1,80 @@
+package io.tidemark.cluster.internal.replica;
+
+import akka.actor.typed.ActorSystem;
+import io.tidemark.internal.archive.store.ObjectStore;
+import io.tidemark.internal.catalog.BackupCatalog;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.replica.ReplicaStatus;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Keeps a node unready whose store is not the one with its tiered records. So the rollout of a
+ * wrong {@code tidemark.backup.url} stops at the first node. Thread-safe.
+ */
+final class TieredRecordsCheck {
+  private static final String WORK = "Reading tiered records";
+
+  /** A store that is away delays a start by this much at most. */
+  private static final long TIMEOUT_SECONDS = 10;
+
+  /** A few, because marks of deletions may come first. */
+  private static final int NAMES = 16;
+
+  private final ActorSystem<?> system;
+  private final ObjectStore store;
+  private CompletableFuture<Boolean> passed = CompletableFuture.completedFuture(false);
+
+  /**
+   * @param store null for none
+   */
+  TieredRecordsCheck(ActorSystem<?> system, ObjectStore store) {
+    this.system = system;
+    this.store = store;
+  }
+
+  /** Answers at once. Until the check has passed, each call starts it again unless it runs. */
+  synchronized boolean hasPassed(MetadataImage image, List<ReplicaStatus> replicas) {
+    if (passed.isDone() && !passed.join()) {
+      List<ReplicaStatus> tiered =
+          replicas.stream().filter(it -> it.archive().localStartOffset() > 0).toList();
+      Executor thread =
+          tiered.isEmpty()
+              ? Runnable::run
+              : system.classicSystem().dispatchers().lookup("tidemark.restore-dispatcher");
+      passed =
+          CompletableFuture.supplyAsync(() -> check(image, tiered), thread)
+              .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+              .exceptionally(away -> true);
+    }
+    return passed.getNow(false);
+  }
+
+  /** One object proves the store. The loss of others must not stop the whole application. */
+  private boolean check(MetadataImage image, List<ReplicaStatus> tiered) {
+    BackgroundFailures failures = BackgroundFailures.get(system);
+    if (tiered.isEmpty() || store != null && tiered.stream().anyMatch(it -> isInStore(image, it))) {
+      failures.clear(WORK);
+      return true;
+    }
+    failures.reportBriefly(
+        WORK,
+        "the node is not ready, because its store lacks the records of %s below offset %s. Set tidemark.backup.url as it was, or copy the cluster's folder there. To accept the loss, delete those records"
+            .formatted(
+                image.nameOf(tiered.get(0).partition()),
+                tiered.get(0).archive().localStartOffset()));
+    return false;
+  }
+
+  private boolean isInStore(MetadataImage image, ReplicaStatus replica) {
+    return new BackupCatalog(store)
+            .folder(image.clusterId(), replica.partition())
+            .list(replica.startOffset() + 1, NAMES)
+            .stream()
+            .anyMatch(
+                it -> !it.isDeletionMark() && it.first() < replica.archive().localStartOffset());
+  }
+}

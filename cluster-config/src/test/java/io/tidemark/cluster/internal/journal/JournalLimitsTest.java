@@ -1,0 +1,97 @@
+package io.tidemark.cluster.internal.journal;
+
+import static io.tidemark.cluster.internal.journal.JournalCommand.ANY;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.cluster.internal.journal.state.JournalState;
+import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.Header;
+import io.tidemark.internal.memory.CapacityLimit;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.FieldReader;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class JournalLimitsTest {
+  private final MemoryBudget memory = new MemoryBudget(16 << 20);
+  private final JournalState state =
+      new JournalState(
+          runtime(ReplicatedStateContext.class),
+          new JournalState.Setup(new UUID(1, 1), null, it -> {}, Long.MAX_VALUE));
+  private long end;
+
+  JournalLimitsTest() {
+    state.lead(runtime(ReplicatedStateLog.class));
+  }
+
+  private <T> T runtime(Class<T> type) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (proxy, method, args) ->
+                switch (method.getName()) {
+                  case "memory" -> memory.open((MemoryCategory) args[0], "journal");
+                  case "maxBytes" -> 1 << 20;
+                  case "isReload" -> false;
+                  case "diskFull" -> null;
+                  case "nextOffset", "applied", "now", "timestamp" -> end;
+                  case "append" -> commit(args);
+                  default -> throw new UnsupportedOperationException(method.getName());
+                }));
+  }
+
+  @SuppressWarnings("unchecked")
+  private long commit(Object[] args) {
+    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 512);
+    batch.append(0, (ByteBuffer) args[0], (ByteBuffer) args[1], (List<Header>) args[2]);
+    state.apply(RecordBatch.at(batch.build(end, 0), 0).records().get(0), args[3]);
+    return end++;
+  }
+
+  private ErrorCode run(JournalCommand command) {
+    return ErrorCode.of((short) new FieldReader(state.command(command.encode())).number());
+  }
+
+  private ErrorCode write(String entity) {
+    var entry = new JournalCommand.Entry(end + 1, 0, ByteBuffer.allocate(8));
+    return run(
+        new JournalCommand.Append(
+            StreamId.Kind.SNAPSHOTS.of(entity).key(), ANY, ANY, end, List.of(entry)));
+  }
+
+  @Test
+  void without_memory_known_entities_write_and_are_purged_but_no_new_one_begins() {
+    write("old");
+    MemoryAccount others = memory.open(MemoryCategory.KEYS, "others");
+    others.set(others.limit());
+
+    assertEquals(ErrorCode.MEMORY_FULL, write("new"));
+    assertEquals(1, end);
+    assertEquals(ErrorCode.NONE, write("old"));
+    assertEquals(ErrorCode.NONE, run(new JournalCommand.Purge("old", "")));
+    assertEquals(3, end);
+    others.close();
+    assertEquals(ErrorCode.NONE, write("new"));
+  }
+
+  @Test
+  void outboxes_are_reported_before_their_limit() {
+    for (int i = 0; i < 750; i++) {
+      run(new JournalCommand.Hold("outbox" + i, 0));
+    }
+    state.timePassed();
+
+    assertEquals(0.75, memory.usedRatio(CapacityLimit.OUTBOXES));
+  }
+}

@@ -1,0 +1,56 @@
+package io.tidemark.cluster.internal.node;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import akka.Done;
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.TestProbe;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.internal.broker.actor.BrokerActor;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+
+/** A node stops in order; the test is its broker, and says how many other nodes are left. */
+class ControlledShutdownTest {
+  private static final ActorTestKit KIT =
+      ActorTestKit.create(
+          ConfigFactory.parseString("akka.actor.provider = local")
+              .withFallback(ConfigFactory.load()));
+
+  private final TestProbe<NodeActor.Command> node = KIT.createTestProbe();
+
+  @AfterAll
+  static void stop() {
+    KIT.shutdownTestKit();
+  }
+
+  @Test
+  void a_node_ends_when_its_leaderships_are_handed_over() throws Exception {
+    CompletableFuture<Done> end = controlledShutdown(new AtomicBoolean());
+
+    node.expectMessageClass(NodeActor.Leave.class).replyTo().tell(new BrokerActor.Left());
+
+    end.get(60, TimeUnit.SECONDS);
+  }
+
+  @Test
+  void a_stopping_node_does_not_wait_for_a_controller_when_none_is_left() throws Exception {
+    CompletableFuture<Done> waitsForController = controlledShutdown(new AtomicBoolean());
+    AtomicBoolean isLast = new AtomicBoolean();
+    CompletableFuture<Done> last = controlledShutdown(isLast);
+
+    isLast.set(true);
+
+    last.get(60, TimeUnit.SECONDS);
+    assertFalse(waitsForController.isDone());
+  }
+
+  private CompletableFuture<Done> controlledShutdown(AtomicBoolean isLast) {
+    return new ControlledShutdown(KIT.system(), node.ref(), 1)
+        .run(isLast::get)
+        .toCompletableFuture();
+  }
+}

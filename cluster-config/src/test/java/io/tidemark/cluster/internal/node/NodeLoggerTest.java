@@ -1,0 +1,86 @@
+package io.tidemark.cluster.internal.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import akka.actor.ActorSystem;
+import akka.actor.CoordinatedShutdown;
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.event.Logging;
+import akka.event.LoggingAdapter;
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import com.typesafe.config.ConfigFactory;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+class NodeLoggerTest {
+  private final Logger logger = (Logger) LoggerFactory.getLogger(NodeLoggerTest.class);
+  private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
+  private final ActorTestKit kit =
+      ActorTestKit.create(
+          ConfigFactory.parseString(
+              """
+              akka { loggers = [io.tidemark.cluster.internal.node.NodeLogger], use-slf4j = off }
+              akka.coordinated-shutdown.terminate-actor-system = off
+              akka.coordinated-shutdown.run-by-actor-system-terminate = off
+              """));
+  private final ActorSystem system = kit.system().classicSystem();
+  private final LoggingAdapter log = Logging.getLogger(system, NodeLoggerTest.class);
+
+  @BeforeEach
+  void listen() {
+    lines.start();
+    logger.addAppender(lines);
+    logger.setLevel(Level.WARN);
+  }
+
+  @AfterEach
+  void stop() {
+    logger.detachAppender(lines);
+    kit.shutdownTestKit();
+  }
+
+  private void awaitLines(String... expected) {
+    kit.createTestProbe()
+        .awaitAssert(
+            Duration.ofSeconds(30),
+            () -> {
+              synchronized (lines) {
+                assertEquals(
+                    List.of(expected),
+                    lines.list.stream().map(ILoggingEvent::getFormattedMessage).toList());
+              }
+              return null;
+            });
+  }
+
+  @Test
+  void akka_s_warning_of_a_wrong_address_is_not_repeated() {
+    log.warning("Dropping Handshake Request from [a]");
+    log.warning("Dropping Handshake Request from [b]");
+    log.warning("Flush timeout, [3] remaining");
+    log.warning("another warning");
+
+    awaitLines("Dropping Handshake Request from [a]", "another warning");
+  }
+
+  @Test
+  void unconfirmed_system_messages_are_no_warning_on_a_node_that_shuts_down() {
+    String quarantine = "Association to [a] is irrecoverably failed. Reason: ";
+    String unconfirmed = quarantine + "stopped with [1] pending system messages.";
+    log.warning(unconfirmed);
+    awaitLines(unconfirmed);
+
+    CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.jvmExitReason());
+    log.warning(unconfirmed);
+    log.warning(quarantine + "overflow");
+
+    awaitLines(unconfirmed, quarantine + "overflow");
+  }
+}

@@ -1,0 +1,31 @@
+package io.tidemark.cluster.internal.replica;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.Address;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class PeerRequestRouterTest {
+  private static final UUID ID = new UUID(1, 1);
+  private static final Address SECOND = new Address("akka", "shop", "second", 1);
+  private static final FetchRequest OF_SECOND =
+      new FetchRequest(2, 0, null, 0, 1, new PartitionId(ID, 0), 0, 0, 0, -1, 0, 1, 0, "");
+
+  private static final MetadataImage IMAGE =
+      MetadataImage.EMPTY.apply(
+          0, new MetadataRecord.BrokerRegistered(2, ID, ID, "second:1", 0, "", 1, "", 0, "", 0, 0));
+
+  @Test
+  void a_node_fetches_only_as_its_own_broker() {
+    assertFalse(PeerRequestRouter.isOfOtherBroker(OF_SECOND, SECOND, IMAGE));
+    assertTrue(
+        PeerRequestRouter.isOfOtherBroker(
+            OF_SECOND, new Address("akka", "shop", "third", 1), IMAGE));
+  }
+}

@@ -1,0 +1,196 @@
+package io.tidemark.entities;
+
+import io.tidemark.client.internal.core.session.AdmissionControl;
+import io.tidemark.common.ErrorCode;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The pure core of {@code EntityCalls}. Entities take turns, so a busy one holds up only its own
+ * calls. All times are monotonic, in nanoseconds.
+ *
+ * <p>Invariant: a call is either started or refused, once. Those of one entity start in order.
+ */
+final class EntityRequestQueue {
+  private static final int MAX_WAITING = 100_000;
+  private static final int MAX_OPEN_PER_ENTITY = 8;
+  private static final long LATE_NANOS = 500_000_000;
+  private static final long PROBE_NANOS = 200_000_000;
+
+  /** Its methods must not call the queue. */
+  abstract static class Call {
+    final String entityId;
+    final long timeout;
+    final long deadline;
+    private long startedAt;
+    private int inFlight;
+
+    Call(String entityId, long timeout, long now) {
+      this.entityId = entityId;
+      this.timeout = timeout;
+      this.deadline = now + timeout;
+    }
+
+    /** Report its end with {@link EntityRequestQueue#ended}. */
+    abstract void start();
+
+    abstract void refuse(ErrorCode error, String reason);
+  }
+
+  private static final class Entity {
+    private final String id;
+    private final Deque<Call> waiting = new ArrayDeque<>(1);
+    private int open;
+
+    Entity(String id) {
+      this.id = id;
+    }
+  }
+
+  private final AdaptiveConcurrencyLimit places = new AdaptiveConcurrencyLimit();
+  private final AdmissionControl admission = new AdmissionControl(true);
+  private final Map<String, Entity> entities = new HashMap<>();
+
+  /** Their first calls wait only for a place. */
+  private final Set<Entity> ready = new LinkedHashSet<>();
+
+  private final Set<Call> placed = new LinkedHashSet<>();
+  private int waiting;
+
+  /** The latest start of a call that was answered in time. */
+  private long newestAnswered;
+
+  private long probeAt;
+
+  void add(Call call, long now) {
+    Entity entity = entityOf(call);
+    admission.arrived(waiting, waiting);
+    if (now >= probeAt) {
+      freePlaces(now);
+    }
+    long ahead = Math.min(waiting, (entity.waiting.size() + 1L) * (ready.size() + 1) - 1);
+    if (waiting >= MAX_WAITING && ahead > 0) {
+      call.refuse(ErrorCode.OVERLOADED, MAX_WAITING + " calls already wait; make fewer at a time");
+    } else if (!shed(call, ahead, now)) {
+      entity.waiting.add(call);
+      waiting++;
+    }
+    changed(entity);
+    startCalls(now);
+  }
+
+  void ended(Call call, long now) {
+    if (now < call.deadline) {
+      places.answered(now - call.startedAt, call.timeout, call.inFlight, now);
+      // Only the wait in this queue counts, because some commands are slow by nature.
+      admission.answered(call.startedAt - call.deadline + call.timeout, places.baseLatency(), now);
+      newestAnswered = Math.max(newestAnswered, call.startedAt);
+      // A call that has timed out keeps its place, because it may still be in a mailbox.
+      placed.remove(call);
+    }
+    Entity entity = entityOf(call);
+    entity.open--;
+    changed(entity);
+    startCalls(now);
+  }
+
+  boolean hasWaitingCalls() {
+    return waiting > 0;
+  }
+
+  /** Call it every 50 ms while calls wait. */
+  void timePassed(long now) {
+    freePlaces(now);
+    for (Entity entity : List.copyOf(entities.values())) {
+      waiting -= entity.waiting.size();
+      entity.waiting.removeIf(it -> shed(it, 0, now));
+      waiting += entity.waiting.size();
+      changed(entity);
+    }
+    startCalls(now);
+  }
+
+  /**
+   * A late call gives up its place when a newer one is answered, or unavailable entities would stop
+   * the others. Without such an answer all entities may be slow, so only a few calls probe them.
+   */
+  private void freePlaces(long now) {
+    placed.removeIf(it -> isLate(it, now) && it.startedAt < newestAnswered);
+    if (now < probeAt) {
+      return;
+    }
+    probeAt = now + PROBE_NANOS;
+    List<Call> late = placed.stream().takeWhile(it -> isLate(it, now)).toList();
+    if (!late.isEmpty() && now >= late.get(0).deadline) {
+      places.timedOut();
+    }
+    late.stream().limit(Math.max(0, placed.size() + 1 - places.get())).forEach(placed::remove);
+  }
+
+  private boolean isLate(Call call, long now) {
+    return now - call.startedAt >= LATE_NANOS + 2 * places.targetLatency();
+  }
+
+  void refuseAll(ErrorCode error, String reason) {
+    for (Entity entity : List.copyOf(entities.values())) {
+      entity.waiting.forEach(it -> it.refuse(error, reason));
+      entity.waiting.clear();
+      changed(entity);
+    }
+    waiting = 0;
+  }
+
+  private Entity entityOf(Call call) {
+    return entities.computeIfAbsent(call.entityId, Entity::new);
+  }
+
+  private boolean shed(Call call, long ahead, long now) {
+    if (admission.refuses(ahead, call.deadline, call.timeout, now)) {
+      call.refuse(ErrorCode.OVERLOADED, AdmissionControl.REASON);
+      return true;
+    }
+    boolean isTooLate =
+        call.deadline - now < Math.min(call.timeout / 2, 3 * places.targetLatency());
+    if (isTooLate) {
+      call.refuse(
+          admission.hasBacklog(now) && admission.skipped(now)
+              ? ErrorCode.OVERLOADED
+              : ErrorCode.REQUEST_TIMED_OUT,
+          "it has waited so long that no reply could come in time");
+    }
+    return isTooLate;
+  }
+
+  private void changed(Entity entity) {
+    if (!entity.waiting.isEmpty() && entity.open < MAX_OPEN_PER_ENTITY) {
+      ready.add(entity);
+    } else {
+      ready.remove(entity);
+    }
+    if (entity.waiting.isEmpty() && entity.open == 0) {
+      entities.remove(entity.id);
+    }
+  }
+
+  private void startCalls(long now) {
+    while (placed.size() < places.get() && !ready.isEmpty()) {
+      Entity entity = ready.iterator().next();
+      ready.remove(entity);
+      Call call = entity.waiting.remove();
+      waiting--;
+      if (!shed(call, 0, now)) {
+        entity.open++;
+        call.startedAt = now;
+        placed.add(call);
+        call.inFlight = placed.size();
+        call.start();
+      }
+      changed(entity);
+    }
+  }
+}

@@ -1,0 +1,156 @@
+package io.tidemark.entities;
+
+import akka.Done;
+import akka.NotUsed;
+import akka.actor.typed.ActorSystem;
+import akka.japi.Pair;
+import akka.persistence.Persistence;
+import akka.persistence.query.DeletedDurableState;
+import akka.persistence.query.DurableStateChange;
+import akka.persistence.query.Offset;
+import akka.persistence.query.UpdatedDurableState;
+import akka.persistence.query.javadsl.DurableStateStorePagedPersistenceIdsQuery;
+import akka.persistence.query.javadsl.DurableStateStoreQuery;
+import akka.persistence.query.typed.javadsl.DurableStateStoreBySliceQuery;
+import akka.persistence.state.javadsl.DurableStateUpdateStore;
+import akka.persistence.state.javadsl.GetObjectResult;
+import akka.stream.javadsl.Source;
+import io.tidemark.cluster.internal.journal.JournalRecord.State;
+import io.tidemark.cluster.internal.journal.LogEntry;
+import io.tidemark.cluster.internal.journal.ScanFilter;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.cluster.internal.journal.Term;
+import io.tidemark.entities.internal.journal.DurableStateOperations;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.journal.PayloadSerialization;
+import io.tidemark.entities.internal.query.LatestRevisionLoader;
+import io.tidemark.entities.internal.query.PersistenceIdSources;
+import io.tidemark.entities.internal.reader.QueryMode;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * Akka's store of durable states, with its queries. These emit only the newest revision of a state,
+ * and a deletion for a purge.
+ */
+final class JournalDurableStateStore
+    implements DurableStateUpdateStore<Object>,
+        DurableStateStoreQuery<Object>,
+        DurableStateStorePagedPersistenceIdsQuery<Object>,
+        DurableStateStoreBySliceQuery<Object> {
+  private final ActorSystem<?> system;
+  private final JournalStores stores;
+  private final DurableStateOperations calls;
+
+  private final PayloadSerialization payloads;
+
+  JournalDurableStateStore(JournalStores stores) {
+    this.system = stores.system();
+    this.stores = stores;
+    this.calls = new DurableStateOperations(stores);
+
+    this.payloads = new PayloadSerialization(system);
+  }
+
+  @Override
+  public CompletionStage<GetObjectResult<Object>> getObject(String id) {
+    return calls.get(id);
+  }
+
+  @Override
+  public CompletionStage<Done> upsertObject(String id, long revision, Object value, String tag) {
+    return calls.put(id, revision, value, tag);
+  }
+
+  @Override
+  @SuppressWarnings("deprecation")
+  public CompletionStage<Done> deleteObject(String id) {
+    return deleteObject(id, 0);
+  }
+
+  @Override
+  public CompletionStage<Done> deleteObject(String id, long revision) {
+    return calls.delete(id, revision);
+  }
+
+  @Override
+  public Source<DurableStateChange<Object>, NotUsed> currentChanges(String tag, Offset offset) {
+    return byTag(tag, offset, QueryMode.CURRENT);
+  }
+
+  @Override
+  public Source<DurableStateChange<Object>, NotUsed> changes(String tag, Offset offset) {
+    return byTag(tag, offset, QueryMode.LIVE);
+  }
+
+  private Source<DurableStateChange<Object>, NotUsed> byTag(
+      String tag, Offset from, QueryMode reach) {
+    return select(
+        ScanFilter.of(Term.tag(StreamId.Kind.STATE, tag)), from, reach, it -> it.tag().equals(tag));
+  }
+
+  @Override
+  public Source<DurableStateChange<Object>, NotUsed> currentChangesBySlices(
+      String entityType, int minSlice, int maxSlice, Offset offset) {
+    return select(
+        ScanFilter.of(Term.type(StreamId.Kind.STATE, entityType)).inSlices(minSlice, maxSlice),
+        offset,
+        QueryMode.CURRENT,
+        it -> true);
+  }
+
+  @Override
+  public Source<DurableStateChange<Object>, NotUsed> changesBySlices(
+      String entityType, int minSlice, int maxSlice, Offset offset) {
+    return select(
+        ScanFilter.of(Term.type(StreamId.Kind.STATE, entityType)).inSlices(minSlice, maxSlice),
+        offset,
+        QueryMode.LIVE,
+        it -> true);
+  }
+
+  private Source<DurableStateChange<Object>, NotUsed> select(
+      ScanFilter filter, Offset from, QueryMode reach, Predicate<State> matches) {
+    return new OffsetQuery(stores, filter, from, reach)
+        .source(
+            () -> {
+              LatestRevisionLoader newest = new LatestRevisionLoader(stores);
+              return found ->
+                  newest.of(found).thenApply(it -> changeOf(found.entry(), it.filter(matches)));
+            });
+  }
+
+  /** Includes deleted states, which keep their revision, but not the offsets of projections. */
+  @Override
+  public Source<String, NotUsed> currentPersistenceIds(Optional<String> afterId, long limit) {
+    return new PersistenceIdSources(stores, StreamId.Kind.STATE)
+        .page(afterId, limit, id -> !id.entityType().equals(JournalProjection.ENTITY_TYPE));
+  }
+
+  private List<Function<Offset, DurableStateChange<Object>>> changeOf(
+      LogEntry entry, Optional<State> found) {
+    if (found.isEmpty()) {
+      return List.of();
+    }
+    State it = found.get();
+    String id = entry.id().persistenceId();
+    if (it.value().isEmpty()) {
+      return List.of(at -> new DeletedDurableState<>(id, it.revision(), at, it.timestamp()));
+    }
+    Object value = payloads.read(id, it.value().get());
+    return List.of(at -> new UpdatedDurableState<>(id, it.revision(), value, at, it.timestamp()));
+  }
+
+  @Override
+  public int sliceForPersistenceId(String persistenceId) {
+    return StreamId.Kind.STATE.of(persistenceId).slice();
+  }
+
+  @Override
+  public List<Pair<Integer, Integer>> sliceRanges(int numberOfRanges) {
+    return Persistence.get(system).getSliceRanges(numberOfRanges);
+  }
+}

@@ -1,0 +1,93 @@
+package io.tidemark.entities.internal.failover;
+
+import akka.actor.AbstractExtensionId;
+import akka.actor.ActorRef;
+import akka.actor.ActorSystem;
+import akka.actor.Address;
+import akka.actor.DeadLetterSuppression;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Extension;
+import java.util.Iterator;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Lets the entities of an actor system handle messages while its node has a session lease, and at
+ * no other time. {@link EntityMailbox} asks it before each message.
+ */
+public final class EntityLeaseGate implements Extension {
+  /** Makes an actor look into its mailbox again; never gets into it. */
+  static final Object LOOK = new WakeUp();
+
+  /** The actor may have ended. */
+  private record WakeUp() implements DeadLetterSuppression {}
+
+  private static final class Id extends AbstractExtensionId<EntityLeaseGate> {
+    private static final Id INSTANCE = new Id();
+
+    @Override
+    public EntityLeaseGate createExtension(ExtendedActorSystem system) {
+      return new EntityLeaseGate();
+    }
+  }
+
+  private final Set<ActorRef> waiting = ConcurrentHashMap.newKeySet();
+
+  /** In the time of {@link System#nanoTime}. */
+  private volatile long closesAt = System.nanoTime();
+
+  private volatile boolean ended;
+
+  /** {@code host:port} of each. */
+  private volatile Set<String> readyOthers = Set.of();
+
+  public static EntityLeaseGate of(ActorSystem system) {
+    return Id.INSTANCE.get(system);
+  }
+
+  public boolean isOpen() {
+    return closesAt - System.nanoTime() > 0 && !ended;
+  }
+
+  /** Returns whether the actor may handle a message now; if not, it is woken when it may. */
+  boolean admits(ActorRef actor) {
+    if (isOpen()) {
+      return true;
+    }
+    if (!ended) {
+      waiting.add(actor);
+    }
+    // It may have been opened before the actor was among those that wait.
+    return isOpen();
+  }
+
+  void openUntil(long nanoTime) {
+    closesAt = nanoTime;
+    if (!waiting.isEmpty() && isOpen()) {
+      for (Iterator<ActorRef> all = waiting.iterator(); all.hasNext(); ) {
+        ActorRef actor = all.next();
+        all.remove();
+        actor.tell(LOOK, ActorRef.noSender());
+      }
+    }
+  }
+
+  /** Returns whether entities can run on that node, which may be this one. */
+  boolean isReady(Address node) {
+    return node.hasLocalScope() ? isOpen() : readyOthers.contains(hostPort(node));
+  }
+
+  void othersAreReady(Set<String> addresses) {
+    readyOthers = addresses;
+  }
+
+  static String hostPort(Address address) {
+    return address.getHost().orElse("") + ":" + address.getPort().orElse(0);
+  }
+
+  /** For ever. */
+  void end() {
+    ended = true;
+    waiting.clear();
+  }
+}

@@ -1,0 +1,34 @@
+package io.tidemark.entities.internal.failover;
+
+import io.tidemark.cluster.internal.FailoverHistory;
+import io.tidemark.entities.internal.lease.FailoverDurationTracker;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import java.time.Duration;
+import java.time.Instant;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reports fail-overs to the log, and to metrics and dashboards. */
+final class FailoverReporter {
+  private static final Logger LOG = LoggerFactory.getLogger(FailoverReporter.class);
+
+  private FailoverReporter() {}
+
+  static void report(FailoverDurationTracker.Measured measured, FailoverHistory failovers) {
+    RegisteredBroker node = measured.broker();
+    int controller = measured.controllerId();
+    Duration downtime = Duration.ofNanos(measured.downtimeNanos());
+    failovers.add(
+        new FailoverHistory.Entry(
+            Instant.now(), node.id(), node.address(), measured.silent(), controller, downtime));
+    String silence = node.fenced() ? "it was silent" : "another node could not reach it";
+    LOG.warn(
+        "Node {} ({}) was fenced by {}, because {}. Its entities were away for {} ms, and start on"
+            + " other nodes now",
+        node.id(),
+        node.address(),
+        controller < 0 ? "the controller" : "the controller on node " + controller,
+        measured.silent() ? silence : "its process ended",
+        downtime.toMillis());
+  }
+}

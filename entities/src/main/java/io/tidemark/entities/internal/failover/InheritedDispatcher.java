@@ -1,0 +1,46 @@
+package io.tidemark.entities.internal.failover;
+
+import akka.dispatch.DispatcherConfigurator;
+import akka.dispatch.DispatcherPrerequisites;
+import akka.dispatch.Dispatchers;
+import akka.dispatch.MessageDispatcher;
+import akka.dispatch.MessageDispatcherConfigurator;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigValueFactory;
+
+/**
+ * The type of Akka's default dispatcher. An actor or stream that an entity starts gets threads like
+ * the entity's instead, and passes them on. All others get the usual ones.
+ *
+ * <p>A stream of the system's materializer, such as a projection, is no child of its entity. Akka
+ * looks its dispatcher up on the entity's thread, and has no other link between the two. {@link
+ * InheritedMailbox.ForStreams} recognizes such a stream by its dispatcher.
+ */
+public final class InheritedDispatcher extends MessageDispatcherConfigurator {
+  static final String ID = "tidemark.entities.children";
+
+  private final MessageDispatcher usual;
+  private final MessageDispatcher forEntities;
+
+  /** Made by Akka, also for each other dispatcher that names no type. Those stay as they are. */
+  public InheritedDispatcher(Config config, DispatcherPrerequisites prerequisites) {
+    super(config, prerequisites);
+    usual = new DispatcherConfigurator(config, prerequisites).dispatcher();
+    Config likeEntities =
+        prerequisites
+            .settings()
+            .config()
+            .getConfig("tidemark.entities.dispatcher")
+            .withValue("id", ConfigValueFactory.fromAnyRef(ID))
+            .withFallback(config);
+    forEntities =
+        config.getString("id").equals(Dispatchers.DefaultDispatcherId())
+            ? new DispatcherConfigurator(likeEntities, prerequisites).dispatcher()
+            : usual;
+  }
+
+  @Override
+  public MessageDispatcher dispatcher() {
+    return DeepStackExecutor.isCurrentThread() ? forEntities : usual;
+  }
+}

@@ -1,0 +1,106 @@
+package io.tidemark.entities.internal.handler;
+
+import akka.NotUsed;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.stream.Materializer;
+import akka.stream.RestartSettings;
+import akka.stream.javadsl.RestartSource;
+import akka.stream.javadsl.Source;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.TidemarkException;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
+import java.time.Duration;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Restarts projections and outboxes after a failure. */
+public final class ReaderRestarter {
+  private static final Logger LOG = LoggerFactory.getLogger(ReaderRestarter.class);
+  private static final RestartSettings BACKOFF =
+      RestartSettings.create(Duration.ofMillis(200), Duration.ofSeconds(10), 0.2)
+          .withMaxRestarts(Integer.MAX_VALUE, Duration.ofSeconds(30))
+          .withLogSettings(RestartSettings.createLogSettings(akka.event.Logging.DebugLevel()));
+
+  private record Ended(Materializer run, Throwable failure) {}
+
+  private ReaderRestarter() {}
+
+  /** The status shows a failure for a minute, or until the stream is stopped on this node. */
+  public static <T> Source<T, NotUsed> forEver(String what, Supplier<Source<T, ?>> source) {
+    return Source.<T, NotUsed>fromMaterializer(
+            (materializer, attributes) -> {
+              BackgroundFailures failures = BackgroundFailures.get(materializer.system());
+              return RestartSource.withBackoff(
+                      BACKOFF,
+                      () ->
+                          attempt(
+                              what,
+                              source,
+                              failures,
+                              FatalFailureMonitor.get(materializer.system())))
+                  .watchTermination(
+                      (started, ended) -> {
+                        ended.whenComplete((done, failure) -> failures.clear(what));
+                        return started;
+                      });
+            })
+        .mapMaterializedValue(it -> NotUsed.getInstance());
+  }
+
+  /** Runs a stream until the actor gets a message. The actor fails if its stream is aborted. */
+  public static Behavior<Object> inActor(Source<?, ?> endless) {
+    return Behaviors.setup(
+        context -> {
+          Materializer run = Materializer.createMaterializer(context);
+          context.pipeToSelf(endless.run(run), (done, failure) -> new Ended(run, failure));
+          return Behaviors.receiveMessage(
+              message -> {
+                if (message instanceof Ended it && it.run().equals(run)) {
+                  throw new IllegalStateException("its stream has ended", it.failure());
+                }
+                // A restart of the actor ends the stream before it.
+                return message instanceof Ended ? Behaviors.same() : Behaviors.stopped();
+              });
+        });
+  }
+
+  private static <T> Source<T, ?> attempt(
+      String what,
+      Supplier<Source<T, ?>> source,
+      BackgroundFailures failures,
+      FatalFailureMonitor node) {
+    return Source.lazySource(() -> source.get().mapMaterializedValue(it -> NotUsed.getInstance()))
+        .watchTermination(
+            (started, ended) ->
+                ended.whenComplete(
+                    (done, failure) -> {
+                      if (failure != null && !node.isEnding() && !isShutdown(failure)) {
+                        LOG.warn("{} has failed, and restarts at its offset", what, failure);
+                        failures.reportBriefly(what, failure);
+                      }
+                    }));
+  }
+
+  private static boolean isShutdown(Throwable failure) {
+    return failure instanceof akka.stream.AbruptStageTerminationException
+        || (failure instanceof TidemarkException it && it.error() == ErrorCode.PRODUCER_CLOSED);
+  }
+
+  public static String uniqueName(JournalStores stores, String name) {
+    return checkedName(name)
+        + (stores.block().equals(JournalStores.DEFAULT_BLOCK) ? "" : "@" + stores.block());
+  }
+
+  /** A name becomes a part of actor names and group IDs. */
+  public static String checkedName(String name) {
+    if (!name.matches("[\\w.-]{1,100}")) {
+      throw new IllegalArgumentException(
+          "invalid name '%s'; allowed: 1 to 100 of a-z, A-Z, 0-9, '.', '_', '-'".formatted(name));
+    }
+    return name;
+  }
+}

@@ -1,0 +1,54 @@
+package io.tidemark.entities.internal.handler;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+
+/**
+ * Calls an application's handler for one event at a time. A call that takes too long is reported,
+ * and no longer holds up the events of other partitions. Thread-safe.
+ */
+public final class SerialHandlerInvoker {
+  /** A call that still runs. */
+  public static final class Overdue extends RuntimeException {
+    Overdue(Duration limit) {
+      super("its handler has not completed for %s s".formatted(limit.toSeconds()));
+    }
+  }
+
+  /**
+   * @param inTime like the result, but fails with {@link Overdue} at the time limit
+   */
+  public record Call<T>(CompletableFuture<T> result, CompletableFuture<T> inTime) {}
+
+  private final Executor executor;
+  private final Duration limit;
+  private final AtomicReference<CompletableFuture<?>> last =
+      new AtomicReference<>(CompletableFuture.completedFuture(null));
+
+  public SerialHandlerInvoker(Executor executor, Duration limit) {
+    this.executor = executor;
+    this.limit = limit;
+  }
+
+  public <T> Call<T> run(Supplier<CompletionStage<T>> handler) {
+    CompletableFuture<Void> ended = new CompletableFuture<>();
+    CompletableFuture<T> result =
+        last.getAndSet(ended)
+            .thenComposeAsync(
+                turn -> {
+                  ended.completeOnTimeout(null, limit.toMillis(), TimeUnit.MILLISECONDS);
+                  return handler.get();
+                },
+                executor);
+    result.whenComplete((value, failure) -> ended.complete(null));
+    return new Call<>(
+        result,
+        ended.thenCompose(
+            done -> result.isDone() ? result : CompletableFuture.failedFuture(new Overdue(limit))));
+  }
+}

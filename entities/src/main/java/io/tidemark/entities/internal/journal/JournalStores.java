@@ -1,0 +1,209 @@
+package io.tidemark.entities.internal.journal;
+
+import akka.actor.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.Extension;
+import akka.actor.typed.ExtensionId;
+import com.typesafe.config.Config;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.hosting.NodeJournal;
+import io.tidemark.cluster.internal.journal.JournalCommand;
+import io.tidemark.cluster.internal.journal.JournalPartitions;
+import io.tidemark.cluster.internal.journal.JournalTopic;
+import io.tidemark.cluster.internal.journal.store.EntityIncarnation;
+import io.tidemark.cluster.internal.journal.store.EventStore;
+import io.tidemark.cluster.internal.journal.store.SnapshotStore;
+import io.tidemark.cluster.internal.journal.store.StateStore;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.internal.dispatch.ApplicationDispatcher;
+import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.dispatch.PerEntitySequencer;
+import io.tidemark.internal.protocol.TopicName;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+
+/**
+ * The stores of one journal, which is a block of settings with its plugins. The first use starts
+ * the node, on a thread that may block.
+ */
+public final class JournalStores {
+  /** Precedes a projection's name in the ID of its state, and its entity type in the tag. */
+  public static final String PROJECTION_PREFIX = "tidemark-projection|";
+
+  public static final String DEFAULT_BLOCK = "tidemark.entities";
+
+  /** The stores on a node that has started. */
+  public record Started(
+      TidemarkClient client,
+      JournalPartitions streams,
+      EventStore events,
+      SnapshotStore snapshots,
+      StateStore states) {}
+
+  private record All(Map<String, JournalStores> byBlock) implements Extension {}
+
+  private static final class Id extends ExtensionId<All> {
+    private static final Id INSTANCE = new Id();
+
+    @Override
+    public All createExtension(ActorSystem<?> system) {
+      SingleNodeEntityShutdown.atShutdown(system);
+      return new All(new ConcurrentHashMap<>());
+    }
+  }
+
+  private final ActorSystem<?> system;
+  private final String block;
+  private final JournalTopic journal;
+  private final ElasticThreadPool pool;
+  private final Executor serializers;
+  private final Map<ActorRef, EntityIncarnation> incarnations = new ConcurrentHashMap<>();
+  private final Set<String> projections = ConcurrentHashMap.newKeySet();
+  private final CompletableFuture<Started> started;
+
+  private JournalStores(ActorSystem<?> system, String block) {
+    this.system = system;
+    this.block = block;
+    this.journal = journalOf(system.settings().config(), block);
+    this.pool = ApplicationDispatcher.pool(system);
+    this.serializers = pool.newParallelLane();
+    this.started =
+        CompletableFuture.supplyAsync(
+            this::start,
+            system
+                .dispatchers()
+                .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher")));
+  }
+
+  private static JournalTopic journalOf(Config config, String block) {
+    String path = (config.hasPath(block + ".partitions") ? block : DEFAULT_BLOCK) + ".partitions";
+    int partitions = config.getInt(path);
+    if (partitions < 1 || JournalTopic.MAX_PARTITIONS % partitions != 0) {
+      throw new IllegalArgumentException(
+          "%s = %s; allowed: 1, 2, 4, 8 or 16".formatted(path, partitions));
+    }
+    String topic = TopicName.JOURNAL + (block.equals(DEFAULT_BLOCK) ? "" : "." + block);
+    String problem = TopicName.problemOf(topic);
+    if (problem != null) {
+      throw new IllegalArgumentException("Rename the settings %s: %s".formatted(block, problem));
+    }
+    return new JournalTopic(topic, partitions);
+  }
+
+  private Started start() {
+    TidemarkClient client = Tidemark.get(system).client();
+    NodeJournal streams = Node.of(system).journals().of(journal);
+    RecoveryPermitsMailbox.exempt(system, streams::stalledRecoveries);
+    return new Started(
+        client,
+        streams,
+        new EventStore(streams),
+        new SnapshotStore(streams),
+        new StateStore(streams));
+  }
+
+  public static JournalStores of(ActorSystem<?> system) {
+    return of(system, DEFAULT_BLOCK);
+  }
+
+  /**
+   * @param path a block, or the ID of one of its plugins. A plugin with another name is a block by
+   *     itself
+   */
+  public static JournalStores of(ActorSystem<?> system, String path) {
+    String block =
+        path.replaceFirst(
+            "\\.(journal|snapshot-store|state-store|query|query-after-migration)$", "");
+    return Id.INSTANCE
+        .apply(system)
+        .byBlock()
+        .computeIfAbsent(block, it -> new JournalStores(system, it));
+  }
+
+  public ActorSystem<?> system() {
+    return system;
+  }
+
+  public String block() {
+    return block;
+  }
+
+  public JournalTopic journal() {
+    return journal;
+  }
+
+  /** The plugin that has the event adapters. */
+  public String journalPluginId() {
+    return block + ".journal";
+  }
+
+  /** For the application's serializers and event adapters, which may block. */
+  public Executor serializers() {
+    return serializers;
+  }
+
+  /** Runs the application's handlers, and completes each stage that the application gets. */
+  public ElasticThreadPool pool() {
+    return pool;
+  }
+
+  /** The names of those that this node has started. */
+  public Set<String> projections() {
+    return projections;
+  }
+
+  /** Of the running actors. The journal plugin adds and removes them. */
+  Map<ActorRef, EntityIncarnation> incarnations() {
+    return incarnations;
+  }
+
+  /** See {@link EntityIncarnation#since}. */
+  long since(ActorRef actor, String persistenceId) {
+    EntityIncarnation known = incarnations.get(actor);
+    return known != null && known.persistenceId().equals(persistenceId)
+        ? known.since()
+        : JournalCommand.ANY;
+  }
+
+  /** Runs the call on {@link #serializers}. */
+  <T> CompletionStage<T> callAsync(Function<Started, CompletionStage<T>> call) {
+    return unwrapped(started.thenComposeAsync(call, serializers));
+  }
+
+  /** Runs the call on {@link #serializers}, after the entity's earlier ones in this order. */
+  public <T> CompletionStage<T> call(
+      PerEntitySequencer order, String persistenceId, Function<Started, CompletionStage<T>> call) {
+    return unwrapped(order.run(persistenceId, () -> callAsync(call)));
+  }
+
+  /** Runs the call at once if the node has started. The stage fails with the call's own error. */
+  public <T> CompletionStage<T> call(Function<Started, CompletionStage<T>> call) {
+    return unwrapped(started.thenCompose(call));
+  }
+
+  private static <T> CompletionStage<T> unwrapped(CompletionStage<T> stage) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    stage.whenComplete(
+        (value, failure) -> {
+          if (failure == null) {
+            result.complete(value);
+          } else {
+            result.completeExceptionally(FailureCauses.cause(failure));
+          }
+        });
+    return result;
+  }
+
+  /** Whether the plugin's queries leave out migrated events. */
+  public static boolean isAfterMigration(String pluginId) {
+    return pluginId.endsWith(".query-after-migration");
+  }
+}

@@ -1,0 +1,154 @@
+package io.tidemark.entities.internal.journal;
+
+import akka.actor.typed.ActorSystem;
+import akka.serialization.AsyncSerializer;
+import akka.serialization.Serialization;
+import akka.serialization.Serialization$;
+import akka.serialization.SerializationExtension;
+import akka.serialization.Serializer;
+import akka.serialization.Serializers;
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import java.io.NotSerializableException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import scala.Option;
+import scala.concurrent.Future;
+import scala.jdk.javaapi.FutureConverters;
+import scala.jdk.javaapi.OptionConverters;
+
+/** Converts an application's objects with Akka's serializers. Its errors name the entity. */
+public final class PayloadSerialization {
+  private static final long ASYNC_TIMEOUT_SECONDS = 30;
+
+  private final Serialization serialization;
+
+  public PayloadSerialization(ActorSystem<?> system) {
+    this.serialization = SerializationExtension.get(system);
+  }
+
+  public Payload write(String persistenceId, Object value) {
+    try {
+      Serializer serializer = serialization.findSerializerFor(value);
+      return payloadOf(serializer, value, serialization.serialize(value).get());
+    } catch (Throwable e) {
+      throw unwritable(persistenceId, value, e);
+    }
+  }
+
+  /** No thread waits for an {@link AsyncSerializer}. */
+  public CompletionStage<Payload> writeAsync(String persistenceId, Object value) {
+    try {
+      Serializer serializer = serialization.findSerializerFor(value);
+      if (serializer instanceof AsyncSerializer async) {
+        return limited(() -> async.toBinaryAsync(value))
+            .thenApply(bytes -> payloadOf(serializer, value, bytes))
+            .exceptionally(
+                e -> {
+                  throw unwritable(persistenceId, value, FailureCauses.cause(e));
+                });
+      }
+      return CompletableFuture.completedFuture(
+          payloadOf(serializer, value, serialization.serialize(value).get()));
+    } catch (Throwable e) {
+      return CompletableFuture.failedFuture(unwritable(persistenceId, value, e));
+    }
+  }
+
+  public Object read(String persistenceId, Payload payload) {
+    try {
+      return serialization
+          .deserialize(bytesOf(payload), payload.serializerId(), payload.manifest())
+          .get();
+    } catch (Throwable e) {
+      throw unreadable(persistenceId, payload, e);
+    }
+  }
+
+  /** Other serializers than an {@link AsyncSerializer} throw at once. */
+  public CompletionStage<Object> readAsync(String persistenceId, Payload payload) {
+    Option<Serializer> known = serialization.serializerByIdentity().get(payload.serializerId());
+    return known.isDefined() && known.get() instanceof AsyncSerializer async
+        ? limited(() -> async.fromBinaryAsync(bytesOf(payload), payload.manifest()))
+            .exceptionally(
+                e -> {
+                  throw unreadable(persistenceId, payload, FailureCauses.cause(e));
+                })
+        : CompletableFuture.completedFuture(read(persistenceId, payload));
+  }
+
+  /** The entity's later calls wait for it, also those of its next recovery. */
+  private <T> CompletionStage<T> limited(Supplier<Future<T>> call) {
+    Future<T> result =
+        Serialization$.MODULE$.withTransportInformation(serialization.system(), call::get);
+    return FutureConverters.asJava(result)
+        .toCompletableFuture()
+        .copy()
+        .orTimeout(ASYNC_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+  }
+
+  /** The results in their order, when all are there. */
+  static <T> CompletionStage<List<T>> all(List<CompletionStage<T>> stages) {
+    return CompletableFuture.allOf(
+            stages.stream()
+                .map(CompletionStage::toCompletableFuture)
+                .toArray(CompletableFuture<?>[]::new))
+        .thenApply(done -> stages.stream().map(it -> it.toCompletableFuture().join()).toList());
+  }
+
+  private static Payload payloadOf(Serializer serializer, Object value, byte[] bytes) {
+    return new Payload(
+        serializer.identifier(),
+        Serializers.manifestFor(serializer, value),
+        ByteBuffer.wrap(bytes));
+  }
+
+  private static byte[] bytesOf(Payload payload) {
+    byte[] bytes = new byte[payload.bytes().remaining()];
+    payload.bytes().duplicate().get(bytes);
+    return bytes;
+  }
+
+  private static JournalException unwritable(String persistenceId, Object value, Throwable e) {
+    return new JournalException(
+        ErrorCode.INVALID_RECORD,
+        ("Entity %s: cannot serialize a %s, and has written nothing. Give the class a serializer"
+                + " in akka.actor.serialization-bindings (%s)")
+            .formatted(persistenceId, value.getClass().getName(), e),
+        e);
+  }
+
+  private static JournalException unreadable(String persistenceId, Payload payload, Throwable e) {
+    return new JournalException(
+        ErrorCode.INVALID_RECORD,
+        ("Entity %s: cannot deserialize '%s' with the serializer %s. The record is intact; add"
+                + " that serializer, or a migration for the class (%s)")
+            .formatted(persistenceId, payload.manifest(), payload.serializerId(), e),
+        e);
+  }
+
+  Optional<Payload> writeMetadata(String persistenceId, Option<Object> metadata) {
+    return OptionConverters.toJava(metadata).map(it -> write(persistenceId, it));
+  }
+
+  public Option<Object> readMetadata(String persistenceId, Optional<Payload> metadata) {
+    return OptionConverters.toScala(metadata.map(it -> read(persistenceId, it)));
+  }
+
+  /** Akka's own journals reject an event with this type, and applications may test for it. */
+  static Throwable asRejection(Throwable failure) {
+    if (!(failure instanceof JournalException it) || it.error() != ErrorCode.INVALID_RECORD) {
+      return failure;
+    }
+    Exception rejection = new NotSerializableException(failure.getMessage());
+    rejection.initCause(failure.getCause());
+    return rejection;
+  }
+}

@@ -1,0 +1,63 @@
+package io.tidemark.entities.internal.journal;
+
+import akka.actor.ActorRef;
+import akka.persistence.PersistentImpl;
+import akka.persistence.PersistentRepr;
+import akka.persistence.journal.EventAdapter;
+import akka.persistence.journal.EventAdapters;
+import akka.persistence.journal.IdentityEventAdapter$;
+import akka.persistence.journal.NoopWriteEventAdapter;
+import akka.persistence.journal.Tagged;
+import io.tidemark.cluster.internal.journal.StoredEvent;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import scala.jdk.javaapi.CollectionConverters;
+
+/** Converts the events of persistent actors, with one plugin's event adapters. */
+record PersistentEventConverter(PayloadSerialization payloads, EventAdapters adapters) {
+  CompletionStage<StoredEvent> stored(PersistentRepr repr) {
+    EventAdapter adapter = adapters.get(repr.payload().getClass());
+    boolean adapts =
+        !(adapter instanceof IdentityEventAdapter$ || adapter instanceof NoopWriteEventAdapter);
+    Object event = adapts ? adapter.toJournal(repr.payload()) : repr.payload();
+    String manifest = adapts ? adapter.manifest(repr.payload()) : repr.manifest();
+    List<String> tags =
+        event instanceof Tagged it
+            ? List.copyOf(CollectionConverters.asJava(it.tags()))
+            : List.of();
+    var metadata = payloads.writeMetadata(repr.persistenceId(), repr.metadata());
+    long time = repr.timestamp() == 0 ? System.currentTimeMillis() : repr.timestamp();
+    return payloads
+        .writeAsync(repr.persistenceId(), event instanceof Tagged it ? it.payload() : event)
+        .thenApply(
+            payload ->
+                new StoredEvent(
+                    repr.sequenceNr(), time, repr.writerUuid(), manifest, tags, payload, metadata));
+  }
+
+  /** An adapter may make any number of events from one. */
+  CompletionStage<List<PersistentRepr>> replayed(String id, StoredEvent stored) {
+    var metadata = payloads.readMetadata(id, stored.metadata());
+    return payloads
+        .readAsync(id, stored.payload())
+        .thenApply(
+            event -> {
+              PersistentRepr repr =
+                  new PersistentImpl(
+                      event,
+                      stored.sequenceNr(),
+                      id,
+                      stored.adapterManifest(),
+                      false,
+                      ActorRef.noSender(),
+                      stored.writer(),
+                      stored.timestamp(),
+                      metadata);
+              var adapted =
+                  adapters.get(event.getClass()).fromJournal(event, stored.adapterManifest());
+              return CollectionConverters.asJava(adapted.events()).stream()
+                  .map(repr::withPayload)
+                  .toList();
+            });
+  }
+}

@@ -1,0 +1,65 @@
+package io.tidemark.entities.internal.journal;
+
+import akka.actor.ActorRef;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * One attempt of an actor to recover, for as long as it has its permit. Akka does not check that
+ * the snapshot and the events that the actor gets belong together. Thread-safe.
+ */
+final class RecoveryAttempt {
+  private final ActorRef actor;
+  private volatile Supplier<CompletionStage<Long>> newestSnapshot =
+      () -> CompletableFuture.completedFuture(0L);
+  private volatile long checkedTo;
+  private boolean hasEnded;
+
+  RecoveryAttempt(ActorRef actor) {
+    this.actor = actor;
+  }
+
+  /** A restarted actor keeps its ref, and would apply the rest of this replay to its new state. */
+  synchronized void tell(Object message) {
+    if (!hasEnded) {
+      actor.tell(message, ActorRef.noSender());
+    }
+  }
+
+  synchronized void end() {
+    hasEnded = true;
+  }
+
+  synchronized boolean hasEnded() {
+    return hasEnded;
+  }
+
+  /**
+   * @param newest finds the number of the snapshot that the actor would get now; 0 for none
+   */
+  void loadsSnapshot(Supplier<CompletionStage<Long>> newest) {
+    newestSnapshot = newest;
+  }
+
+  /** Fails if a snapshot that the actor has missed replaces deleted events of its replay. */
+  CompletionStage<Void> requireNoGap(String id, long from, long deletedTo) {
+    if (deletedTo < from || deletedTo == checkedTo) {
+      return CompletableFuture.completedFuture(null);
+    }
+    checkedTo = deletedTo;
+    return newestSnapshot
+        .get()
+        .thenAccept(
+            number -> {
+              if (number >= Math.max(1, from)) {
+                throw new JournalException(
+                    ErrorCode.SNAPSHOT_NOT_FOUND,
+                    "Entity %s: its events up to %s are deleted, and the recovery lacks snapshot %s. Its load has failed, or another instance has just saved it; the entity must recover again"
+                        .formatted(id, deletedTo, number));
+              }
+            });
+  }
+}

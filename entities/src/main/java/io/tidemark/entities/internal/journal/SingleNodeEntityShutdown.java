@@ -1,0 +1,83 @@
+package io.tidemark.entities.internal.journal;
+
+import akka.Done;
+import akka.actor.ActorRef;
+import akka.actor.ActorRefWithCell;
+import akka.actor.CoordinatedShutdown;
+import akka.actor.typed.ActorSystem;
+import akka.cluster.Cluster;
+import akka.cluster.MemberStatus;
+import akka.cluster.sharding.ClusterSharding;
+import akka.cluster.sharding.ClusterShardingGuardian;
+import akka.cluster.sharding.ShardRegion;
+import akka.cluster.singleton.ClusterSingletonManager;
+import akka.pattern.Patterns;
+import akka.stream.javadsl.Source;
+import io.tidemark.cluster.internal.replica.ReplicaSharding;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import scala.jdk.javaapi.CollectionConverters;
+
+/**
+ * Stops the sharded entities and singletons of a single node before it gives up its partitions and
+ * its lease. No other node could take the entities' last writes.
+ */
+final class SingleNodeEntityShutdown {
+  private static final String PHASE = "tidemark-stop-entities";
+  private static final String TIMEOUT = "akka.coordinated-shutdown.phases." + PHASE + ".timeout";
+
+  private SingleNodeEntityShutdown() {}
+
+  static void atShutdown(ActorSystem<?> system) {
+    if (system.settings().config().hasPath(TIMEOUT)) {
+      Duration timeout = system.settings().config().getDuration(TIMEOUT);
+      CoordinatedShutdown.get(system).addTask(PHASE, "stop-regions", () -> stop(system, timeout));
+    }
+  }
+
+  private static CompletionStage<Done> stop(ActorSystem<?> system, Duration timeout) {
+    Cluster cluster = Cluster.get(system);
+    if (cluster.selfMember().status() != MemberStatus.up()
+        || cluster.state().members().size() > 1) {
+      return CompletableFuture.completedFuture(Done.getInstance());
+    }
+    ActorRef root = cluster.system().provider().rootGuardian();
+    ClusterSharding sharding = ClusterSharding.get(system);
+    return PayloadSerialization.all(
+            sharding.getShardTypeNames().stream()
+                .filter(type -> !type.equals(ReplicaSharding.KEY.name()))
+                .map(
+                    type ->
+                        Patterns.gracefulStop(
+                            sharding.shardRegion(type),
+                            timeout,
+                            ShardRegion.gracefulShutdownInstance()))
+                .toList())
+        .thenCompose(stopped -> PayloadSerialization.all(stopSingletons(system, root).toList()))
+        .thenApply(stopped -> Done.getInstance());
+  }
+
+  /** Only a manager knows the stop message. The shard coordinators must continue. */
+  private static Stream<CompletionStage<Done>> stopSingletons(ActorSystem<?> system, ActorRef top) {
+    if (!(top instanceof ActorRefWithCell parent) || is(parent, ClusterShardingGuardian.class)) {
+      return Stream.empty();
+    }
+    Stream<ActorRef> children = CollectionConverters.asJavaCollection(parent.children()).stream();
+    if (!is(parent, ClusterSingletonManager.class)) {
+      return children.flatMap(it -> stopSingletons(system, it));
+    }
+    parent.tell(
+        akka.cluster.singleton.ClusterSingletonManager$Internal$HandOverToMe$.MODULE$,
+        ActorRef.noSender());
+    // The manager's other child has no name.
+    return children
+        .filter(it -> !it.path().name().startsWith("$"))
+        .map(it -> Source.never().watch(it).run(system).exceptionally(ended -> Done.getInstance()));
+  }
+
+  private static boolean is(ActorRefWithCell actor, Class<?> type) {
+    return type.isAssignableFrom(actor.underlying().props().actorClass());
+  }
+}

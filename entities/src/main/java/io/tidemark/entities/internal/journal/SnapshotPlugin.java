@@ -1,0 +1,112 @@
+package io.tidemark.entities.internal.journal;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Adapter;
+import akka.persistence.SelectedSnapshot;
+import akka.persistence.SnapshotMetadata;
+import akka.persistence.SnapshotSelectionCriteria;
+import com.typesafe.config.Config;
+import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotRange;
+import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
+import io.tidemark.internal.dispatch.PerEntitySequencer;
+import io.tidemark.internal.journal.plugin.AtomicSnapshotStore;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import scala.concurrent.Future;
+import scala.jdk.javaapi.FutureConverters;
+
+/** Akka's snapshot store plugin. */
+public final class SnapshotPlugin extends AtomicSnapshotStore {
+  public static final String ID = "tidemark.entities.snapshot-store";
+
+  private final ActorSystem<?> system = Adapter.toTyped(context().system());
+  private final PerEntitySequencer order = new PerEntitySequencer();
+  private final JournalStores stores;
+  private final PayloadSerialization payloads = new PayloadSerialization(system);
+
+  public SnapshotPlugin(Config settings, String pluginId) {
+    stores = JournalStores.of(system, pluginId);
+  }
+
+  @Override
+  public Future<Optional<SelectedSnapshot>> doLoadAsync(
+      String persistenceId, SnapshotSelectionCriteria criteria) {
+    RecoveryPermitsMailbox.recoveryOf(system, sender())
+        .loadsSnapshot(
+            () ->
+                stores
+                    .call(it -> it.snapshots().load(persistenceId, rangeOf(criteria)))
+                    .thenApply(found -> found.map(Snapshot::sequenceNr).orElse(0L)));
+    return FutureConverters.asScala(
+        stores.call(
+            order,
+            persistenceId,
+            it ->
+                it.snapshots()
+                    .load(persistenceId, rangeOf(criteria))
+                    .thenComposeAsync(
+                        found -> selected(persistenceId, found), stores.serializers())));
+  }
+
+  private CompletionStage<Optional<SelectedSnapshot>> selected(
+      String id, Optional<Snapshot> found) {
+    if (found.isEmpty()) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    Snapshot it = found.get();
+    var metadata =
+        new SnapshotMetadata(
+            id, it.sequenceNr(), it.timestamp(), payloads.readMetadata(id, it.metadata()));
+    return payloads
+        .readAsync(id, it.state())
+        .thenApply(state -> Optional.of(new SelectedSnapshot(metadata, state)));
+  }
+
+  @Override
+  public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object state) {
+    String id = metadata.persistenceId();
+    long since = stores.since(sender(), id);
+    return FutureConverters.asScala(
+        stores.call(
+            order,
+            id,
+            it ->
+                stored(metadata, state)
+                    .thenCompose(snapshot -> it.snapshots().save(id, snapshot, since))));
+  }
+
+  private CompletionStage<Snapshot> stored(SnapshotMetadata it, Object state) {
+    var metadata = payloads.writeMetadata(it.persistenceId(), it.metadata());
+    return payloads
+        .writeAsync(it.persistenceId(), state)
+        .thenApply(bytes -> new Snapshot(it.sequenceNr(), it.timestamp(), bytes, metadata));
+  }
+
+  /** The timestamp 0 means any. */
+  @Override
+  public Future<Void> doDeleteAsync(SnapshotMetadata metadata) {
+    long number = metadata.sequenceNr();
+    long time = metadata.timestamp();
+    return delete(
+        metadata.persistenceId(),
+        new SnapshotRange(number, number, time, time == 0 ? Long.MAX_VALUE : time));
+  }
+
+  @Override
+  public Future<Void> doDeleteAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
+    return delete(persistenceId, rangeOf(criteria));
+  }
+
+  private Future<Void> delete(String persistenceId, SnapshotRange range) {
+    long since = stores.since(sender(), persistenceId);
+    return FutureConverters.asScala(
+        stores.call(
+            order, persistenceId, it -> it.snapshots().delete(persistenceId, range, since)));
+  }
+
+  private static SnapshotRange rangeOf(SnapshotSelectionCriteria it) {
+    return new SnapshotRange(
+        it.minSequenceNr(), it.maxSequenceNr(), it.minTimestamp(), it.maxTimestamp());
+  }
+}

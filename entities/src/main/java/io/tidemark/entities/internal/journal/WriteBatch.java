@@ -1,0 +1,107 @@
+package io.tidemark.entities.internal.journal;
+
+import akka.actor.ActorRef;
+import akka.persistence.AtomicWrite;
+import akka.persistence.JournalProtocol;
+import akka.persistence.JournalProtocol.WriteMessages;
+import akka.persistence.PersistentEnvelope;
+import akka.persistence.PersistentRepr;
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
+import io.tidemark.cluster.internal.journal.store.EntityIncarnation;
+import io.tidemark.cluster.internal.journal.store.EventStore;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import scala.jdk.javaapi.CollectionConverters;
+
+/**
+ * The writes and deferred calls that an actor has sent together. A time-out is a failure, never a
+ * rejection: the event may be stored.
+ */
+final class WriteBatch {
+  private final WriteMessages request;
+  private final List<AtomicWrite> writes;
+
+  /** By the first sequence number of each rejected write. */
+  private final Map<Long, Throwable> rejections = new ConcurrentHashMap<>();
+
+  WriteBatch(WriteMessages request) {
+    this.request = request;
+    this.writes =
+        CollectionConverters.asJava(request.messages()).stream()
+            .filter(AtomicWrite.class::isInstance)
+            .map(AtomicWrite.class::cast)
+            .toList();
+  }
+
+  /** Null if it has only deferred calls. */
+  String persistenceId() {
+    return writes.isEmpty() ? null : writes.get(0).persistenceId();
+  }
+
+  CompletionStage<Void> store(
+      EventStore store, EntityIncarnation writer, PersistentEventConverter format) {
+    if (writes.isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    long from = writes.get(0).lowestSequenceNr();
+    long to = writes.get(writes.size() - 1).highestSequenceNr();
+    return PayloadSerialization.all(writes.stream().map(it -> entryOf(it, store, format)).toList())
+        .thenCompose(
+            entries ->
+                writer.write(store, from, to, entries.stream().filter(Objects::nonNull).toList()));
+  }
+
+  /** Completes with null for a rejected write. */
+  private CompletionStage<Entry> entryOf(
+      AtomicWrite write, EventStore store, PersistentEventConverter format) {
+    return CompletableFuture.completedFuture(CollectionConverters.asJava(write.payload()))
+        .thenCompose(
+            events -> PayloadSerialization.all(events.stream().map(format::stored).toList()))
+        .thenApply(events -> store.entryOf(write.persistenceId(), events))
+        .exceptionally(
+            failure -> {
+              rejections.put(
+                  write.lowestSequenceNr(),
+                  PayloadSerialization.asRejection(FailureCauses.cause(failure)));
+              return null;
+            });
+  }
+
+  /**
+   * @param failure null after a success
+   */
+  void reply(Throwable failure, ActorRef journal) {
+    ActorRef actor = request.persistentActor();
+    actor.tell(
+        failure == null
+            ? JournalProtocol.WriteMessagesSuccessful$.MODULE$
+            : new JournalProtocol.WriteMessagesFailed(failure, writes.size()),
+        journal);
+    for (PersistentEnvelope message : CollectionConverters.asJava(request.messages())) {
+      if (message instanceof AtomicWrite write) {
+        Throwable rejection = rejections.get(write.lowestSequenceNr());
+        CollectionConverters.asJava(write.payload())
+            .forEach(it -> actor.tell(replyTo(it, failure, rejection), it.sender()));
+      } else {
+        actor.tell(
+            new JournalProtocol.LoopMessageSuccess(message.payload(), request.actorInstanceId()),
+            message.sender());
+      }
+    }
+  }
+
+  private Object replyTo(PersistentRepr event, Throwable failure, Throwable rejection) {
+    int instance = request.actorInstanceId();
+    if (failure != null) {
+      return new JournalProtocol.WriteMessageFailure(event, failure, instance);
+    }
+    return rejection == null
+        ? new JournalProtocol.WriteMessageSuccess(event, instance)
+        : new JournalProtocol.WriteMessageRejected(event, rejection, instance);
+  }
+}

@@ -1,0 +1,28 @@
+package io.tidemark.entities.internal.lease;
+
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * The Akka cluster, as one node knows it.
+ *
+ * @param up whether this node is a member that has finished joining
+ * @param unreachable what the failure detectors of all members report, also this node's
+ */
+public record ClusterMembershipView(
+    boolean up, List<OtherMember> others, Set<Observation> unreachable) {
+
+  /** The member with the uid {@code observer} gets no heartbeats from {@code subject}. */
+  public record Observation(long observer, long subject) {}
+
+  Set<Long> uids(Predicate<OtherMember> which) {
+    return others.stream().filter(which).map(OtherMember::uid).collect(Collectors.toSet());
+  }
+
+  /** Returns whether some member cannot reach this node, or may not know it yet. */
+  boolean suspects(long self) {
+    return !up || unreachable.stream().anyMatch(it -> it.subject() == self);
+  }
+}

@@ -1,0 +1,90 @@
+package io.tidemark.entities.internal.lease;
+
+import io.tidemark.internal.metadata.RegisteredBroker;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * Tells which incarnations of brokers have lost their {@code SessionLease} forever, so that others
+ * may take over their work. A pure core.
+ *
+ * <p>The metadata may be outdated, because an ended session never becomes valid again: its lease is
+ * revoked, or a later process has registered. A fence alone ends nothing.
+ */
+public class EndedSessions {
+  /** Maximum number of remembered incarnations; older ones are no longer needed. */
+  private static final int MAX_KNOWN = 1_000;
+
+  private final long sessionNanos;
+  private final Map<UUID, Long> overAt = new Latest<>();
+  private final Map<UUID, Boolean> dead = new Latest<>();
+  private final Map<Integer, UUID> incarnations = new HashMap<>();
+  private long seenOffset;
+
+  private static final class Latest<V> extends LinkedHashMap<UUID, V> {
+    @Override
+    protected boolean removeEldestEntry(Map.Entry<UUID, V> eldest) {
+      return size() > MAX_KNOWN;
+    }
+  }
+
+  /**
+   * @param sessionNanos the session timeout, which must be the same on all nodes
+   */
+  public EndedSessions(long sessionNanos) {
+    this.sessionNanos = sessionNanos;
+  }
+
+  /**
+   * Applies committed metadata. Older metadata is ignored; a node that reads its log again receives
+   * it.
+   *
+   * @param offset the offset of this metadata
+   * @param now monotonic time in nanoseconds
+   */
+  public void metadataChanged(long offset, Collection<RegisteredBroker> brokers, long now) {
+    if (offset < seenOffset) {
+      return;
+    }
+    seenOffset = offset;
+    for (RegisteredBroker broker : brokers) {
+      UUID before = incarnations.put(broker.id(), broker.incarnation());
+      if (before != null && !before.equals(broker.incarnation())) {
+        ended(before, now + sessionNanos);
+      }
+      if (broker.revoked()) {
+        ended(
+            broker.incarnation(), broker.isSilent() ? now : now + reportedLeaseNanos(sessionNanos));
+      }
+    }
+  }
+
+  /**
+   * A process that was only reported dead or unreachable may still be alive, and its lease can last
+   * for a whole session.
+   */
+  protected long reportedLeaseNanos(long session) {
+    return session;
+  }
+
+  private void ended(UUID incarnation, long at) {
+    overAt.merge(incarnation, at, Math::min);
+  }
+
+  /** This node has seen the end of that incarnation's process. */
+  public void processEnded(UUID incarnation) {
+    dead.put(incarnation, true);
+  }
+
+  boolean sawEndOf(UUID incarnation) {
+    return dead.containsKey(incarnation);
+  }
+
+  public boolean isOver(UUID incarnation, long now) {
+    Long at = overAt.get(incarnation);
+    return at != null && (now >= at || sawEndOf(incarnation));
+  }
+}

@@ -1,0 +1,286 @@
+package io.tidemark.entities.internal.lease;
+
+import io.tidemark.entities.internal.lease.ClusterMembershipView.Observation;
+import io.tidemark.entities.internal.lease.FailoverEffect.Confirm;
+import io.tidemark.entities.internal.lease.FailoverEffect.Down;
+import io.tidemark.entities.internal.lease.FailoverEffect.Report;
+import io.tidemark.entities.internal.lease.FailoverEffect.Revoke;
+import io.tidemark.entities.internal.lease.FailoverEffect.ShutDownNode;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RevokeLease;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Predicate;
+
+/**
+ * Decides which members of the Akka cluster may run entities, by what the controller quorum has
+ * committed. A pure core.
+ *
+ * <p>Invariant: a member is removed only when its session lease is over forever, or when it never
+ * had one. So its entities, which work under that lease, have stopped before others start them.
+ * Without a quorum, {@link KeepMajorityFallback} decides instead.
+ *
+ * <p>A fenced node only waits. It ends when another member has had its lease revoked, in order to
+ * take over its entities.
+ */
+public class FailoverCore {
+  private static final long REVOKE_AGAIN_NANOS = 200_000_000;
+
+  /**
+   * @param uid of this actor system
+   * @param address its {@code host:port}
+   * @param sessionNanos the session time-out, the same on all nodes
+   */
+  public record Setup(int brokerId, long uid, String address, long sessionNanos) {}
+
+  private final Setup node;
+  private final SessionLease lease;
+  private final EndedSessions sessions;
+  private final KeepMajorityFallback fallback;
+  private final LeaseStatusReporter reports;
+
+  /** A member that is not silent to the quorum may be unreachable for so many nanoseconds. */
+  private final long patience;
+
+  /** Of each actor system, the incarnation that its broker had last. */
+  private final Map<Long, UUID> incarnations = new HashMap<>();
+
+  private final Set<Long> downed = new HashSet<>();
+  private final Set<Long> reportedLinks = new HashSet<>();
+  private final MemberConditionTimer fenced = new MemberConditionTimer();
+  private final MemberConditionTimer unreachable = new MemberConditionTimer();
+  private final MemberConditionTimer unreachableFromHere = new MemberConditionTimer();
+
+  /** By the uid of the actor system. */
+  private Map<Long, RegisteredBroker> brokers = Map.of();
+
+  private long seenOffset;
+  private long revokedAt = -1;
+
+  /** Null before the quorum has accepted this node. */
+  private UUID registered;
+
+  /**
+   * @param now a monotonic time in nanoseconds, not negative, as in all methods
+   */
+  public FailoverCore(
+      Setup node,
+      SessionLease lease,
+      EndedSessions sessions,
+      KeepMajorityFallback fallback,
+      long now) {
+    this.node = node;
+    this.lease = lease;
+    this.sessions = sessions;
+    this.fallback = fallback;
+    this.patience = 2 * fallback.stableNanos();
+    this.reports = new LeaseStatusReporter(node.brokerId(), now);
+  }
+
+  /**
+   * Committed metadata. A node that reads its log again meets older ones, which are ignored.
+   *
+   * @param offset up to which the brokers are known
+   */
+  public List<FailoverEffect> metadataChanged(
+      long offset, Collection<RegisteredBroker> newer, long now) {
+    if (offset < seenOffset) {
+      return List.of();
+    }
+    seenOffset = offset;
+    sessions.metadataChanged(offset, newer, now);
+    Map<Long, RegisteredBroker> byUid = new HashMap<>();
+    newer.forEach(broker -> byUid.put(uidOf(broker.incarnation()), broker));
+    brokers = byUid;
+    byUid.forEach((process, broker) -> incarnations.put(process, broker.incarnation()));
+    RegisteredBroker self = brokers.get(node.uid());
+    if (registered != null && (self == null || !self.incarnation().equals(registered))) {
+      return end("it was unregistered, or another process has registered with its id");
+    }
+    registered = self == null ? null : self.incarnation();
+    return self != null && self.revoked()
+        ? end("its lease was revoked, because it was silent or another node cannot reach it")
+        : List.of();
+  }
+
+  /** This node has seen that the process of that incarnation has ended. */
+  public void processEnded(UUID incarnation) {
+    sessions.processEnded(incarnation);
+    fallback.processEnded(uidOf(incarnation));
+  }
+
+  /** The answer to a {@link Confirm}. */
+  public void confirmed(long requestId, ControllerResponse response, long now) {
+    lease.answered(requestId, response, now);
+  }
+
+  /** Another member does not listen to this node any more, and will not again. */
+  public List<FailoverEffect> quarantined() {
+    return end("another node has removed this one from the Akka cluster");
+  }
+
+  private List<FailoverEffect> end(String reason) {
+    if (lease.isOver()) {
+      return List.of();
+    }
+    lease.end();
+    String message =
+        "Node %s (%s) ends its actor system: %s. Other nodes run its entities. Start it again";
+    return List.of(
+        new Report(true, message.formatted(node.brokerId(), node.address(), reason)),
+        new ShutDownNode());
+  }
+
+  /** The addresses of the members that may get shards, because the quorum gives them leases. */
+  public Set<String> ready(Collection<OtherMember> others) {
+    Set<String> ready = new HashSet<>();
+    others.stream()
+        .filter(it -> is(it, RegisteredBroker::mayHoldLease))
+        .forEach(it -> ready.add(it.address()));
+    return ready;
+  }
+
+  /** When this node's entities have to stop, unless that changes; see {@link SessionLease}. */
+  public long leaseEndsAt() {
+    return lease.isOver() || fallback.blocks()
+        ? -1
+        : Math.max(lease.endsAt(), fallback.runsUntil());
+  }
+
+  /** Due about every 50 ms, and after each change of the metadata. */
+  public List<FailoverEffect> timePassed(ClusterMembershipView cluster, long now) {
+    List<FailoverEffect> out = new ArrayList<>();
+    if (lease.isOver()) {
+      return out;
+    }
+    if (registered != null) {
+      lease.due(now).ifPresent(id -> out.add(new Confirm(id, registered)));
+    }
+    boolean leased = lease.isValid(now);
+    cluster.uids(this::hasSuccessor).forEach(fallback::replaced);
+    fallback.timePassed(cluster, it -> isLost(it, leased, now), leased, now);
+    if (fallback.mustRestart()) {
+      return end("it was cut off from most members for too long");
+    }
+    reports.lease(leased, now, out);
+    reports.fallback(fallback, now, out);
+    observe(cluster, leased, now);
+    for (OtherMember member : cluster.others()) {
+      if (fallback.removes(member)) {
+        down(member, "it is unreachable, and without a quorum most members decide", out);
+      } else if (!fallback.protects(member)) {
+        judge(member, cluster, now, out);
+      }
+    }
+    Set<Long> present = cluster.uids(it -> true);
+    downed.retainAll(present);
+    reportedLinks.retainAll(present);
+    incarnations.keySet().removeIf(it -> !present.contains(it) && !brokers.containsKey(it));
+    return out;
+  }
+
+  /** Time counts against others only under a lease: otherwise this node may be the sick one. */
+  protected void observe(ClusterMembershipView cluster, boolean leased, long now) {
+    fenced.holdsFor(cluster.uids(it -> leased && is(it, RegisteredBroker::fenced)), now);
+    unreachable.holdsFor(cluster.uids(it -> leased && !it.reachable()), now);
+    Set<Observation> observed = leased ? cluster.unreachable() : Set.of();
+    unreachableFromHere.holdsFor(
+        cluster.uids(it -> observed.contains(new Observation(node.uid(), it.uid()))), now);
+  }
+
+  private boolean is(OtherMember member, Predicate<RegisteredBroker> condition) {
+    RegisteredBroker broker = brokers.get(member.uid());
+    return broker != null && condition.test(broker);
+  }
+
+  /** Two processes cannot have one address, so this member's has ended. */
+  private boolean hasSuccessor(OtherMember member) {
+    return !brokers.containsKey(member.uid())
+        && incarnations.containsKey(member.uid())
+        && brokers.values().stream().anyMatch(it -> it.address().equals(member.address()));
+  }
+
+  private boolean isOver(OtherMember member, long now) {
+    UUID incarnation = incarnations.get(member.uid());
+    return incarnation != null && sessions.isOver(incarnation, now);
+  }
+
+  /** A fence can be lifted, so it counts only while the lease shows that the metadata is recent. */
+  private boolean isLost(OtherMember member, boolean leased, long now) {
+    return isOver(member, now) || leased && is(member, this::hasFailed);
+  }
+
+  private boolean hasFailed(RegisteredBroker broker) {
+    return broker.isSilent() || broker.fenced() && sessions.sawEndOf(broker.incarnation());
+  }
+
+  private void judge(
+      OtherMember member, ClusterMembershipView cluster, long now, List<FailoverEffect> out) {
+    RegisteredBroker broker = brokers.get(member.uid());
+    if (isOver(member, now)) {
+      down(member, "its lease has ended", out);
+    } else if (broker == null) {
+      if (unreachable.hasLasted(member, patience)) {
+        down(member, "it is unreachable, and the controller quorum does not know it", out);
+      }
+    } else if (!broker.revoked() && lease.isValid(now)) {
+      revokeIfFailed(member, cluster, now, out);
+    }
+  }
+
+  private void revokeIfFailed(
+      OtherMember member, ClusterMembershipView cluster, long now, List<FailoverEffect> out) {
+    RegisteredBroker broker = brokers.get(member.uid());
+    RegisteredBroker self = brokers.get(node.uid());
+    if (broker.fenced()) {
+      // A broker that was reported dead by mistake is back within a session. A new one is fenced
+      // until it has read the metadata, however long that takes.
+      if (hasFailed(broker)
+          || broker.interrupted() && fenced.hasLasted(member, node.sessionNanos())
+          || unreachable.hasLasted(member, patience)) {
+        revoke(broker, self, now, out);
+      }
+    } else if (unreachableFromHere.hasLasted(member, patience)) {
+      RegisteredBroker loser = PartialPartitionResolver.loser(self, broker, cluster, brokers);
+      if (reportedLinks.add(member.uid())) {
+        String message =
+            "Node %s has not reached node %s for %s s, although both reach the controller. Node %s must end. Check the network between them";
+        long seconds = patience / 1_000_000_000;
+        out.add(new Report(true, message.formatted(self.id(), broker.id(), seconds, loser.id())));
+      }
+      revoke(loser, loser.equals(self) ? broker : self, now, out);
+    }
+  }
+
+  /** All requests of one step are sent, and then none for a while. */
+  private void revoke(
+      RegisteredBroker broker, RegisteredBroker heir, long now, List<FailoverEffect> out) {
+    if (revokedAt < 0 || now == revokedAt || now - revokedAt >= REVOKE_AGAIN_NANOS) {
+      revokedAt = now;
+      out.add(new Revoke(new RevokeLease(broker.id(), heir.id(), seenOffset)));
+    }
+  }
+
+  private void down(OtherMember member, String reason, List<FailoverEffect> out) {
+    if (downed.add(member.uid())) {
+      if (!is(member, RegisteredBroker::shuttingDown)) {
+        String message =
+            "Node %s removes %s from the cluster: %s. Its entities move to other nodes";
+        out.add(new Report(true, message.formatted(node.brokerId(), member.address(), reason)));
+      }
+      out.add(new Down(member));
+    }
+  }
+
+  /** The uid of the actor system in which that incarnation of a broker runs. */
+  public static long uidOf(UUID incarnation) {
+    return incarnation.getLeastSignificantBits();
+  }
+}

@@ -1,0 +1,128 @@
+package io.tidemark.entities.internal.lease;
+
+import io.tidemark.internal.metadata.RegisteredBroker;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Measures fail-overs, from a node's failure to its removal from the Akka cluster. The quorum's
+ * decision and Akka's gossip arrive in any order. A pure core; times are monotonic nanoseconds.
+ */
+public final class FailoverDurationTracker {
+  private static final int MAX_OPEN = 1_000;
+  private static final long NOT_YET = Long.MAX_VALUE;
+
+  /** A fail-over that is complete. */
+  public record Measured(RegisteredBroker broker, int controllerId, long downtimeNanos) {
+    /** Whether the process may still run: the controller or another node did not hear from it. */
+    public boolean silent() {
+      return broker.isSilent() || broker.revoked() && !broker.fenced();
+    }
+  }
+
+  private static final class Failure {
+    private long failedAt = NOT_YET;
+    private long removedAt = NOT_YET;
+    private boolean left;
+    private @Nullable RegisteredBroker fenced;
+    private int controllerId;
+  }
+
+  private final long sessionNanos;
+  private final Map<Integer, RegisteredBroker> brokers = new HashMap<>();
+
+  /** By the uid of the actor system, the oldest first. */
+  private final Map<Long, Failure> open = new LinkedHashMap<>();
+
+  private int controllerId = -1;
+  private long confirmedAt;
+
+  /** The last election: whom it replaced, that controller's last answer, and the next answer. */
+  private record Election(int replaced, long from, long to) {}
+
+  private Election election = new Election(-1, 0, 0);
+
+  public FailoverDurationTracker(long sessionNanos) {
+    this.sessionNanos = sessionNanos;
+  }
+
+  /** That controller has confirmed this node's session. */
+  public void confirmed(int controller, long now) {
+    if (controller != controllerId) {
+      election = new Election(controllerId, confirmedAt, now);
+    }
+    controllerId = controller;
+    confirmedAt = now;
+  }
+
+  public void processEnded(long uid, long now) {
+    Failure failure = failureOf(uid);
+    failure.failedAt = Math.min(failure.failedAt, now);
+  }
+
+  public void metadataChanged(Collection<RegisteredBroker> newer, int controller, long now) {
+    for (RegisteredBroker broker : newer) {
+      RegisteredBroker before = brokers.put(broker.id(), broker);
+      if (before == null || before.revoked()) {
+        continue;
+      }
+      if (!before.incarnation().equals(broker.incarnation())) {
+        fenced(before, controller, now);
+      } else if (broker.revoked()) {
+        fenced(broker, controller, broker.isSilent() ? silentSince(broker, now) : now);
+      }
+    }
+  }
+
+  /** A new controller gives its predecessor a full session, after the time of the election. */
+  private long silentSince(RegisteredBroker broker, long now) {
+    boolean wasReplaced =
+        election.replaced() == broker.id() && now - election.to() < sessionNanos * 3 / 2;
+    return wasReplaced ? election.from() : now - sessionNanos;
+  }
+
+  private void fenced(RegisteredBroker broker, int controller, long failedAt) {
+    Failure failure = failureOf(FailoverCore.uidOf(broker.incarnation()));
+    failure.fenced = broker;
+    failure.controllerId = controller;
+    failure.failedAt = Math.min(failure.failedAt, failedAt);
+  }
+
+  /** A member leaves in order. The end of its process is no failure. */
+  public void left(long uid) {
+    failureOf(uid).left = true;
+  }
+
+  /** Akka has removed a member. */
+  public void removed(long uid, long now) {
+    failureOf(uid).removedAt = now;
+  }
+
+  /** Returns each fail-over once. */
+  public List<Measured> takeComplete() {
+    List<Measured> complete = new ArrayList<>();
+    for (var all = open.values().iterator(); all.hasNext(); ) {
+      Failure it = all.next();
+      if (it.fenced != null && it.removedAt != NOT_YET) {
+        all.remove();
+        long downtime = Math.max(0, it.removedAt - it.failedAt);
+        if (!it.left) {
+          complete.add(new Measured(it.fenced, it.controllerId, downtime));
+        }
+      }
+    }
+    return complete;
+  }
+
+  private Failure failureOf(long uid) {
+    if (open.size() > MAX_OPEN) {
+      open.remove(open.keySet().iterator().next());
+    }
+    return open.computeIfAbsent(uid, it -> new Failure());
+  }
+}

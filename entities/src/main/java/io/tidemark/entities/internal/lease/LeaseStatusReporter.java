@@ -1,0 +1,56 @@
+package io.tidemark.entities.internal.lease;
+
+import io.tidemark.entities.internal.lease.FailoverEffect.Report;
+import java.util.List;
+
+/** Reports once when a node's entities begin to wait, and when they continue. */
+final class LeaseStatusReporter {
+  /** Shorter waits are not logged: for a quorum at the start, and later for a lease. */
+  private static final long START_NANOS = 10_000_000_000L;
+
+  private static final long PAUSE_NANOS = 1_000_000_000;
+
+  private final int brokerId;
+  private boolean ran;
+  private long pausedSince;
+  private boolean pauseReported;
+  private String reportedFallback = "";
+
+  LeaseStatusReporter(int brokerId, long now) {
+    this.brokerId = brokerId;
+    this.pausedSince = now;
+  }
+
+  void lease(boolean isValid, long now, List<FailoverEffect> out) {
+    if (isValid) {
+      if (!ran || pauseReported) {
+        String message = "Entities run on node %s: the controller quorum has confirmed its session";
+        out.add(new Report(false, message.formatted(brokerId)));
+      }
+      ran = true;
+      pauseReported = false;
+      pausedSince = now;
+    } else if (!pauseReported && now - pausedSince >= (ran ? PAUSE_NANOS : START_NANOS)) {
+      pauseReported = true;
+      String message =
+          "Entities wait on node %s: no controller quorum confirms its session. They go on when most"
+              + " voters run and are reached from here";
+      out.add(new Report(true, message.formatted(brokerId)));
+    }
+  }
+
+  void fallback(KeepMajorityFallback fallback, long now, List<FailoverEffect> out) {
+    String message = "";
+    if (fallback.blocks()) {
+      message =
+          "Entities wait on node %s: most members of the Akka cluster are silent, and may run them. Restore the network. If these members are gone, restart the remaining nodes";
+    } else if (fallback.runsUntil() > now) {
+      message =
+          "Entities continue on node %s without a controller quorum, because it reaches most members. Fail-over is now as slow and as safe as Akka's own. Start the missing voters";
+    }
+    if (!message.isEmpty() && !message.equals(reportedFallback)) {
+      out.add(new Report(true, message.formatted(brokerId)));
+    }
+    reportedFallback = message;
+  }
+}

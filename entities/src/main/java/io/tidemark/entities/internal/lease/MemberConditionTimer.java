@@ -1,0 +1,23 @@
+package io.tidemark.entities.internal.lease;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+
+/** For how long a condition has held for each member, without a break. */
+final class MemberConditionTimer {
+  private final Map<Long, Long> since = new HashMap<>();
+  private long now;
+
+  /** The condition holds for these uids now, and for no others. */
+  void holdsFor(Set<Long> members, long nowNanos) {
+    now = nowNanos;
+    since.keySet().retainAll(members);
+    members.forEach(uid -> since.putIfAbsent(uid, nowNanos));
+  }
+
+  boolean hasLasted(OtherMember member, long nanos) {
+    Long start = since.get(member.uid());
+    return start != null && now - start >= nanos;
+  }
+}

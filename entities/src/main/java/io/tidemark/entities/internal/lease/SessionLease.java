@@ -1,0 +1,95 @@
+package io.tidemark.entities.internal.lease;
+
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.ControllerResponse.SessionConfirmed;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.OptionalLong;
+
+/**
+ * A broker's session as a lease (Gray and Cheriton, 1989). Work that only one node may do runs here
+ * only while the lease is valid. The lease ends by this node's own clock, so no other node must be
+ * reachable. A pure core.
+ *
+ * <p>Invariant: as long as the lease is valid or can become valid again, {@link EndedSessions}
+ * reports this incarnation as ended on no node. This requires that the clock speeds of any two
+ * nodes differ by less than 5%.
+ */
+public class SessionLease {
+  /** Interval for renewals, short enough for a second attempt. */
+  private static final long RENEW_NANOS = 400_000_000;
+
+  private static final long RETRY_NANOS = 100_000_000;
+
+  /** The lease ends earlier than the session, by this fraction of it. */
+  private static final int MARGIN = 10;
+
+  /** The requests of the longest session, 5 minutes. Answers to older ones would be useless. */
+  private static final int MAX_ASKED = 750;
+
+  private record RenewalRequest(long id, long at) {}
+
+  private final Deque<RenewalRequest> asked = new ArrayDeque<>();
+  private long lastId;
+  private long dueAt;
+  private long endsAt = Long.MIN_VALUE;
+  private boolean over;
+
+  /**
+   * Returns the ID of the request that is due now, if any: send a {@code ConfirmSession}.
+   *
+   * @param now monotonic time in nanoseconds, not negative
+   */
+  public OptionalLong due(long now) {
+    if (over || now < dueAt) {
+      return OptionalLong.empty();
+    }
+    if (asked.size() == MAX_ASKED) {
+      asked.removeFirst();
+    }
+    dueAt = now + RENEW_NANOS;
+    asked.add(new RenewalRequest(++lastId, now));
+    return OptionalLong.of(lastId);
+  }
+
+  /** Handles the controller's answer to that request. */
+  public void answered(long id, ControllerResponse response, long now) {
+    for (RenewalRequest question : asked) {
+      if (question.id() == id) {
+        asked.remove(question);
+        if (response instanceof SessionConfirmed confirmed) {
+          renew(question.at(), confirmed.timeoutMs() * 1_000_000, now);
+        } else {
+          dueAt = Math.min(dueAt, now + RETRY_NANOS);
+        }
+        return;
+      }
+    }
+  }
+
+  /**
+   * The lease begins when the request was sent, because the controller may have received it
+   * immediately and answered late.
+   */
+  protected void renew(long askedAt, long timeoutNanos, long now) {
+    endsAt = Math.max(endsAt, askedAt + timeoutNanos - timeoutNanos / MARGIN);
+  }
+
+  /** Ends the lease permanently, because other nodes take over. */
+  public void end() {
+    over = true;
+  }
+
+  public boolean isOver() {
+    return over;
+  }
+
+  /** When the lease ends if it is not renewed; a time in the past when there is no lease. */
+  public long endsAt() {
+    return over ? Long.MIN_VALUE : endsAt;
+  }
+
+  public boolean isValid(long now) {
+    return now < endsAt();
+  }
+}

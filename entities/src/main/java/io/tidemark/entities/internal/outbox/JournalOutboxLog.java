@@ -1,0 +1,96 @@
+package io.tidemark.entities.internal.outbox;
+
+import akka.Done;
+import akka.NotUsed;
+import akka.actor.typed.ActorSystem;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.OwnedPartition;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.internal.core.consumer.TableEffect.Read;
+import io.tidemark.cluster.internal.journal.JournalCommand;
+import io.tidemark.cluster.internal.journal.LogPosition;
+import io.tidemark.cluster.internal.journal.Scan;
+import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.store.ReaderEntityTypeCheck;
+import io.tidemark.entities.internal.handler.EventHandlerRunner;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.reader.SharedJournalReader;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** The events of entities, for an outbox. */
+public record JournalOutboxLog(JournalStores stores, String name) implements OutboxLog {
+  @Override
+  public ActorSystem<?> system() {
+    return stores.system();
+  }
+
+  @Override
+  public String topic() {
+    return stores.journal().topic();
+  }
+
+  @Override
+  public int partitions() {
+    return stores.journal().partitions();
+  }
+
+  @Override
+  public CompletionStage<TidemarkClient> client() {
+    return stores.call(it -> CompletableFuture.completedFuture(it.client()));
+  }
+
+  @Override
+  public CompletionStage<Long> hold(int partition, long offset) {
+    return stores
+        .call(it -> it.streams().run(partition, new JournalCommand.Hold(group(), offset)))
+        .thenApplyAsync(result -> result.head().number(), system().executionContext());
+  }
+
+  @Override
+  public CompletionStage<Long> lastEntry(int partition) {
+    return SharedJournalReader.of(stores)
+        .scan(partition, Scan.check(LogPosition.START))
+        .thenApply(ScanPage::lastEntry);
+  }
+
+  public CompletionStage<Done> forgetType(String reader) {
+    return Source.range(0, partitions() - 1)
+        .mapAsync(
+            partitions(),
+            partition ->
+                stores.call(
+                    it -> new ReaderEntityTypeCheck(it.streams(), reader, partition).forget()))
+        .run(system());
+  }
+
+  public Source<Read, NotUsed> read(
+      OwnedPartition owned,
+      EventHandlerRunner<?, List<ProducerRecord<ByteBuffer, ByteBuffer>>> handling) {
+    return Source.completionStage(startOf(owned))
+        .flatMapConcat(start -> handling.partition(owned.partition().partition(), start))
+        .map(
+            it ->
+                new Read(
+                    it.after().offset(),
+                    it.after().epoch(),
+                    it.results().stream().flatMap(List::stream).toList()));
+  }
+
+  /**
+   * If the journal has lost published events, the outbox continues where the histories part. If the
+   * group has lost offsets, the messages below the hold are out already.
+   */
+  private CompletionStage<LogPosition> startOf(OwnedPartition owned) {
+    int partition = owned.partition().partition();
+    return SharedJournalReader.of(stores)
+        .scan(partition, Scan.check(new LogPosition(0, owned.startOffset(), owned.startEpoch())))
+        .thenCombine(
+            hold(partition, 0),
+            (page, held) ->
+                held > page.next().offset() ? new LogPosition(0, held, -1) : page.next());
+  }
+}

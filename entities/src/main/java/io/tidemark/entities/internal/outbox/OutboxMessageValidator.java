@@ -1,0 +1,50 @@
+package io.tidemark.entities.internal.outbox;
+
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.record.RecordReader;
+import java.nio.ByteBuffer;
+
+/**
+ * Finds the messages that their topic would refuse. In a transaction, such a message would abort
+ * those of all other partitions, too.
+ */
+public final class OutboxMessageValidator {
+  private OutboxMessageValidator() {}
+
+  /**
+   * @throws IllegalArgumentException with the reason
+   */
+  public static void require(
+      ProducerRecord<ByteBuffer, ByteBuffer> message, MetadataImage image, long nowMs) {
+    String problem = problemOf(message, image, nowMs);
+    if (problem != null) {
+      throw new IllegalArgumentException(
+          "topic '%s' cannot take the message: %s".formatted(message.topic(), problem));
+    }
+  }
+
+  private static String problemOf(
+      ProducerRecord<ByteBuffer, ByteBuffer> message, MetadataImage image, long nowMs) {
+    var topic = image.topicsByName().get(message.topic());
+    if (topic == null) {
+      return "it does not exist";
+    } else if (TopicName.isInternal(topic.name())) {
+      return "it is internal";
+    } else if (message.partition() >= topic.partitions()) {
+      return "it has no partition " + message.partition();
+    } else if (message.key() == null && topic.config().compaction() != null) {
+      return "it is compacted, and needs a key";
+    } else if (message.headers().size() > RecordReader.MAX_HEADERS) {
+      return "allowed are %s headers".formatted(RecordReader.MAX_HEADERS);
+    }
+    int bytes = RecordBatchBuilder.bytesOfOne(message.key(), message.value(), message.headers());
+    int limit = Math.min(topic.config().maxMessageBytes(), image.maxBatchBytes());
+    long timestamp = message.timestamp() == ProducerRecord.SEND_TIME ? nowMs : message.timestamp();
+    return bytes > limit
+        ? "it needs %s bytes, but the limit is %s".formatted(bytes, limit)
+        : topic.config().timestamps().problemOf(timestamp, nowMs);
+  }
+}

@@ -1,0 +1,9 @@
+/**
+ * The parts of the transactional outbox, which publishes stored events as messages in topics. They
+ * read the events of entities or state machines, validate the messages, and keep compaction away
+ * from unpublished events. Start at {@code OutboxLog}.
+ */
+@NullMarked
+package io.tidemark.entities.internal.outbox;
+
+import org.jspecify.annotations.NullMarked;

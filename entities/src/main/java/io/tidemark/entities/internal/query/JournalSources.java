@@ -1,0 +1,226 @@
+package io.tidemark.entities.internal.query;
+
+import akka.NotUsed;
+import akka.japi.Pair;
+import akka.stream.javadsl.Source;
+import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotRange;
+import io.tidemark.cluster.internal.journal.LogEntry;
+import io.tidemark.cluster.internal.journal.LogPosition;
+import io.tidemark.cluster.internal.journal.Scan;
+import io.tidemark.cluster.internal.journal.ScanFilter;
+import io.tidemark.cluster.internal.journal.StoredEvent;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.cluster.internal.journal.Term;
+import io.tidemark.cluster.internal.journal.store.EventReplay;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.reader.PurgeFilterStage;
+import io.tidemark.entities.internal.reader.QueryMode;
+import io.tidemark.entities.internal.reader.QueryStartPosition;
+import io.tidemark.entities.internal.reader.ScanResult;
+import io.tidemark.entities.internal.reader.SharedJournalReader;
+import io.tidemark.internal.stream.StreamHead;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+
+/** The histories of entities as sources. */
+public final class JournalSources {
+  /** Smaller than for a recovery, because thousands of slow queries may each keep a page. */
+  private static final int PAGE_BYTES = 16 << 10;
+
+  /** Most histories are read by then, and need no watch for a purge. */
+  private static final Duration WATCH_AFTER = Duration.ofMillis(500);
+
+  private final JournalStores stores;
+
+  public JournalSources(JournalStores stores) {
+    this.stores = stores;
+  }
+
+  /** A source that is built again for each run, when the node has started. */
+  public <T> Source<T, NotUsed> later(
+      Function<JournalStores.Started, CompletionStage<Source<T, NotUsed>>> source) {
+    return Source.lazyCompletionStageSource(() -> stores.call(source))
+        .mapMaterializedValue(started -> NotUsed.getInstance());
+  }
+
+  /**
+   * A query of one entity, which fails instead of emitting an element after a purge.
+   *
+   * @param query gets the log's end at the start of each run
+   */
+  public <T> Source<T, NotUsed> untilPurge(
+      StreamId id, Function<LogPosition, Source<T, NotUsed>> query) {
+    SharedJournalReader reader = SharedJournalReader.of(stores);
+    return later(
+        it ->
+            reader
+                .scan(stores.journal().partitionOf(id), Scan.check(LogPosition.START))
+                .thenApply(page -> query.apply(page.end()).via(failAtPurge(id, page.end()))));
+  }
+
+  private <T> PurgeFilterStage<T> failAtPurge(StreamId id, LogPosition end) {
+    SharedJournalReader.PurgeCheck check =
+        SharedJournalReader.of(stores).purgeCheck(id, end.offset());
+    return new PurgeFilterStage<>(
+        element ->
+            check
+                .isPurged()
+                .thenApply(
+                    isPurged -> {
+                      if (isPurged) {
+                        throw purged(id);
+                      }
+                      return false;
+                    }));
+  }
+
+  private static JournalException purged(StreamId id) {
+    return new JournalException(
+        ErrorCode.INVALID_REQUEST,
+        "Entity %s: it was purged, and its numbers begin again. Start a new query at 1"
+            .formatted(id.persistenceId()));
+  }
+
+  /**
+   * The undeleted events of an entity between two inclusive sequence numbers.
+   *
+   * @param end of the log before this call, so each event is up to the head or after the end
+   * @param live whether it waits for events up to the upper limit
+   */
+  public Source<StoredEvent, NotUsed> events(
+      StreamId id, LogPosition end, long from, long to, boolean live) {
+    return events(id, end, from, to, live, JournalSources::anyDeletion);
+  }
+
+  /** The same for a reader that has found no snapshot in this range, and must not miss one. */
+  public Source<StoredEvent, NotUsed> eventsAfterSnapshot(
+      StreamId id, LogPosition end, long from, long to, boolean live) {
+    var range = new SnapshotRange(from, to, 0, Long.MAX_VALUE);
+    return events(
+        id,
+        end,
+        from,
+        to,
+        live,
+        deletedTo ->
+            stores
+                .call(it -> it.snapshots().load(id.persistenceId(), range))
+                .thenAccept(
+                    missed -> {
+                      if (missed.isPresent()) {
+                        throw overtaken(id, deletedTo);
+                      }
+                    }));
+  }
+
+  private static CompletionStage<Void> anyDeletion(long deletedTo) {
+    return CompletableFuture.completedFuture(null);
+  }
+
+  private static JournalException overtaken(StreamId id, long deletedTo) {
+    return new JournalException(
+        ErrorCode.INVALID_REQUEST,
+        "Entity %s: its events up to %s were deleted while they were read; read again"
+            .formatted(id.persistenceId(), deletedTo));
+  }
+
+  private Source<StoredEvent, NotUsed> events(
+      StreamId id,
+      LogPosition end,
+      long from,
+      long to,
+      boolean live,
+      LongFunction<CompletionStage<Void>> onDeleted) {
+    return later(
+        it ->
+            it.events()
+                .head(id.persistenceId())
+                .thenApply(
+                    head -> {
+                      Source<LogEntry, NotUsed> newer = after(end, id, head);
+                      // This input has no elements, but its failure reaches a slow reader at once.
+                      Source<StoredEvent, NotUsed> purge =
+                          Source.single(newer)
+                              .initialDelay(WATCH_AFTER)
+                              .flatMapConcat(records -> records)
+                              .mapConcat(entry -> List.of());
+                      Source<StoredEvent, NotUsed> stored =
+                          of(
+                                  it.events()
+                                      .replay(id.persistenceId(), head, from, to)
+                                      .withPageBytes(PAGE_BYTES),
+                                  from,
+                                  onDeleted)
+                              .merge(purge, true);
+                      return live && head.number() < to && from <= to
+                          ? stored.concatLazy(eventsOf(newer, from, to))
+                          : stored;
+                    }));
+  }
+
+  /** The entity's records after a head. Fails at a purge. */
+  private Source<LogEntry, NotUsed> after(LogPosition end, StreamId id, StreamHead head) {
+    Function<ScanResult, CompletionStage<LogEntry>> unlessPurged =
+        found -> {
+          if (found.entry().isPurge()) {
+            throw purged(id);
+          }
+          return CompletableFuture.completedFuture(found.entry());
+        };
+    return SharedJournalReader.of(stores)
+        .read(
+            ScanFilter.of(Term.entity(id)),
+            Map.of(stores.journal().partitionOf(id), new QueryStartPosition(end, 0)),
+            QueryMode.LIVE,
+            () -> unlessPurged)
+        .filter(it -> it.offset() > head.offset());
+  }
+
+  private Source<StoredEvent, NotUsed> eventsOf(
+      Source<LogEntry, NotUsed> records, long from, long to) {
+    return records
+        .mapAsync(1, SharedJournalReader.of(stores)::eventsOf)
+        .mapConcat(all -> all)
+        .takeWhile(it -> it.sequenceNr() < to, true)
+        .filter(it -> from <= it.sequenceNr() && it.sequenceNr() <= to);
+  }
+
+  /** Run it only once. */
+  public static Source<StoredEvent, NotUsed> of(EventReplay replay) {
+    return of(replay, 1, JournalSources::anyDeletion);
+  }
+
+  /** The same, but it fails if an event from this number on is deleted. */
+  public static Source<StoredEvent, NotUsed> withoutGap(
+      StreamId id, EventReplay replay, long from) {
+    return of(replay, from, deletedTo -> CompletableFuture.failedFuture(overtaken(id, deletedTo)));
+  }
+
+  /**
+   * @param onDeleted precedes each page if the replay lacks its first events
+   */
+  private static Source<StoredEvent, NotUsed> of(
+      EventReplay replay, long from, LongFunction<CompletionStage<Void>> onDeleted) {
+    return Source.<EventReplay, List<StoredEvent>>unfoldAsync(
+            replay,
+            it ->
+                it.hasNext()
+                    ? it.next()
+                        .thenCompose(
+                            events ->
+                                it.deletedTo() < Math.max(1, from)
+                                    ? CompletableFuture.completedFuture(events)
+                                    : onDeleted.apply(it.deletedTo()).thenApply(done -> events))
+                        .thenApply(events -> Optional.of(Pair.create(it, events)))
+                    : CompletableFuture.completedFuture(Optional.empty()))
+        .mapConcat(events -> events);
+  }
+}

@@ -1,0 +1,141 @@
+package io.tidemark.entities.internal.reader;
+
+import io.tidemark.cluster.internal.journal.LogEntry;
+import io.tidemark.cluster.internal.journal.LogPosition;
+import io.tidemark.cluster.internal.journal.Scan;
+import io.tidemark.cluster.internal.journal.ScanFilter;
+import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.cluster.internal.journal.Term;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The one reader of a partition's new records, for all cursors that have caught up. Its work for a
+ * record depends only on the cursors that get it.
+ *
+ * <p>Invariant: an attached cursor has got all its records below {@link #position}.
+ */
+final class PartitionTailReader {
+  /** Under load, it lets records gather. The first record after a rest does not wait. */
+  private static final Duration PAUSE = Duration.ofMillis(20);
+
+  private static final ScanFilter ALL =
+      ScanFilter.of(Term.all(StreamId.Kind.EVENTS), Term.all(StreamId.Kind.STATE));
+
+  private final int partition;
+  private final ScanPort port;
+  private final QueryBufferBudget buffers;
+  private final Set<QueryCursor> attached = new LinkedHashSet<>();
+  private final Set<QueryCursor> withProgress = new LinkedHashSet<>();
+  private final Map<Term, Set<QueryCursor>> byTerm = new HashMap<>();
+
+  /** Null while it does not run. */
+  private LogPosition position;
+
+  PartitionTailReader(int partition, ScanPort port, QueryBufferBudget buffers) {
+    this.partition = partition;
+    this.port = port;
+    this.buffers = buffers;
+  }
+
+  boolean has(QueryCursor cursor) {
+    return attached.contains(cursor);
+  }
+
+  void attachIfCaughtUp(QueryCursor cursor, LogPosition logEnd) {
+    long needed = Math.max(cursor.end, (position == null ? logEnd : position).offset());
+    if (cursor.reach == QueryMode.CURRENT
+        || cursor.read.offset() < needed
+        || !attached.add(cursor)) {
+      return;
+    }
+    cursor
+        .filter
+        .terms()
+        .forEach(it -> byTerm.computeIfAbsent(it, term -> new LinkedHashSet<>()).add(cursor));
+    if (cursor.reach == QueryMode.LIVE_WITH_PROGRESS) {
+      withProgress.add(cursor);
+    }
+    if (position == null) {
+      position = cursor.read;
+      read();
+    }
+  }
+
+  void detach(QueryCursor cursor) {
+    if (attached.remove(cursor)) {
+      cursor.advanceTo(position);
+      withProgress.remove(cursor);
+      for (Term term : cursor.filter.terms()) {
+        byTerm.computeIfPresent(
+            term, (key, all) -> all.remove(cursor) && all.isEmpty() ? null : all);
+      }
+    }
+  }
+
+  private void read() {
+    if (attached.isEmpty()) {
+      position = null;
+    } else {
+      Scan scan = new Scan(ALL, position, Long.MAX_VALUE, QueryBufferBudget.MAX_PAGE_BYTES);
+      port.ask(SessionRequest.Kind.WATCH, partition, scan, this::answered);
+    }
+  }
+
+  private void answered(ScanPage page, Throwable failure) {
+    if (failure != null || page.diverges()) {
+      // Each cursor finds out by itself whether it can continue.
+      for (QueryCursor cursor : List.copyOf(attached)) {
+        detach(cursor);
+        cursor.isVerified = false;
+        cursor.wake.run();
+      }
+      position = null;
+      return;
+    }
+    receiversOf(page).forEach((cursor, entries) -> deliver(cursor, entries, page));
+    position = page.next();
+    buffers.trim();
+    if (page.isCut()) {
+      read();
+    } else {
+      port.later(PAUSE, this::read);
+    }
+  }
+
+  private Map<QueryCursor, List<LogEntry>> receiversOf(ScanPage page) {
+    Map<QueryCursor, List<LogEntry>> receivers = new LinkedHashMap<>();
+    withProgress.forEach(it -> receivers.put(it, new ArrayList<>()));
+    for (LogEntry entry : page.entries()) {
+      for (Term term : entry.terms()) {
+        for (QueryCursor cursor : byTerm.getOrDefault(term, Set.of())) {
+          if (cursor.filter.hasSliceOf(entry.id())) {
+            List<LogEntry> own = receivers.computeIfAbsent(cursor, it -> new ArrayList<>());
+            if (own.isEmpty() || own.get(own.size() - 1).offset() < entry.offset()) {
+              own.add(entry);
+            }
+          }
+        }
+      }
+    }
+    return receivers;
+  }
+
+  private void deliver(QueryCursor cursor, List<LogEntry> entries, ScanPage page) {
+    if (cursor.bytes > QueryBufferBudget.MAX_PAGE_BYTES) {
+      detach(cursor);
+    } else {
+      cursor.advanceTo(position);
+      buffers.add(cursor, entries, page, port.now());
+      cursor.wake.run();
+    }
+  }
+}

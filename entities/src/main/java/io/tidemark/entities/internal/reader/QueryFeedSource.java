@@ -1,0 +1,110 @@
+package io.tidemark.entities.internal.reader;
+
+import akka.stream.Attributes;
+import akka.stream.Outlet;
+import akka.stream.SourceShape;
+import akka.stream.stage.AbstractOutHandler;
+import akka.stream.stage.AsyncCallback;
+import akka.stream.stage.GraphStage;
+import akka.stream.stage.GraphStageLogic;
+import io.tidemark.client.internal.FailureCauses;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** A feed as a source. It takes a record only on demand, and locks the core for each call. */
+final class QueryFeedSource<T> extends GraphStage<SourceShape<T>> {
+  private final Outlet<T> out = Outlet.create("journal");
+  private final SourceShape<T> shape = SourceShape.of(out);
+  private final Object lock;
+  private final Function<Runnable, QueryFeedCore.Feed> open;
+  private final Supplier<Function<ScanResult, CompletionStage<T>>> converters;
+
+  /**
+   * @param converters gives one for each run. A {@code mapAsync} would keep a record beyond the
+   *     reach of a purge
+   */
+  QueryFeedSource(
+      Object lock,
+      Function<Runnable, QueryFeedCore.Feed> open,
+      Supplier<Function<ScanResult, CompletionStage<T>>> converters) {
+    this.lock = lock;
+    this.open = open;
+    this.converters = converters;
+  }
+
+  @Override
+  public SourceShape<T> shape() {
+    return shape;
+  }
+
+  @Override
+  public GraphStageLogic createLogic(Attributes inherited) {
+    return new Logic();
+  }
+
+  private final class Logic extends GraphStageLogic {
+    private final Function<ScanResult, CompletionStage<T>> convert = converters.get();
+    private final AsyncCallback<Runnable> inStage = createAsyncCallback(Runnable::run);
+    private QueryFeedCore.Feed feed;
+
+    Logic() {
+      super(shape);
+      setHandler(
+          out,
+          new AbstractOutHandler() {
+            @Override
+            public void onPull() {
+              poll();
+            }
+          });
+    }
+
+    @Override
+    public void preStart() {
+      synchronized (lock) {
+        feed = open.apply(() -> inStage.invoke(this::poll));
+      }
+    }
+
+    private void poll() {
+      ScanResult found;
+      synchronized (lock) {
+        found = feed.poll();
+        if (found == null) {
+          if (feed.failure() != null) {
+            failStage(feed.failure());
+          } else if (feed.hasEnded()) {
+            completeStage();
+          }
+          return;
+        }
+      }
+      CompletableFuture<T> result = convert.apply(found).toCompletableFuture();
+      if (result.isDone()) {
+        emit(result);
+      } else {
+        result.whenComplete((value, failure) -> inStage.invoke(() -> emit(result)));
+      }
+    }
+
+    private void emit(CompletableFuture<T> result) {
+      try {
+        push(out, result.join());
+      } catch (CompletionException e) {
+        failStage(FailureCauses.cause(e));
+      }
+    }
+
+    @Override
+    public void postStop() {
+      synchronized (lock) {
+        if (feed != null) {
+          feed.close();
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,219 @@
+package io.tidemark.entities.internal.reader;
+
+import akka.Done;
+import akka.NotUsed;
+import akka.actor.typed.ActorSystem;
+import akka.stream.javadsl.Source;
+import io.tidemark.cluster.internal.journal.JournalRecord;
+import io.tidemark.cluster.internal.journal.LogEntry;
+import io.tidemark.cluster.internal.journal.Scan;
+import io.tidemark.cluster.internal.journal.ScanFilter;
+import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.StoredEvent;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.cluster.internal.journal.store.LargeValueStore;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.internal.memory.MemoryBudgetExtension;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** The one reader of a node for a journal: the shell around {@link QueryFeedCore}. Thread-safe. */
+public final class SharedJournalReader {
+
+  private record Element<T>(T value, PurgeCheck check) {}
+
+  private record All(Map<JournalStores, SharedJournalReader> readers)
+      implements akka.actor.typed.Extension {}
+
+  private static final class Id extends akka.actor.typed.ExtensionId<All> {
+    private static final Id INSTANCE = new Id();
+
+    @Override
+    public All createExtension(ActorSystem<?> system) {
+      return new All(new ConcurrentHashMap<>());
+    }
+  }
+
+  private final JournalStores stores;
+
+  /** It is its own lock. */
+  private final QueryFeedCore feeds;
+
+  private SharedJournalReader(JournalStores stores) {
+    this.stores = stores;
+    this.feeds =
+        new QueryFeedCore(
+            stores.journal().partitions(),
+            MemoryBudgetExtension.of(stores.system()).open(MemoryCategory.READS, "queries"),
+            new Port());
+  }
+
+  public static SharedJournalReader of(JournalStores stores) {
+    return Id.INSTANCE
+        .apply(stores.system())
+        .readers()
+        .computeIfAbsent(stores, SharedJournalReader::new);
+  }
+
+  /**
+   * Reads each partition in its order, and all in parallel.
+   *
+   * @param converters gives one for each run. The next record waits for its stage
+   */
+  public <T> Source<T, NotUsed> read(
+      ScanFilter filter,
+      Map<Integer, QueryStartPosition> from,
+      QueryMode reach,
+      Supplier<Function<ScanResult, CompletionStage<T>>> converters) {
+    return Source.fromGraph(
+        new QueryFeedSource<>(feeds, wake -> feeds.open(filter, from, reach, wake), converters));
+  }
+
+  /** The same with any number of elements for a record. None comes after its entity's purge. */
+  public <T> Source<T, NotUsed> elements(
+      ScanFilter filter,
+      Map<Integer, QueryStartPosition> from,
+      QueryMode reach,
+      Supplier<Function<ScanResult, CompletionStage<List<T>>>> converters) {
+    return this.<List<Element<T>>>read(
+            filter,
+            from,
+            reach,
+            () -> {
+              Function<ScanResult, CompletionStage<List<T>>> convert = converters.get();
+              return found -> {
+                PurgeCheck check = purgeCheck(found.entry().id(), found.checkedTo());
+                return convert
+                    .apply(found)
+                    .thenApply(all -> all.stream().map(it -> new Element<>(it, check)).toList());
+              };
+            })
+        .mapConcat(all -> all)
+        .via(new PurgeFilterStage<Element<T>>(it -> it.check().isPurged()))
+        .map(Element::value);
+  }
+
+  /** A linearizable scan of one page. */
+  public CompletionStage<ScanPage> scan(int partition, Scan scan) {
+    long askedAt = System.nanoTime();
+    return stores.call(
+        it ->
+            it.streams()
+                .scan(SessionRequest.Kind.READ, partition, scan)
+                .thenApply(
+                    page -> {
+                      synchronized (feeds) {
+                        feeds.lease(partition).renew(askedAt, System.nanoTime(), page);
+                      }
+                      return page;
+                    }));
+  }
+
+  /** Loads a large value. The result is null without a value, or if the cleaner has removed it. */
+  public CompletionStage<JournalRecord> contentOf(LogEntry entry) {
+    JournalRecord content = entry.content();
+    return content instanceof JournalRecord.Large large
+        ? stores
+            .call(it -> LargeValueStore.load(it.streams(), entry.id(), large))
+            .thenApply(value -> value.map(JournalRecord::decode).orElse(null))
+        : CompletableFuture.completedFuture(content);
+  }
+
+  public CompletionStage<List<StoredEvent>> eventsOf(LogEntry entry) {
+    return contentOf(entry)
+        .thenApply(it -> it instanceof JournalRecord.Events write ? write.events() : List.of());
+  }
+
+  public CompletionStage<List<StoredEvent>> eventsOf(LogEntry entry, boolean skipsMigrated) {
+    return skipsMigrated && entry.isMigrated()
+        ? CompletableFuture.completedFuture(List.of())
+        : eventsOf(entry);
+  }
+
+  /** Completes when no node emits data that was purged before this call. */
+  public CompletionStage<Done> outwaitLeases() {
+    // Akka's scheduler would run it early when the system stops.
+    return new CompletableFuture<Done>()
+        .completeOnTimeout(
+            Done.getInstance(), PurgeLease.PURGE_WAIT.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  public PurgeCheck purgeCheck(StreamId id, long from) {
+    return new PurgeCheck(id, from);
+  }
+
+  /** Looks for a stream's purge at or above an offset. Under the lease, it needs no request. */
+  public final class PurgeCheck {
+    private final StreamId id;
+    private volatile long from;
+    private volatile boolean isPurged;
+
+    private PurgeCheck(StreamId id, long from) {
+      this.id = id;
+      this.from = from;
+    }
+
+    /** Knows each purge that has completed before this call. */
+    public CompletionStage<Boolean> isPurged() {
+      int partition = stores.journal().partitionOf(id);
+      synchronized (feeds) {
+        if (isPurged || feeds.lease(partition).excludesPurgeFrom(from, System.nanoTime())) {
+          return CompletableFuture.completedFuture(isPurged);
+        }
+      }
+      return scan(partition, Scan.lastPurgeOf(id))
+          .thenApply(
+              page -> {
+                isPurged = page.entries().stream().anyMatch(it -> it.offset() >= from);
+                from = page.end().offset();
+                return isPurged;
+              });
+    }
+  }
+
+  private final class Port implements ScanPort {
+    @Override
+    public String topic() {
+      return stores.journal().topic();
+    }
+
+    @Override
+    public void ask(
+        SessionRequest.Kind kind, int partition, Scan scan, BiConsumer<ScanPage, Throwable> then) {
+      stores
+          .call(it -> it.streams().scan(kind, partition, scan))
+          .whenCompleteAsync(
+              (page, failure) -> locked(() -> then.accept(page, failure)),
+              stores.system().executionContext());
+    }
+
+    @Override
+    public void later(Duration delay, Runnable task) {
+      stores
+          .system()
+          .scheduler()
+          .scheduleOnce(delay, () -> locked(task), stores.system().executionContext());
+    }
+
+    private void locked(Runnable task) {
+      synchronized (feeds) {
+        task.run();
+      }
+    }
+
+    @Override
+    public long now() {
+      return System.nanoTime();
+    }
+  }
+}

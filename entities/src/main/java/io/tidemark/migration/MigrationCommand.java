@@ -1,0 +1,250 @@
+package io.tidemark.migration;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Behaviors;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.migration.JournalMigration.Options;
+import io.tidemark.migration.JournalMigration.Plugins;
+import io.tidemark.migration.JournalMigration.Progress;
+import io.tidemark.migration.JournalMigration.Risk;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The command line of {@link JournalMigration}. Start it in place of the application, with its
+ * class path and its configuration. The process is then that node of the cluster.
+ */
+public final class MigrationCommand {
+  private static final String USAGE =
+      """
+      usage: MigrationCommand FROM TO [OPTION...]   copies a journal, checks it, and ends
+             MigrationCommand serve                 on each other node, until you stop it
+      FROM and TO: tidemark, jdbc, r2dbc, or the IDs of plugins as JOURNAL,QUERY,SNAPSHOT-STORE
+        --projections=NAME,...     required: those that keep their read model, or none
+        --until=FILE               copies while the old application works; finishes when FILE appears
+        --unordered-tags           accepts that a tag of JDBC loses its order across entities
+        --ignore-projection=NAME   accepts that this projection is behind
+        --deleted-without-snapshot accepts deleted events that no snapshot covers
+        --leave-source-open        for a trial: the source still accepts writes afterwards
+        --tag=TAG                  keeps this tag of another source than tidemark, jdbc and r2dbc
+        @FILE                      copies only these persistence IDs, one in each line""";
+
+  private static final String OPTION =
+      "--unordered-tags|--leave-source-open|--deleted-without-snapshot|(--projections=|--until=|--ignore-projection=|--tag=|@).+";
+  private static final Map<String, Plugins> NAMES =
+      Map.of("tidemark", Plugins.TIDEMARK, "jdbc", Plugins.JDBC, "r2dbc", Plugins.R2DBC);
+
+  /** A last round can be too short to notice an application that still writes. */
+  private static final Duration QUIET = Duration.ofSeconds(2);
+
+  /** Between rounds, and between lines of progress. */
+  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private final List<String> options;
+  private final PrintStream out;
+  private long shownAt = System.nanoTime();
+
+  private MigrationCommand(List<String> options, PrintStream out) {
+    this.options = options;
+    this.out = out;
+  }
+
+  /**
+   * Ends with 0 when both journals are equal, with 1 after a failure, and with 2 for wrong
+   * arguments.
+   */
+  public static void main(String[] args) {
+    System.exit(run(List.of(args), ConfigFactory.load(), System.out));
+  }
+
+  public static int run(List<String> args, Config config, PrintStream out) {
+    if (args.equals(List.of("serve"))) {
+      start(config).getWhenTerminated().toCompletableFuture().join();
+      return 0;
+    }
+    Plugins from = args.size() < 2 ? null : pluginsOf(args.get(0));
+    Plugins to = args.size() < 2 ? null : pluginsOf(args.get(1));
+    if (from == null || to == null || !args.stream().skip(2).allMatch(it -> it.matches(OPTION))) {
+      out.println(USAGE);
+      return 2;
+    }
+    if (args.stream().noneMatch(it -> it.startsWith("--projections="))) {
+      out.println(
+          "A projection that is behind would skip events. Add --projections=NAME,... with the old names of all that keep their read model, or --projections=none");
+      return 2;
+    }
+    if (!adapted(config, to).containsAll(adapted(config, from))) {
+      out.printf(
+          "The application could not read its events. Copy event-adapters and event-adapter-bindings from %s to %s%n",
+          from.journal(), to.journal());
+      return 1;
+    }
+    ActorSystem<Void> system = start(adjusted(adjusted(config, from), to));
+    String result;
+    int code = 0;
+    try {
+      result = new MigrationCommand(args.subList(2, args.size()), out).migrate(system, from, to);
+    } catch (IOException | RuntimeException e) {
+      Throwable cause = FailureCauses.cause(e);
+      result =
+          "The migration is NOT complete. "
+              + (cause instanceof JournalException ? cause.getMessage() : cause);
+      code = 1;
+    } finally {
+      system.terminate();
+      system.getWhenTerminated().toCompletableFuture().join();
+    }
+    // After the node's last lines of log, so that they do not hide it.
+    out.printf("%n%s%n", result);
+    return code;
+  }
+
+  private String migrate(ActorSystem<?> system, Plugins from, Plugins to) throws IOException {
+    Set<String> ids = new HashSet<>();
+    for (String file : valuesOf("@")) {
+      ids.addAll(Files.readAllLines(Path.of(file)));
+    }
+    ids.remove("");
+    Optional<Path> signal = valuesOf("--until=").stream().findFirst().map(Path::of);
+    if (signal.filter(Files::exists).isPresent()) {
+      throw new JournalException(
+          ErrorCode.INVALID_CONFIG,
+          "%s exists already. Remove it, or leave out --until".formatted(signal.get()));
+    }
+    Set<String> projections = new HashSet<>();
+    valuesOf("--projections=").forEach(it -> projections.addAll(List.of(it.split(",", -1))));
+    projections.remove("none");
+    Options chosen =
+        new Options(
+            valuesOf("@").isEmpty() ? Optional.empty() : Optional.of(ids),
+            valuesOf("--tag="),
+            projections,
+            valuesOf("--ignore-projection="),
+            Stream.of(Risk.values())
+                .filter(
+                    it ->
+                        options.contains(
+                            "--" + it.name().toLowerCase(Locale.ROOT).replace('_', '-')))
+                .collect(Collectors.toSet()));
+    JournalMigration migration = JournalMigration.of(system, from, to, chosen, this::show);
+    out.println("Waiting for the cluster's nodes");
+    Tidemark.get(system).whenReady().toCompletableFuture().join();
+    out.printf("Copying %s to %s%n", from.journal(), to.journal());
+    Progress all = signal.isPresent() ? follow(migration, signal.get()) : finish(migration);
+    return "Done: %s entities with %s events, %s snapshots and %s durable states are equal. This run has copied %s events.%n"
+            .formatted(
+                all.entities(), all.events(), all.snapshots(), all.states(), all.copiedEvents())
+        + (migration.isPartial()
+            ? "This source gives no durable states, and only the tags %s.%n"
+                .formatted(chosen.tags())
+            : "")
+        + "Projections that have handled all their events: %s. Any other one may lack some."
+            .formatted(all.projections());
+  }
+
+  private Progress follow(JournalMigration migration, Path signal) throws IOException {
+    while (true) {
+      long start = System.nanoTime();
+      Progress now = migration.catchUp().toCompletableFuture().join();
+      long end = System.nanoTime();
+      out.printf(
+          "Caught up in %s ms; %s events are copied. To finish, stop the application, and create the file %s%n",
+          TimeUnit.NANOSECONDS.toMillis(end - start), now.copiedEvents(), signal.toAbsolutePath());
+      while (!Files.exists(signal) && System.nanoTime() - end < PAUSE_NANOS) {
+        LockSupport.parkNanos(PAUSE_NANOS / 50);
+      }
+      if (Files.deleteIfExists(signal)) {
+        try {
+          return finish(migration);
+        } catch (CompletionException e) {
+          if (!(FailureCauses.cause(e) instanceof JournalException it)
+              || it.error() != ErrorCode.INVALID_UPDATE_VERSION) {
+            throw e;
+          }
+          out.printf("NOT finished. %s. The copy continues%n", it.getMessage());
+        }
+      }
+    }
+  }
+
+  private static Progress finish(JournalMigration migration) {
+    return migration.finish(QUIET).toCompletableFuture().join();
+  }
+
+  private Set<String> valuesOf(String prefix) {
+    return options.stream()
+        .filter(it -> it.startsWith(prefix))
+        .map(it -> it.substring(prefix.length()))
+        .collect(Collectors.toSet());
+  }
+
+  private static ActorSystem<Void> start(Config config) {
+    // Seed nodes would name the application's actor system.
+    Config own = ConfigFactory.parseString("akka.cluster.seed-nodes = []").withFallback(config);
+    ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "migration", own);
+    Tidemark.get(system).joinCluster(system::terminate);
+    return system;
+  }
+
+  private static @Nullable Plugins pluginsOf(String argument) {
+    String[] ids = argument.split(",", -1);
+    return ids.length == 3 ? new Plugins(ids[0], ids[1], ids[2]) : NAMES.get(argument);
+  }
+
+  private static Set<String> adapted(Config config, Plugins plugins) {
+    String path = plugins.journal() + ".event-adapter-bindings";
+    return config.hasPath(path) ? config.getObject(path).keySet() : Set.of();
+  }
+
+  /**
+   * Events stay as they are stored, and the old application keeps most of its database's
+   * connections.
+   */
+  private static Config adjusted(Config config, Plugins plugins) {
+    Config result = config;
+    Config pool =
+        ConfigFactory.parseString("numThreads = 4, maxConnections = 4, minConnections = 1");
+    for (String plugin :
+        List.of(
+            plugins.journal(),
+            plugins.query(),
+            plugins.snapshotStore(),
+            "jdbc-durable-state-store")) {
+      if (config.hasPath(plugin + ".slick.db")) {
+        result = pool.atPath(plugin + ".slick.db").withFallback(result);
+      }
+    }
+    return result
+        .withoutPath(plugins.journal() + ".event-adapters")
+        .withoutPath(plugins.journal() + ".event-adapter-bindings");
+  }
+
+  private void show(Progress it) {
+    if (System.nanoTime() - shownAt > PAUSE_NANOS) {
+      shownAt = System.nanoTime();
+      out.printf(
+          "%s events are copied; %s of %s entities are checked%n",
+          it.copiedEvents(), it.entities(), it.allEntities());
+    }
+  }
+}

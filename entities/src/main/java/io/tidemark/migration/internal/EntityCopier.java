@@ -1,0 +1,194 @@
+package io.tidemark.migration.internal;
+
+import io.tidemark.cluster.internal.journal.JournalRecord.State;
+import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
+import io.tidemark.migration.internal.journal.EntityEvent;
+import io.tidemark.migration.internal.journal.EntityFingerprint;
+import io.tidemark.migration.internal.journal.MigrationErrors;
+import io.tidemark.migration.internal.journal.StoredJournal;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntConsumer;
+
+/**
+ * Brings the target up to a version of the source. It keeps no position: the target's highest
+ * numbers say what is missing, so a kill at any moment does no harm. An instance serves one round.
+ */
+final class EntityCopier {
+  private static final int BATCH_EVENTS = 1_000;
+  private static final int BATCH_BYTES = 1 << 20;
+  private static final Comparator<Snapshot> BY_AGE =
+      Comparator.comparingLong(Snapshot::sequenceNr).thenComparingLong(Snapshot::timestamp);
+
+  private final StoredJournal source;
+  private final StoredJournal target;
+  private final StoredDataComparison comparison;
+  private final boolean mayRemove;
+  private final Map<String, EntityFingerprint> versions;
+  private final IntConsumer copied;
+
+  /** The highest numbers in the target and its batches, of the entities that lack events. */
+  private final Map<String, Long> highest = new ConcurrentHashMap<>();
+
+  /**
+   * @param mayRemove whether the target has only copies, so that a removal loses nothing
+   */
+  EntityCopier(
+      RecoveryVerifier check,
+      boolean mayRemove,
+      Map<String, EntityFingerprint> versions,
+      IntConsumer copied) {
+    this.source = check.source();
+    this.target = check.target();
+    this.comparison = check.comparison();
+    this.copied = copied;
+    this.mayRemove = mayRemove;
+    this.versions = versions;
+  }
+
+  /**
+   * Copies everything of an entity but its events.
+   *
+   * @param deletedTo the target is known to have no events up to this number
+   * @param onRemoval runs before the target loses the entity, which the source has begun anew
+   */
+  void begin(String id, long deletedTo, Runnable onRemoval) {
+    long end = endOf(id);
+    long stored = target.highest(id);
+    Optional<State> state = source.state(id);
+    Optional<State> oldState = target.state(id);
+    boolean continuesEvents = continuesEvents(id, stored);
+    if (!continuesEvents || !continuesState(id, state, oldState)) {
+      if (!mayRemove) {
+        throw MigrationErrors.ofEntity(id, "the target has other or newer data than the source");
+      }
+      if (continuesEvents
+          && stored > 0
+          && target.traits().contains(StoredJournal.Characteristic.ORDERED)) {
+        throw MigrationErrors.ofEntity(
+            id,
+            "its durable state was erased, and a new copy would change the order of its events");
+      }
+      onRemoval.run();
+      target.remove(id);
+      stored = 0;
+      oldState = Optional.empty();
+    }
+    if (!comparison.isSameState(id, state, oldState)) {
+      target.put(id, state.orElseThrow());
+    }
+    copySnapshot(id);
+    long deleted = source.deletedTo(id, end);
+    if (deleted > Math.min(deletedTo, stored)) {
+      target.deleteTo(id, deleted);
+    }
+    if (Math.max(stored, deleted) < end) {
+      highest.put(id, Math.max(stored, deleted));
+    }
+  }
+
+  private boolean continuesEvents(String id, long stored) {
+    return stored == 0
+        || stored <= endOf(id)
+            && source
+                .events(id, stored, stored)
+                .first()
+                .map(
+                    last ->
+                        target
+                            .events(id, stored, stored)
+                            .first()
+                            .filter(it -> comparison.isSameEvent(last, it))
+                            .isPresent())
+                .orElse(true);
+  }
+
+  private boolean continuesState(String id, Optional<State> state, Optional<State> old) {
+    return old.isEmpty()
+        || comparison.isSameState(id, state, old)
+        || state.isPresent()
+            && state.get().revision() > old.get().revision()
+            && state.get().timestamp() >= old.get().timestamp();
+  }
+
+  private void copySnapshot(String id) {
+    Optional<Snapshot> wanted = source.latestSnapshot(id);
+    Optional<Snapshot> old = target.latestSnapshot(id);
+    if (comparison.isSameSnapshot(id, wanted, old)) {
+      return;
+    }
+    if (old.isPresent() && mayRemove) {
+      target.removeSnapshots(id);
+    } else if (old.isPresent()
+        && (wanted.isEmpty() || BY_AGE.compare(wanted.get(), old.get()) <= 0)) {
+      throw MigrationErrors.ofEntity(id, "the target has a snapshot that the source lacks");
+    }
+    wanted.ifPresent(it -> target.save(id, it));
+  }
+
+  /** Copies the events of all entities that have begun, in the source's order. */
+  void eventsInOrder() {
+    Batch batch = new Batch();
+    source
+        .inOrder(Map.copyOf(highest))
+        .forEach(
+            it -> {
+              Long stored = highest.get(it.id());
+              if (stored != null && stored < it.number() && it.number() <= endOf(it.id())) {
+                // A gap, or a clock that has stepped back.
+                batch.addUpTo(it.id(), it.number() - 1);
+                batch.add(it);
+              }
+            });
+    batch.flush();
+  }
+
+  /** Copies the missing events of an entity, if it has begun. */
+  void events(String id) {
+    Batch batch = new Batch();
+    batch.addUpTo(id, endOf(id));
+    batch.flush();
+  }
+
+  private long endOf(String id) {
+    return versions.getOrDefault(id, EntityFingerprint.NONE).highest();
+  }
+
+  private final class Batch {
+
+    private final List<EntityEvent> events = new ArrayList<>();
+    private final Map<String, Long> before = new HashMap<>();
+    private long bytes;
+
+    void addUpTo(String id, long last) {
+      long stored = highest.getOrDefault(id, last);
+      if (stored < last) {
+        source.events(id, stored + 1, last).forEach(this::add);
+      }
+    }
+
+    void add(EntityEvent it) {
+      before.putIfAbsent(it.id(), highest.put(it.id(), it.number()));
+      events.add(it);
+      bytes += it.event().payload().bytes().remaining();
+      if (events.size() >= BATCH_EVENTS || bytes >= BATCH_BYTES) {
+        flush();
+      }
+    }
+
+    void flush() {
+      if (!events.isEmpty()) {
+        target.append(events, before);
+        copied.accept(events.size());
+        events.clear();
+        before.clear();
+        bytes = 0;
+      }
+    }
+  }
+}

@@ -1,0 +1,135 @@
+package io.tidemark.migration.internal;
+
+import akka.actor.typed.ActorSystem;
+import akka.persistence.query.PersistenceQuery;
+import akka.persistence.query.javadsl.CurrentPersistenceIdsQuery;
+import com.typesafe.config.Config;
+import io.tidemark.entities.internal.journal.JournalPlugin;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.journal.PayloadSerialization;
+import io.tidemark.migration.internal.journal.EventTagIndex;
+import io.tidemark.migration.internal.journal.GenericPluginJournal;
+import io.tidemark.migration.internal.journal.MigrationErrors;
+import io.tidemark.migration.internal.journal.PersistencePluginClient;
+import io.tidemark.migration.internal.journal.StoredJournal;
+import io.tidemark.migration.internal.journal.TidemarkJournal;
+import io.tidemark.migration.internal.sql.JdbcJournal;
+import io.tidemark.migration.internal.sql.R2dbcJournal;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiPredicate;
+
+/**
+ * What the user has chosen.
+ *
+ * @param ids empty for all entities
+ * @param tags those to keep in a journal that cannot list them
+ * @param ignoredProjections these may be behind
+ */
+public record MigrationPlan(
+    Side from,
+    Side to,
+    Optional<Set<String>> ids,
+    Set<String> tags,
+    boolean acceptsUnorderedTags,
+    Set<String> ignoredProjections,
+    SourceRequirements expected) {
+  /** The IDs of a journal's plugins. */
+  public record Side(String journal, String query, String snapshotStore) {
+    /** Returns null unless the migration knows how these plugins store their data. */
+    StoredJournal open(ActorSystem<?> system, String sourceName) {
+      Config config = system.settings().config();
+      for (String plugin : List.of(journal, snapshotStore)) {
+        if (!config.hasPath(plugin + ".class")) {
+          throw MigrationErrors.ofSettings(
+              "The settings have no plugin %s. Keep its library on the class path", plugin);
+        }
+      }
+      BiPredicate<String, String> is =
+          (path, name) -> config.hasPath(path) && config.getString(path).endsWith(name);
+      String block = journal.replaceFirst("\\.journal$", "");
+      if (is.test(journal + ".class", JournalPlugin.class.getName())
+          && snapshotStore.equals(block + ".snapshot-store")) {
+        return new TidemarkJournal(JournalStores.of(system, journal), sourceName);
+      }
+      if (is.test(journal + ".class", ".R2dbcJournal")
+          && snapshotStore.equals(block + ".snapshot")) {
+        return new R2dbcJournal(system, block);
+      }
+      return is.test(journal + ".dao", ".DefaultJournalDao")
+              && is.test(snapshotStore + ".dao", ".DefaultSnapshotDao")
+          ? new JdbcJournal(system, journal, snapshotStore)
+          : null;
+    }
+
+    /** The entities that the query plugin lists. JDBC leaves out those without undeleted events. */
+    Set<String> listedIds(ActorSystem<?> system) {
+      Set<String> all = new HashSet<>();
+      PersistenceQuery.get(system)
+          .getReadJournalFor(CurrentPersistenceIdsQuery.class, query)
+          .currentPersistenceIds()
+          .runForeach(all::add, system)
+          .toCompletableFuture()
+          .join();
+      return all;
+    }
+
+    /** Blocks. For another plugin than ours, JDBC and R2DBC, some may be missing. */
+    public Set<String> allIds(ActorSystem<?> system) {
+      StoredJournal known = open(system, "");
+      if (known == null) {
+        return listedIds(system);
+      }
+      try {
+        return known.versions().keySet();
+      } finally {
+        known.disconnect();
+      }
+    }
+  }
+
+  StoredJournal openSource(ActorSystem<?> system) {
+    StoredJournal known = from.open(system, "");
+    return known != null
+        ? known
+        : other(
+            system,
+            from,
+            ids.orElseThrow(
+                () ->
+                    MigrationErrors.ofSettings(
+                        "The migration cannot prove that %s lists all its entities. Name them in a file, as @FILE",
+                        from.journal())));
+  }
+
+  StoredJournal openTarget(ActorSystem<?> system, StoredJournal source) {
+    StoredJournal known = to.open(system, source.name());
+    if (known == null) {
+      return other(system, to, Set.of());
+    }
+    if (source instanceof JdbcJournal jdbc
+        && known instanceof TidemarkJournal
+        && !known.traits().contains(StoredJournal.Characteristic.ORDERED)
+        && !acceptsUnorderedTags) {
+      jdbc.sharedTag()
+          .ifPresent(
+              tag -> {
+                throw MigrationErrors.ofSettings(
+                    "JDBC orders the events of a tag such as '%s' across entities. A journal with several partitions orders only the events of each entity. To keep the order, set %s.partitions = 1 on all nodes; this cannot change later. If no query needs it, add --unordered-tags",
+                    tag, known.name());
+              });
+    }
+    return known;
+  }
+
+  private StoredJournal other(ActorSystem<?> system, Side side, Set<String> entities) {
+    return new GenericPluginJournal(
+        side.journal(),
+        new PersistencePluginClient(system, side.journal(), side.snapshotStore(), null),
+        new PayloadSerialization(system),
+        entities,
+        () -> EventTagIndex.read(system, side.query(), tags).toCompletableFuture().join());
+  }
+}

@@ -1,0 +1,405 @@
+package io.tidemark.migration.internal;
+
+import akka.actor.typed.ActorSystem;
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.cluster.internal.journal.JournalRecord.State;
+import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.entities.internal.journal.PayloadSerialization;
+import io.tidemark.migration.internal.RecoveryVerifier.Proven;
+import io.tidemark.migration.internal.journal.EntityFingerprint;
+import io.tidemark.migration.internal.journal.GenericPluginJournal;
+import io.tidemark.migration.internal.journal.MigrationErrors;
+import io.tidemark.migration.internal.journal.ProjectionAndOutboxOffsets;
+import io.tidemark.migration.internal.journal.StoredJournal;
+import io.tidemark.migration.internal.journal.TidemarkJournal;
+import io.tidemark.migration.internal.sql.JdbcJournal;
+import io.tidemark.migration.internal.sql.PluginTable;
+import io.tidemark.migration.internal.sql.SqlJournal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The rounds of a migration. Each one copies and checks the entities that have changed since they
+ * were proven equal. So the last round, for which the application stops, is short. Its calls block,
+ * and must not overlap.
+ */
+public final class MigrationRunner {
+  private static final int THREADS = 16;
+
+  /**
+   * Of the entities that are proven equal, but for {@code allEntities} and {@code copiedEvents}.
+   */
+  public record Counts(
+      long entities,
+      long allEntities,
+      long events,
+      long copiedEvents,
+      long snapshots,
+      long states) {}
+
+  private record Equal(
+      EntityFingerprint version,
+      long events,
+      boolean hasSnapshot,
+      boolean hasState,
+      boolean lacksSnapshot) {}
+
+  private final MigrationPlan plan;
+  private final ProjectionAndOutboxOffsets.Format offsets;
+  private final Consumer<Counts> listener;
+  private final StoredJournal source;
+  private final StoredJournal target;
+  private final RecoveryVerifier check;
+  private final ConcurrentWriterDetector watch;
+  private final boolean hadOnlyCopies;
+
+  /** The entities that the target may have, and those that the source's own query has listed. */
+  private final Set<String> known = ConcurrentHashMap.newKeySet();
+
+  private final Map<String, Equal> equal = new ConcurrentHashMap<>();
+
+  /** An entity that never rests is never equal, but its older events are. */
+  private final Map<String, Proven> proven = new ConcurrentHashMap<>();
+
+  private final AtomicLong copied = new AtomicLong();
+  private Counts counts = new Counts(0, 0, 0, 0, 0, 0);
+
+  public MigrationRunner(
+      ActorSystem<?> system,
+      MigrationPlan plan,
+      ProjectionAndOutboxOffsets.Format offsets,
+      Consumer<Counts> listener) {
+    this.offsets = offsets;
+    this.plan = plan;
+    this.listener = listener;
+    source = plan.openSource(system);
+    try {
+      // Now, and not only when the application has stopped.
+      plan.expected().requireClosable(source);
+      if (source instanceof TidemarkJournal && !plan.expected().projections().isEmpty()) {
+        source.versions();
+      }
+      plan.expected().requireOffsets(projections().keySet());
+      target = plan.openTarget(system, source);
+    } finally {
+      source.disconnect();
+    }
+    try {
+      watch = new ConcurrentWriterDetector(target, plan.ids());
+      known.addAll(target.versions().keySet());
+    } finally {
+      target.disconnect();
+    }
+    if (target instanceof TidemarkJournal own && own.wasLeftAfterFinish()) {
+      throw MigrationErrors.ofSettings(
+          "This migration has finished before, and the entities have since moved on from %s. Migrate from the journal that has them now, into an empty target",
+          target.name());
+    }
+    hadOnlyCopies = target.hasOnlyCopies(known);
+    if (plan.ids().isPresent()) {
+      known.clear();
+      known.addAll(plan.ids().get());
+    } else if (!(source instanceof JdbcJournal jdbc) || jdbc.hasDatabase(plan.from().query())) {
+      known.addAll(plan.from().listedIds(system));
+    }
+    PayloadSerialization payloads = new PayloadSerialization(system);
+    Predicate<String> isVisibleTag =
+        tag -> !(target instanceof GenericPluginJournal) || plan.tags().contains(tag);
+    check =
+        new RecoveryVerifier(
+            source,
+            target,
+            new StoredDataComparison(payloads, source.traits(), target.traits(), isVisibleTag),
+            payloads);
+  }
+
+  public synchronized Counts counts() {
+    return counts;
+  }
+
+  /** Returns whether the source gives only the named entities and tags, and no durable states. */
+  public boolean isPartial() {
+    return source instanceof GenericPluginJournal;
+  }
+
+  /** A round while the application writes to the source. */
+  public void catchUp() {
+    if (isPartial() && !plan.tags().isEmpty()) {
+      throw MigrationErrors.ofSettings(
+          "%s may show a tag later than its event. Stop the application, and copy everything at once",
+          source.name());
+    }
+    try {
+      round(versions(), false);
+    } finally {
+      disconnect();
+    }
+  }
+
+  /**
+   * The last round. It fails with {@link ErrorCode#INVALID_UPDATE_VERSION} if it has come too
+   * early, and can then be repeated.
+   *
+   * @param quiet the source must not change for at least this long
+   * @return the projections that have handled all their events
+   */
+  public List<String> finish(Duration quiet) {
+    try {
+      Map<String, EntityFingerprint> before = versions();
+      CompletableFuture<Boolean> waited =
+          new CompletableFuture<Boolean>()
+              .completeOnTimeout(true, quiet.toMillis(), TimeUnit.MILLISECONDS);
+      if (!source.showsEdits() || !target.showsEdits()) {
+        equal.values().forEach(it -> count(it, -1));
+        equal.clear();
+        proven.clear();
+      }
+      round(before, true);
+      waited.join();
+      List<String> projections = new ArrayList<>();
+      List<String> behind = new ArrayList<>();
+      Map<String, Boolean> found = projections();
+      plan.expected().requireOffsets(found.keySet());
+      found.forEach((name, isAtEnd) -> (isAtEnd ? projections : behind).add(name));
+      watch.requireUnchanged();
+      requireUnchanged(before);
+      behind.removeAll(plan.ignoredProjections());
+      if (!behind.isEmpty()) {
+        throw tooEarly(
+            "The projections %s have not handled all their events. Let the old application run without requests until they have. For one that you will rebuild or drop, add --ignore-projection=NAME"
+                .formatted(behind));
+      }
+      if (plan.expected().closesSource()) {
+        // Only now, so that a call that comes too early does not stop the application.
+        source.setClosed(true);
+        requireUnchanged(before);
+      }
+      target.noteFinish(plan.ids().isEmpty());
+      if (plan.ids().isEmpty()) {
+        target.setClosed(false);
+      }
+      return projections;
+    } finally {
+      disconnect();
+    }
+  }
+
+  private void requireUnchanged(Map<String, EntityFingerprint> before) {
+    if (!versions().equals(before) || !equal.keySet().equals(known)) {
+      throw tooEarly("The source has changed during the check. Stop the application on all nodes");
+    }
+  }
+
+  private Map<String, Boolean> projections() {
+    if (source instanceof TidemarkJournal own) {
+      return own.projections(offsets, id -> plan.ids().map(it -> it.contains(id)).orElse(true));
+    }
+    return source instanceof SqlJournal tables ? tables.projections() : Map.of();
+  }
+
+  private static JournalException tooEarly(String reason) {
+    return new JournalException(ErrorCode.INVALID_UPDATE_VERSION, reason);
+  }
+
+  private void disconnect() {
+    source.disconnect();
+    target.disconnect();
+  }
+
+  private Map<String, EntityFingerprint> versions() {
+    Map<String, EntityFingerprint> all = source.versions();
+    plan.ids().ifPresent(all.keySet()::retainAll);
+    if (all.isEmpty()) {
+      throw MigrationErrors.ofSettings(
+          "The source %s has no entities to copy. Check its settings", source.name());
+    }
+    return all;
+  }
+
+  private void round(Map<String, EntityFingerprint> versions, boolean isLast) {
+    known.addAll(versions.keySet());
+    // Without a list, the target's own entities will fail the check, so a copy would only harm it.
+    boolean isInUse = target.isInUse(List.copyOf(plan.ids().isEmpty() ? known : versions.keySet()));
+    boolean mayRemove = hadOnlyCopies && !target.hasFinished();
+    if (target instanceof SqlJournal tables) {
+      if (source instanceof TidemarkJournal own
+          && own.wasClosed()
+          && tables.tablesToClose().anyMatch(PluginTable::isClosed)) {
+        throw MigrationErrors.ofSettings(
+            "Migrations have closed both %s and %s. Let the last one finish, and then migrate from the journal that has the entities now",
+            source.name(), target.name());
+      }
+      // A database that an earlier migration has closed would refuse the copy, too.
+      target.setClosed(false);
+    } else if (hadOnlyCopies && !isInUse && plan.ids().isEmpty()) {
+      target.setClosed(true);
+    }
+    List<String> changed =
+        known.stream()
+            .filter(
+                id -> !equal.containsKey(id) || !equal.get(id).version().equals(versions.get(id)))
+            .toList();
+    changed.forEach(id -> Optional.ofNullable(equal.remove(id)).ifPresent(it -> count(it, -1)));
+    watch.requireUnchanged();
+    watch.allow(changed);
+    Map<String, String> failures = new ConcurrentSkipListMap<>();
+    EntityCopier copy =
+        new EntityCopier(
+            check,
+            mayRemove,
+            versions,
+            events -> {
+              copied.addAndGet(events);
+              report();
+            });
+    forEach(
+        changed,
+        failures,
+        id -> {
+          if (!isInUse && !target.isForeign(id)) {
+            copy.begin(
+                id, proven.getOrDefault(id, Proven.NOTHING).deletedTo(), () -> proven.remove(id));
+          }
+        });
+    if (target.traits().contains(StoredJournal.Characteristic.ORDERED)) {
+      copy.eventsInOrder();
+    }
+    forEach(changed, failures, copy::events);
+    watch.requireUnchanged();
+    if (target instanceof GenericPluginJournal other) {
+      other.readTags();
+    }
+    forEach(
+        changed,
+        failures,
+        id -> {
+          EntityFingerprint version = versions.getOrDefault(id, EntityFingerprint.NONE);
+          proven.put(
+              id,
+              check.events(
+                  id, version, Objects.requireNonNullElse(proven.remove(id), Proven.NOTHING)));
+          try {
+            proveRest(id, version);
+          } catch (JournalException e) {
+            // A snapshot or a state can come and go between two listings. The next round replaces
+            // it.
+            if (isLast || !mayRemove || !MigrationErrors.mayBeRace(e)) {
+              throw e;
+            }
+          }
+        });
+    report();
+    if (!failures.isEmpty()) {
+      // The next round takes those that the application has changed meanwhile.
+      Map<String, EntityFingerprint> now = versions();
+      failures.keySet().removeIf(id -> !Objects.equals(versions.get(id), now.get(id)));
+    }
+    if (!failures.isEmpty()) {
+      throw new JournalException(
+          ErrorCode.INVALID_RECORD,
+          "%s. Entities that differ: %s. If the application has already worked on the target, keep the target: it has the newer data. Otherwise, as after a trial or an edit of copied events, begin again with an empty target"
+              .formatted(
+                  String.join(". ", failures.values().stream().limit(5).toList()),
+                  failures.size()));
+    }
+    plan.expected()
+        .requireSnapshots(equal.keySet().stream().filter(id -> equal.get(id).lacksSnapshot()));
+  }
+
+  private void proveRest(String id, EntityFingerprint version) {
+    check.highest(id, version);
+    Optional<Snapshot> snapshot = check.snapshot(id);
+    Optional<State> state = check.state(id);
+    if (!version.has(snapshot, state)) {
+      throw MigrationErrors.ofEntity(id, "its snapshot or state has changed during the check");
+    }
+    Equal result =
+        new Equal(
+            version,
+            proven.get(id).count(),
+            snapshot.isPresent(),
+            state.flatMap(State::value).isPresent(),
+            proven.get(id).deletedTo() > snapshot.map(Snapshot::sequenceNr).orElse(0L));
+    if (version == EntityFingerprint.NONE) {
+      known.remove(id);
+      proven.remove(id);
+    } else {
+      equal.put(id, result);
+      count(result, 1);
+      report();
+    }
+  }
+
+  private synchronized void count(Equal it, int sign) {
+    counts =
+        new Counts(
+            counts.entities() + sign,
+            known.size(),
+            counts.events() + sign * it.events(),
+            copied.get(),
+            counts.snapshots() + (it.hasSnapshot() ? sign : 0),
+            counts.states() + (it.hasState() ? sign : 0));
+  }
+
+  private synchronized void report() {
+    counts =
+        new Counts(
+            counts.entities(),
+            known.size(),
+            counts.events(),
+            copied.get(),
+            counts.snapshots(),
+            counts.states());
+    listener.accept(counts);
+  }
+
+  /** Notes an entity's difference and continues. Any other failure ends all threads. */
+  private static void forEach(
+      List<String> ids, Map<String, String> failures, Consumer<String> work) {
+    AtomicInteger next = new AtomicInteger();
+    Runnable worker =
+        () -> {
+          for (int i = next.getAndIncrement(); i < ids.size(); i = next.getAndIncrement()) {
+            try {
+              if (!failures.containsKey(ids.get(i))) {
+                work.accept(ids.get(i));
+              }
+            } catch (RuntimeException e) {
+              if (!MigrationErrors.mayBeRace(e)) {
+                next.set(ids.size());
+                throw e;
+              }
+              failures.put(ids.get(i), FailureCauses.cause(e).getMessage());
+            }
+          }
+        };
+    ExecutorService threads = Executors.newFixedThreadPool(THREADS);
+    try {
+      CompletableFuture.allOf(
+              Stream.generate(() -> CompletableFuture.runAsync(worker, threads))
+                  .limit(Math.min(THREADS, ids.size()))
+                  .toArray(CompletableFuture<?>[]::new))
+          .join();
+    } finally {
+      threads.shutdown();
+    }
+  }
+}

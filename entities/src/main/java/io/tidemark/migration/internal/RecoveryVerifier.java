@@ -1,0 +1,209 @@
+package io.tidemark.migration.internal;
+
+import akka.persistence.journal.Tagged;
+import akka.persistence.state.javadsl.GetObjectResult;
+import io.tidemark.cluster.internal.journal.JournalRecord.State;
+import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
+import io.tidemark.common.JournalException;
+import io.tidemark.entities.internal.journal.PayloadSerialization;
+import io.tidemark.migration.internal.journal.EntityEvent;
+import io.tidemark.migration.internal.journal.EntityFingerprint;
+import io.tidemark.migration.internal.journal.MigrationErrors;
+import io.tidemark.migration.internal.journal.ResultCursor;
+import io.tidemark.migration.internal.journal.StoredJournal;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import scala.Option;
+
+/**
+ * Proves that an entity is equal in both journals. It recovers the entity through each journal's
+ * own plugins, in one replay without a limit. So it also finds what the copy could not read.
+ */
+record RecoveryVerifier(
+    StoredJournal source,
+    StoredJournal target,
+    StoredDataComparison comparison,
+    PayloadSerialization payloads) {
+  /**
+   * The events that are proven equal.
+   *
+   * @param last the number of the last one; 0 without any
+   * @param stamp the proof holds as long as both journals have this stamp for them
+   */
+  record Proven(long deletedTo, long last, long count, long stamp) {
+    static final Proven NOTHING = new Proven(0, 0, 0, 0);
+  }
+
+  /** Checks the events of a version, from the last one that an earlier round has proven. */
+  Proven events(String id, EntityFingerprint version, Proven earlier) {
+    long to = version.highest();
+    long deletedTo = source.deletedTo(id, to);
+    // Before the comparisons, so that an edit during them voids the proof.
+    long stamp = stamp(id, to);
+    boolean continues =
+        earlier.count() > 0
+            && earlier.deletedTo() == deletedTo
+            && earlier.stamp() == stamp(id, earlier.last());
+    long from = continues ? earlier.last() : 1;
+    Digest wanted = replay(source, id, from, to);
+    Digest found = replay(target, id, from, to);
+    require(id, "the count of recovered events", wanted.count, found.count);
+    Proven stored = storedEvents(id, from, to);
+    require(id, "the checksum of recovered events", wanted.hash, found.hash);
+    long count = stored.count() + (continues ? earlier.count() - 1 : 0);
+    if (version.events() != EntityFingerprint.UNKNOWN) {
+      require(id, "the count of stored events", version.events(), count);
+    }
+    if (!source.plugins().hasAdapters()) {
+      require(id, "the count of events", wanted.count, stored.count());
+    }
+    return new Proven(deletedTo, stored.last(), count, stamp);
+  }
+
+  private long stamp(String id, long to) {
+    return EntityFingerprint.mix(source.stamp(id, to)) + target.stamp(id, to);
+  }
+
+  /** A recovery shows no tags, and not always timestamps. */
+  private Proven storedEvents(String id, long from, long to) {
+    long last = 0;
+    long count = 0;
+    try (ResultCursor<EntityEvent> wanted = source.events(id, from, to);
+        ResultCursor<EntityEvent> found = target.events(id, from, to)) {
+      for (EntityEvent it = wanted.next(); it != null; it = wanted.next()) {
+        EntityEvent other = found.next();
+        last = it.number();
+        count++;
+        if (other == null || !comparison.isSameEvent(it, other)) {
+          throw MigrationErrors.ofEntity(id, "the target has another event at number " + last);
+        }
+        require(
+            id,
+            "the list of tags of event " + last,
+            comparison.tagsOf(it),
+            comparison.tagsOf(other));
+      }
+      if (found.next() != null) {
+        throw MigrationErrors.ofEntity(id, "the target has more events after number " + last);
+      }
+    }
+    return new Proven(0, last, count, 0);
+  }
+
+  void highest(String id, EntityFingerprint version) {
+    long wanted = source.plugins().highest(id);
+    require(id, "the highest sequence number", wanted, target.plugins().highest(id));
+    require(id, "the highest checked number", wanted, version.highest());
+  }
+
+  Optional<Snapshot> snapshot(String id) {
+    require(id, "the recovered snapshot", snapshotIn(source, id), snapshotIn(target, id));
+    Optional<Snapshot> stored = source.latestSnapshot(id);
+    if (!comparison.isSameSnapshot(id, stored, target.latestSnapshot(id))) {
+      throw MigrationErrors.ofEntity(id, "the target has another latest snapshot");
+    }
+    return stored;
+  }
+
+  Optional<State> state(String id) {
+    require(id, "the recovered durable state", stateIn(source, id), stateIn(target, id));
+    Optional<State> stored = source.state(id);
+    if (!comparison.isSameState(id, stored, target.state(id))) {
+      throw MigrationErrors.ofEntity(id, "the target has another durable state");
+    }
+    return stored;
+  }
+
+  private Digest replay(StoredJournal journal, String id, long from, long to) {
+    Digest digest = new Digest(payloads, id);
+    journal
+        .plugins()
+        .replay(
+            id,
+            from,
+            to,
+            Long.MAX_VALUE,
+            it -> {
+              digest.mix(it.sequenceNr()).mix(it.manifest().hashCode());
+              digest.add(
+                  it.payload() instanceof Tagged tagged ? tagged.payload() : it.payload(),
+                  it.metadata());
+            });
+    return digest;
+  }
+
+  private String snapshotIn(StoredJournal journal, String id) {
+    return journal
+        .plugins()
+        .latestSnapshot(id)
+        .map(
+            it ->
+                "number %s with checksum %x"
+                    .formatted(
+                        it.metadata().sequenceNr(),
+                        new Digest(payloads, id).add(it.snapshot(), it.metadata().metadata()).hash))
+        .orElse("missing");
+  }
+
+  private String stateIn(StoredJournal journal, String id) {
+    if (!journal.storesStateOf(id)) {
+      return "missing";
+    }
+    GetObjectResult<?> found = journal.plugins().state(id);
+    Digest digest = new Digest(payloads, id);
+    found.value().ifPresent(it -> digest.add(it, Option.empty()));
+    return found.revision() > 0 && comparison.counts(found.value())
+        ? "revision %s with checksum %x".formatted(found.revision(), digest.hash)
+        : "missing";
+  }
+
+  private static void require(String id, String what, Object wanted, Object found) {
+    if (!wanted.equals(found)) {
+      throw MigrationErrors.ofEntity(
+          id, "%s is %s in the source, and %s in the target".formatted(what, wanted, found));
+    }
+  }
+
+  /** A checksum of recovered objects, so that no history must fit into the heap. */
+  private static final class Digest {
+    private final PayloadSerialization payloads;
+    private final String id;
+    private long count;
+    private long hash;
+
+    Digest(PayloadSerialization payloads, String id) {
+      this.payloads = payloads;
+      this.id = id;
+    }
+
+    Digest add(Object value, Option<Object> metadata) {
+      count++;
+      mix(value.getClass().getName().hashCode()).mix(contentOf(value));
+      return mix(metadata.isDefined() ? contentOf(metadata.get()) : 0);
+    }
+
+    Digest mix(long value) {
+      hash = EntityFingerprint.mix(hash + value);
+      return this;
+    }
+
+    /**
+     * It ignores the order of bytes, because a serializer may write a set in any order. The
+     * comparison of the stored bytes is exact.
+     */
+    private long contentOf(Object value) {
+      ByteBuffer bytes;
+      try {
+        bytes = payloads.write(id, value).bytes();
+      } catch (JournalException e) {
+        // An application may read old classes that it can no longer write.
+        return 0;
+      }
+      long sum = 0;
+      while (bytes.hasRemaining()) {
+        sum += EntityFingerprint.mix(EntityFingerprint.mix(bytes.get()));
+      }
+      return sum;
+    }
+  }
+}

@@ -1,0 +1,47 @@
+package io.tidemark.migration.internal;
+
+import io.tidemark.migration.internal.journal.MigrationErrors;
+import io.tidemark.migration.internal.journal.StoredJournal;
+import io.tidemark.migration.internal.sql.PluginTable;
+import io.tidemark.migration.internal.sql.SqlJournal;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * What the source must have. Equal journals prove nothing about data that is stored elsewhere.
+ *
+ * @param projections the names of those that will continue after the migrated events
+ * @param needsSnapshots whether a snapshot must cover the deleted events of each entity
+ * @param closesSource whether the source must refuse writes afterwards
+ */
+public record SourceRequirements(
+    Set<String> projections, boolean needsSnapshots, boolean closesSource) {
+  void requireClosable(StoredJournal source) {
+    if (closesSource
+        && source instanceof SqlJournal it
+        && !it.tablesToClose().allMatch(PluginTable::canClose)) {
+      throw MigrationErrors.ofSettings(
+          "The migration cannot close %s, so an old node's later writes would be lost. That needs PostgreSQL, and the owner of the tables. Or take the old nodes' access away yourself, and add --leave-source-open",
+          source.name());
+    }
+  }
+
+  void requireOffsets(Set<String> found) {
+    List<String> missing = projections.stream().filter(it -> !found.contains(it)).sorted().toList();
+    if (!missing.isEmpty()) {
+      throw MigrationErrors.ofSettings(
+          "The projections %s may skip events: the source has offsets only for %s. Check their old names, and the settings of their offset store. Otherwise rebuild them, or check yourself that they are at their end. Then leave them out of --projections",
+          missing, found);
+    }
+  }
+
+  void requireSnapshots(Stream<String> lacking) {
+    List<String> some = needsSnapshots ? lacking.limit(5).toList() : List.of();
+    if (!some.isEmpty()) {
+      throw MigrationErrors.ofSettings(
+          "Entities such as %s have deleted events that no snapshot in the source covers. Check that the migration has the application's snapshot store and table. If the application deletes events without a snapshot, add --deleted-without-snapshot",
+          some);
+    }
+  }
+}

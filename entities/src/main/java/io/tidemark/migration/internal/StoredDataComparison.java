@@ -1,0 +1,103 @@
+package io.tidemark.migration.internal;
+
+import io.tidemark.cluster.internal.journal.JournalRecord.State;
+import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.StoredEvent;
+import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
+import io.tidemark.entities.internal.journal.PayloadSerialization;
+import io.tidemark.migration.internal.journal.EntityEvent;
+import io.tidemark.migration.internal.journal.StoredJournal.Characteristic;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+
+/** Compares what the source has stored with what the target has stored. */
+final class StoredDataComparison {
+  private final PayloadSerialization payloads;
+  private final Set<Characteristic> ofTarget;
+  private final boolean hasDeletedStates;
+  private final Predicate<String> isVisibleTag;
+
+  /**
+   * @param isVisibleTag whether the target can tell that an event has a tag
+   */
+  StoredDataComparison(
+      PayloadSerialization payloads,
+      Set<Characteristic> ofSource,
+      Set<Characteristic> ofTarget,
+      Predicate<String> isVisibleTag) {
+    this.payloads = payloads;
+    this.ofTarget = ofTarget;
+    this.hasDeletedStates =
+        ofSource.contains(Characteristic.DELETED_STATES)
+            && ofTarget.contains(Characteristic.DELETED_STATES);
+    this.isVisibleTag = isVisibleTag;
+  }
+
+  boolean isSameEvent(EntityEvent source, EntityEvent target) {
+    StoredEvent wanted = source.event();
+    StoredEvent found = target.event();
+    return wanted.sequenceNr() == found.sequenceNr()
+        && wanted.writer().equals(found.writer())
+        && wanted.adapterManifest().equals(found.adapterManifest())
+        && (isSameTime(wanted.timestamp(), found.timestamp())
+            || ofTarget.contains(Characteristic.RISING_TIMESTAMPS)
+                && found.timestamp() > wanted.timestamp())
+        && isSame(source.id(), wanted.payload(), found.payload())
+        && both(wanted.metadata(), found.metadata(), (a, b) -> isSame(source.id(), a, b));
+  }
+
+  List<String> tagsOf(EntityEvent it) {
+    return it.event().tags().stream().filter(isVisibleTag).sorted().toList();
+  }
+
+  boolean isSameSnapshot(String id, Optional<Snapshot> source, Optional<Snapshot> target) {
+    return both(
+        source,
+        target,
+        (wanted, found) ->
+            wanted.sequenceNr() == found.sequenceNr()
+                && isSameTime(wanted.timestamp(), found.timestamp())
+                && isSame(id, wanted.state(), found.state())
+                && both(wanted.metadata(), found.metadata(), (a, b) -> isSame(id, a, b)));
+  }
+
+  boolean isSameState(String id, Optional<State> source, Optional<State> target) {
+    return both(
+        source.filter(it -> counts(it.value())),
+        target.filter(it -> counts(it.value())),
+        (wanted, found) ->
+            wanted.revision() == found.revision()
+                && wanted.timestamp() == found.timestamp()
+                && wanted.tag().equals(found.tag())
+                && both(wanted.value(), found.value(), (a, b) -> isSame(id, a, b)));
+  }
+
+  /** Returns whether both journals can store a durable state with this value. */
+  boolean counts(Optional<?> value) {
+    return hasDeletedStates || value.isPresent();
+  }
+
+  private boolean isSameTime(long wanted, long found) {
+    return wanted == found || !ofTarget.contains(Characteristic.TIMESTAMPS);
+  }
+
+  /** A column of JSON changes the bytes, and so may a plugin that serializes again. */
+  private boolean isSame(String id, Payload wanted, Payload found) {
+    if (wanted.equals(found)) {
+      return true;
+    }
+    Object one = payloads.read(id, wanted);
+    Object other = payloads.read(id, found);
+    return Objects.deepEquals(one, other)
+        || payloads.write(id, one).equals(payloads.write(id, other));
+  }
+
+  private static <T> boolean both(Optional<T> one, Optional<T> other, BiPredicate<T, T> isSame) {
+    return one.isPresent() == other.isPresent()
+        && (one.isEmpty() || isSame.test(one.get(), other.get()));
+  }
+}

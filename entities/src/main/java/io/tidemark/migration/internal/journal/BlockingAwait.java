@@ -1,0 +1,33 @@
+package io.tidemark.migration.internal.journal;
+
+import akka.actor.typed.ActorSystem;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Blocking waits that end with the actor system, whose stages may then never complete. */
+final class BlockingAwait {
+  private BlockingAwait() {}
+
+  static <T> T await(ActorSystem<?> system, CompletionStage<T> stage) {
+    while (!system.whenTerminated().isCompleted()) {
+      try {
+        return stage.toCompletableFuture().get(1, TimeUnit.SECONDS);
+      } catch (TimeoutException ignored) {
+        // The call has a time limit of its own while the system runs.
+      } catch (ExecutionException e) {
+        throw new CompletionException(e.getCause());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new CompletionException(e);
+      }
+    }
+    throw new JournalException(
+        ErrorCode.UNKNOWN_SERVER_ERROR,
+        "The node has ended; its log says why. Run the migration again");
+  }
+}

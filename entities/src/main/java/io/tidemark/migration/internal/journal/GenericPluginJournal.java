@@ -1,0 +1,229 @@
+package io.tidemark.migration.internal.journal;
+
+import akka.actor.ActorRef;
+import akka.persistence.PersistentImpl;
+import akka.persistence.PersistentRepr;
+import akka.persistence.SelectedSnapshot;
+import akka.persistence.SnapshotMetadata;
+import akka.persistence.journal.Tagged;
+import io.tidemark.cluster.internal.journal.JournalRecord.State;
+import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.StoredEvent;
+import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
+import io.tidemark.entities.internal.journal.PayloadSerialization;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import scala.Option;
+import scala.jdk.javaapi.CollectionConverters;
+import scala.jdk.javaapi.OptionConverters;
+
+/**
+ * Any other journal, through Akka's API alone. It has only the entities and the tags that the user
+ * names, and no durable states.
+ */
+public final class GenericPluginJournal implements StoredJournal {
+  private static final int PAGE_EVENTS = 2_000;
+
+  private final String name;
+  private final PersistencePluginClient plugins;
+  private final PayloadSerialization payloads;
+  private final Set<String> ids;
+  private final Supplier<EventTagIndex> tagQueries;
+  private volatile EventTagIndex tags;
+
+  public GenericPluginJournal(
+      String name,
+      PersistencePluginClient plugins,
+      PayloadSerialization payloads,
+      Set<String> ids,
+      Supplier<EventTagIndex> tagQueries) {
+    if (plugins.hasAdapters()) {
+      throw MigrationErrors.ofSettings(
+          "The event adapters of %s would change the copied events. Remove them from the settings for the migration",
+          name);
+    }
+    this.name = name;
+    this.plugins = plugins;
+    this.payloads = payloads;
+    this.ids = ids;
+    this.tagQueries = tagQueries;
+    readTags();
+  }
+
+  public void readTags() {
+    tags = tagQueries.get();
+  }
+
+  @Override
+  public Set<Characteristic> traits() {
+    return Set.of();
+  }
+
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public PersistencePluginClient plugins() {
+    return plugins;
+  }
+
+  @Override
+  public Map<String, EntityFingerprint> versions() {
+    Map<String, EntityFingerprint> all = new HashMap<>();
+    for (String id : ids) {
+      long highest = highest(id);
+      EntityFingerprint events =
+          new EntityFingerprint(highest, EntityFingerprint.UNKNOWN, deletedTo(id, highest), 0);
+      all.put(
+          id,
+          plugins
+              .latestSnapshot(id)
+              .map(SelectedSnapshot::metadata)
+              .map(it -> events.with(it.sequenceNr(), it.timestamp()))
+              .orElse(events));
+    }
+    return all;
+  }
+
+  @Override
+  public boolean hasOnlyCopies(Set<String> all) {
+    return false;
+  }
+
+  @Override
+  public long highest(String id) {
+    return plugins.highest(id);
+  }
+
+  /** Pages are ranges of numbers, because plugins disagree on what a replay's limit counts. */
+  @Override
+  public ResultCursor<EntityEvent> events(String id, long from, long to) {
+    long[] next = {from};
+    return ResultCursor.flatten(
+        () -> {
+          if (next[0] > to) {
+            return null;
+          }
+          List<EntityEvent> page = new ArrayList<>();
+          long last = Math.min(to, next[0] + PAGE_EVENTS - 1);
+          plugins.replay(id, next[0], last, PAGE_EVENTS, it -> page.add(stored(id, it)));
+          next[0] = last + 1;
+          return page;
+        });
+  }
+
+  private EntityEvent stored(String id, PersistentRepr it) {
+    Set<String> all = new TreeSet<>(tags.of(id, it.sequenceNr()));
+    Object event = it.payload();
+    if (event instanceof Tagged tagged) {
+      event = tagged.payload();
+      all.addAll(CollectionConverters.asJava(tagged.tags()));
+    }
+    return new EntityEvent(
+        id,
+        new StoredEvent(
+            it.sequenceNr(),
+            it.timestamp(),
+            it.writerUuid(),
+            it.manifest(),
+            List.copyOf(all),
+            payloads.write(id, event),
+            metadata(id, it.metadata())));
+  }
+
+  private Optional<Payload> metadata(String id, Option<Object> value) {
+    return OptionConverters.toJava(value).map(it -> payloads.write(id, it));
+  }
+
+  @Override
+  public ResultCursor<EntityEvent> inOrder(Map<String, Long> after) {
+    return () -> null;
+  }
+
+  @Override
+  public Optional<Snapshot> latestSnapshot(String id) {
+    return plugins
+        .latestSnapshot(id)
+        .map(
+            it ->
+                new Snapshot(
+                    it.metadata().sequenceNr(),
+                    it.metadata().timestamp(),
+                    payloads.write(id, it.snapshot()),
+                    metadata(id, it.metadata().metadata())));
+  }
+
+  @Override
+  public boolean storesStateOf(String id) {
+    return false;
+  }
+
+  @Override
+  public Optional<State> state(String id) {
+    return Optional.empty();
+  }
+
+  @Override
+  public void append(List<EntityEvent> events, Map<String, Long> highest) {
+    for (EntityEvent one : events) {
+      StoredEvent it = one.event();
+      Object event = payloads.read(one.id(), it.payload());
+      plugins.write(
+          new PersistentImpl(
+              it.tags().isEmpty() ? event : new Tagged(event, Set.copyOf(it.tags())),
+              it.sequenceNr(),
+              one.id(),
+              it.adapterManifest(),
+              false,
+              ActorRef.noSender(),
+              it.writer(),
+              it.timestamp(),
+              payloads.readMetadata(one.id(), it.metadata())));
+    }
+  }
+
+  /**
+   * The API raises a number only with an event. This one has no tag, and the check proves that it
+   * is deleted.
+   */
+  @Override
+  public void deleteTo(String id, long number) {
+    if (highest(id) < number) {
+      plugins.write(PersistentRepr.apply("", number, id, "", false, ActorRef.noSender(), ""));
+    }
+    plugins.delete(id, number);
+  }
+
+  @Override
+  public void save(String id, Snapshot it) {
+    plugins.save(
+        new SnapshotMetadata(
+            id, it.sequenceNr(), it.timestamp(), payloads.readMetadata(id, it.metadata())),
+        payloads.read(id, it.state()));
+  }
+
+  @Override
+  public void put(String id, State state) {
+    throw MigrationErrors.ofSettings(
+        "Entity %s has a durable state, which the migration cannot write to %s. Name only the other entities",
+        id, name);
+  }
+
+  @Override
+  public void removeSnapshots(String id) {
+    remove(id);
+  }
+
+  @Override
+  public void remove(String id) {
+    throw new IllegalStateException("the migration removes nothing from " + name);
+  }
+}

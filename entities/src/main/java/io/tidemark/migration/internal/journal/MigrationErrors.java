@@ -1,0 +1,25 @@
+package io.tidemark.migration.internal.journal;
+
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+
+/** The errors of a migration. */
+public final class MigrationErrors {
+  private MigrationErrors() {}
+
+  public static JournalException ofSettings(String format, Object... arguments) {
+    return new JournalException(ErrorCode.INVALID_CONFIG, format.formatted(arguments));
+  }
+
+  public static JournalException ofEntity(String id, String difference) {
+    return new JournalException(
+        ErrorCode.INVALID_RECORD, "Entity %s: %s".formatted(id, difference));
+  }
+
+  /** Returns whether a change of the entity, while it was read, can be the cause. */
+  public static boolean mayBeRace(Throwable failure) {
+    return FailureCauses.cause(failure) instanceof JournalException it
+        && (it.error() == ErrorCode.INVALID_RECORD || it.error() == ErrorCode.INVALID_REQUEST);
+  }
+}

@@ -1,0 +1,220 @@
+package io.tidemark.migration.internal.journal;
+
+import akka.actor.AbstractActor;
+import akka.actor.ActorRef;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Props;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Receive;
+import akka.persistence.AtomicWrite;
+import akka.persistence.DeleteMessagesSuccess;
+import akka.persistence.JournalProtocol;
+import akka.persistence.Persistence;
+import akka.persistence.PersistentEnvelope;
+import akka.persistence.PersistentRepr;
+import akka.persistence.SaveSnapshotSuccess;
+import akka.persistence.SelectedSnapshot;
+import akka.persistence.SnapshotMetadata;
+import akka.persistence.SnapshotProtocol;
+import akka.persistence.SnapshotSelectionCriteria;
+import akka.persistence.state.DurableStateStoreRegistry;
+import akka.persistence.state.javadsl.DurableStateStore;
+import akka.persistence.state.javadsl.GetObjectResult;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.entities.internal.journal.DurableStateOperations;
+import io.tidemark.entities.internal.journal.JournalPlugin;
+import io.tidemark.entities.internal.journal.JournalStores;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import scala.jdk.javaapi.CollectionConverters;
+import scala.jdk.javaapi.OptionConverters;
+
+/** Any plugins of Akka, through the messages that persistent actors send. Its calls block. */
+public final class PersistencePluginClient {
+  /** For each reply: a long replay may take longer. */
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+  private final ActorSystem<?> system;
+  private final String journalId;
+  private final String snapshotStoreId;
+  private final String stateStoreId;
+
+  /** The ID of a store that the journal lacks is null. */
+  public PersistencePluginClient(
+      ActorSystem<?> system, String journalId, String snapshotStoreId, String stateStoreId) {
+    this.system = system;
+    this.journalId = journalId;
+    this.snapshotStoreId = snapshotStoreId;
+    this.stateStoreId = stateStoreId;
+  }
+
+  public boolean hasAdapters() {
+    Config config = system.settings().config();
+    String path = journalId + ".event-adapter-bindings";
+    return config.hasPath(path) && !config.getObject(path).isEmpty();
+  }
+
+  public long highest(String id) {
+    return replay(id, 1, 0, 0, event -> {});
+  }
+
+  /** Returns the highest sequence number. Some plugins return 0 if that is below {@code from}. */
+  public long replay(String id, long from, long to, long max, Consumer<PersistentRepr> receiver) {
+    return call(
+            id,
+            journal(),
+            self -> new JournalProtocol.ReplayMessages(from, to, max, id, self),
+            JournalProtocol.RecoverySuccess.class,
+            receiver)
+        .highestSequenceNr();
+  }
+
+  /** Returns when the plugin has stored the event. */
+  void write(PersistentRepr event) {
+    var writes =
+        CollectionConverters.asScala(List.<PersistentEnvelope>of(AtomicWrite.apply(event)))
+            .toList();
+    call(
+        event.persistenceId(),
+        journal(),
+        self -> new JournalProtocol.WriteMessages(writes, self, 0),
+        JournalProtocol.WriteMessageSuccess.class,
+        none -> {});
+  }
+
+  void delete(String id, long to) {
+    call(
+        id,
+        journal(),
+        self -> new JournalProtocol.DeleteMessagesTo(id, to, self),
+        DeleteMessagesSuccess.class,
+        none -> {});
+  }
+
+  public Optional<SelectedSnapshot> latestSnapshot(String id) {
+    if (snapshotStoreId == null) {
+      return Optional.empty();
+    }
+    var load =
+        new SnapshotProtocol.LoadSnapshot(id, SnapshotSelectionCriteria.latest(), Long.MAX_VALUE);
+    return OptionConverters.toJava(
+        call(id, snapshots(), self -> load, SnapshotProtocol.LoadSnapshotResult.class, none -> {})
+            .snapshot());
+  }
+
+  public void save(SnapshotMetadata metadata, Object snapshot) {
+    call(
+        metadata.persistenceId(),
+        snapshots(),
+        self -> new SnapshotProtocol.SaveSnapshot(metadata, snapshot),
+        SaveSnapshotSuccess.class,
+        none -> {});
+  }
+
+  public GetObjectResult<?> state(String id) {
+    // A closed journal refuses the plugin's own call, which is a recovery.
+    if (system
+        .settings()
+        .config()
+        .getString(journalId + ".class")
+        .equals(JournalPlugin.class.getName())) {
+      return await(
+          id,
+          stateStoreId,
+          new DurableStateOperations(JournalStores.of(system, stateStoreId))
+              .peek(id)
+              .toCompletableFuture());
+    }
+    DurableStateStore<?> store =
+        DurableStateStoreRegistry.get(system)
+            .getDurableStateStoreFor(DurableStateStore.class, stateStoreId);
+    CompletableFuture<GetObjectResult<?>> result = new CompletableFuture<>();
+    store.getObject(id).thenApply(result::complete).exceptionally(result::completeExceptionally);
+    return await(id, stateStoreId, result.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+  }
+
+  private ActorRef journal() {
+    return Persistence.get(system).journalFor(journalId, ConfigFactory.empty());
+  }
+
+  private ActorRef snapshots() {
+    return Persistence.get(system).snapshotStoreFor(snapshotStoreId, ConfigFactory.empty());
+  }
+
+  private <T> T call(
+      String id,
+      ActorRef plugin,
+      Function<ActorRef, Object> request,
+      Class<T> last,
+      Consumer<PersistentRepr> receiver) {
+    CompletableFuture<Object> result = new CompletableFuture<>();
+    ActorRef replies =
+        ((ExtendedActorSystem) system.classicSystem())
+            .systemActorOf(
+                Props.create(Replies.class, () -> new Replies(result, last, receiver)),
+                JournalPlugin.MIGRATION + UUID.randomUUID());
+    plugin.tell(request.apply(replies), replies);
+    return last.cast(await(id, plugin.path().name(), result));
+  }
+
+  private <T> T await(String id, String plugin, CompletableFuture<T> result) {
+    try {
+      return BlockingAwait.await(system, result);
+    } catch (CompletionException e) {
+      Throwable cause = FailureCauses.cause(e);
+      throw new JournalException(
+          cause instanceof JournalException it ? it.error() : ErrorCode.UNKNOWN_SERVER_ERROR,
+          "Entity %s: the plugin %s has failed: %s".formatted(id, plugin, cause),
+          cause);
+    }
+  }
+
+  private static final class Replies extends AbstractActor {
+    private final CompletableFuture<Object> result;
+    private final Class<?> last;
+    private final Consumer<PersistentRepr> receiver;
+
+    Replies(CompletableFuture<Object> result, Class<?> last, Consumer<PersistentRepr> receiver) {
+      this.result = result;
+      this.last = last;
+      this.receiver = receiver;
+      getContext().setReceiveTimeout(TIMEOUT);
+    }
+
+    @Override
+    public Receive createReceive() {
+      return receiveBuilder().matchAny(this::take).build();
+    }
+
+    private void take(Object reply) {
+      if (reply instanceof JournalProtocol.ReplayedMessage it) {
+        receiver.accept(it.persistent());
+      } else if (last.isInstance(reply)) {
+        result.complete(reply);
+      } else if (reply instanceof JournalProtocol.ReplayMessagesFailure it) {
+        result.completeExceptionally(it.cause());
+      } else if (!(reply instanceof JournalProtocol.WriteMessagesSuccessful$)) {
+        result.completeExceptionally(new IllegalStateException(reply.toString()));
+      }
+      if (result.isDone()) {
+        getContext().stop(getSelf());
+      }
+    }
+
+    @Override
+    public void preRestart(Throwable reason, Optional<Object> message) {
+      result.completeExceptionally(reason);
+    }
+  }
+}

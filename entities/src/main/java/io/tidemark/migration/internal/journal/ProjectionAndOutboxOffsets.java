@@ -1,0 +1,103 @@
+package io.tidemark.migration.internal.journal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.client.ConsumerRecord;
+import io.tidemark.client.GroupDescription;
+import io.tidemark.cluster.internal.journal.JournalRecord;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.cluster.internal.journal.state.JournalState;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.internal.protocol.group.GroupRequestRules;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * Finds the outboxes and the projections in the replicated journal, and whether they are behind.
+ */
+public final class ProjectionAndOutboxOffsets {
+  private static final String OUTBOX = JournalState.HOLDS + GroupRequestRules.OUTBOX_PREFIX;
+
+  /** Reads a projection's stored offset. */
+  public interface Format {
+    /** The result says whether the projection has passed an offset of a partition. */
+    BiPredicate<Integer, Long> read(ByteBuffer stored);
+  }
+
+  private record PartitionOffset(int partition, long offset) {}
+
+  private final Map<StreamId, PartitionOffset> lastEvents = new HashMap<>();
+  private final Map<String, JournalRecord.State> projections = new HashMap<>();
+  private final Set<String> outboxes = new HashSet<>();
+
+  void note(ConsumerRecord<ByteBuffer, ByteBuffer> record) {
+    StreamId stream = StreamId.parse(record.key());
+    boolean isRemoved = record.value() == null;
+    if (stream == null) {
+      String key = record.key() == null ? "" : UTF_8.decode(record.key().duplicate()).toString();
+      if (isRemoved) {
+        outboxes.remove(key);
+      } else if (key.startsWith(OUTBOX)) {
+        outboxes.add(key);
+      }
+    } else if (stream.kind() == StreamId.Kind.STATE
+        && stream.persistenceId().startsWith(JournalStores.PROJECTION_PREFIX)) {
+      projections.compute(
+          stream.persistenceId().substring(JournalStores.PROJECTION_PREFIX.length()),
+          (name, old) ->
+              !isRemoved
+                      && JournalRecord.decode(record.value()) instanceof JournalRecord.State it
+                      && it.value().isPresent()
+                  ? it
+                  : null);
+    } else if (isRemoved) {
+      lastEvents.remove(stream);
+    } else if (stream.kind() == StreamId.Kind.EVENTS) {
+      JournalRecord value = JournalRecord.fieldsOf(record.value());
+      if (value instanceof JournalRecord.Events || value instanceof JournalRecord.Large) {
+        lastEvents.put(stream, new PartitionOffset(record.partition(), record.offset()));
+      }
+    }
+  }
+
+  /** Whether each one has handled all its events, by name. */
+  Map<String, Boolean> areAtEnd(
+      Format format, Predicate<String> isCopied, Function<String, GroupDescription> groups) {
+    lastEvents.keySet().removeIf(it -> !isCopied.test(it.persistenceId()));
+    Map<String, Boolean> all = new TreeMap<>();
+    projections.forEach(
+        (name, state) -> {
+          BiPredicate<Integer, Long> hasPassed = format.read(state.value().orElseThrow().bytes());
+          all.put(
+              name,
+              lastEvents.entrySet().stream()
+                  .filter(
+                      it ->
+                          state
+                              .tag()
+                              .equals(JournalStores.PROJECTION_PREFIX + it.getKey().entityType()))
+                  .allMatch(
+                      it -> hasPassed.test(it.getValue().partition(), it.getValue().offset())));
+        });
+    for (String key : outboxes) {
+      // An outbox also commits its way past the events of other types.
+      Map<Integer, Long> next = new HashMap<>();
+      groups
+          .apply(key.substring(JournalState.HOLDS.length()))
+          .partitions()
+          .forEach((partition, it) -> next.put(partition.partition(), it.committed()));
+      all.put(
+          "outbox/" + key.substring(OUTBOX.length()),
+          lastEvents.values().stream()
+              .allMatch(it -> it.offset() < next.getOrDefault(it.partition(), 0L)));
+    }
+    return all;
+  }
+}

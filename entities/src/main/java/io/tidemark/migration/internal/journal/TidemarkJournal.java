@@ -1,0 +1,395 @@
+package io.tidemark.migration.internal.journal;
+
+import akka.stream.javadsl.Sink;
+import io.tidemark.client.ConsumerRecord;
+import io.tidemark.client.PartitionReader;
+import io.tidemark.cluster.internal.journal.JournalCommand;
+import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
+import io.tidemark.cluster.internal.journal.JournalRecord;
+import io.tidemark.cluster.internal.journal.JournalRecord.State;
+import io.tidemark.cluster.internal.journal.MigrationJournalPartitions;
+import io.tidemark.cluster.internal.journal.StoredEvent;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.cluster.internal.journal.state.JournalState;
+import io.tidemark.cluster.internal.journal.store.EventReplay;
+import io.tidemark.cluster.internal.journal.store.EventStore;
+import io.tidemark.cluster.internal.journal.store.LargeValueStore;
+import io.tidemark.cluster.internal.journal.store.SnapshotStore;
+import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
+import io.tidemark.cluster.internal.journal.store.StateStore;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.internal.stream.StreamLink;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/** The replicated journal. Only one thread calls {@link #versions} and {@link #inOrder}. */
+public final class TidemarkJournal implements StoredJournal {
+  /** The offsets of projections are durable states, and mean nothing in another journal. */
+  private static final String OWN_STATES = JournalStores.PROJECTION_PREFIX;
+
+  private static final ByteBuffer CLOSED =
+      StandardCharsets.UTF_8.encode(JournalState.HOLDS + MigrationJournalPartitions.HOLD);
+  private static final int PAGE_BYTES = 32 << 10;
+  private static final int MAX_COMMANDS = 250;
+
+  private final JournalStores stores;
+  private final JournalStores.Started started;
+  private final MigrationJournalPartitions streams;
+  private final PersistencePluginClient plugins;
+  private final MigrationCompletionMarkers finished;
+
+  /** What the copies have in place of a node: a negative hash of the source's name. */
+  private final int origin;
+
+  // What the last scan has found.
+  private final long[] ends;
+  private final Map<String, Long> purgedAt = new ConcurrentHashMap<>();
+  private final Set<String> foreign = ConcurrentHashMap.newKeySet();
+  private final Map<Integer, Long> closedAt = new HashMap<>();
+  private ProjectionAndOutboxOffsets readers = new ProjectionAndOutboxOffsets();
+  private boolean hasCopies;
+
+  public TidemarkJournal(JournalStores stores, String sourceName) {
+    this.stores = stores;
+    JournalStores.Started plain =
+        stores.call(CompletableFuture::completedFuture).toCompletableFuture().join();
+    this.streams = new MigrationJournalPartitions(plain.streams());
+    this.started =
+        new JournalStores.Started(
+            plain.client(),
+            streams,
+            new EventStore(streams),
+            new SnapshotStore(streams),
+            new StateStore(streams));
+    this.plugins =
+        new PersistencePluginClient(
+            stores.system(),
+            stores.journalPluginId(),
+            stores.block() + ".snapshot-store",
+            stores.block() + ".state-store");
+    this.origin = sourceName.hashCode() | Integer.MIN_VALUE;
+    this.finished = new MigrationCompletionMarkers(stores.system(), streams, origin);
+    this.ends = new long[stores.journal().partitions()];
+  }
+
+  @Override
+  public Set<Characteristic> traits() {
+    return ends.length == 1
+        ? Set.of(Characteristic.TIMESTAMPS, Characteristic.DELETED_STATES, Characteristic.ORDERED)
+        : Set.of(Characteristic.TIMESTAMPS, Characteristic.DELETED_STATES);
+  }
+
+  @Override
+  public String name() {
+    return stores.block();
+  }
+
+  @Override
+  public PersistencePluginClient plugins() {
+    return plugins;
+  }
+
+  /** It reads the topic itself, because no query lists the entities that have only a snapshot. */
+  @Override
+  public Map<String, EntityFingerprint> versions() {
+    Map<String, EntityFingerprint> all = new HashMap<>();
+    foreign.clear();
+    readers = new ProjectionAndOutboxOffsets();
+    for (int partition = 0; partition < ends.length; partition++) {
+      PartitionReader reader = readerOf(partition);
+      ends[partition] = await(it -> reader.latest());
+      records(reader, ends[partition]).forEach(it -> note(it, all));
+    }
+    return all;
+  }
+
+  /** Whether each outbox and projection was at its end in the last {@link #versions}, by name. */
+  public Map<String, Boolean> projections(
+      ProjectionAndOutboxOffsets.Format format, Predicate<String> isCopied) {
+    return readers.areAtEnd(
+        format, isCopied, group -> await(it -> it.client().admin().describeGroup(group)));
+  }
+
+  private void note(
+      ConsumerRecord<ByteBuffer, ByteBuffer> record, Map<String, EntityFingerprint> all) {
+    readers.note(record);
+    if (CLOSED.equals(record.key())) {
+      closedAt.put(record.partition(), record.value() == null ? -1 : record.offset());
+    }
+    StreamId stream = StreamId.parse(record.key());
+    if (stream == null || stream.persistenceId().startsWith(OWN_STATES)) {
+      return;
+    }
+    String id = stream.persistenceId();
+    if (record.value() == null) {
+      all.remove(id);
+      foreign.remove(id);
+      purgedAt.put(id, record.offset());
+      return;
+    }
+    long highest =
+        stream.kind() == StreamId.Kind.EVENTS
+            ? StreamLink.in(record.headers()).number()
+            : all.getOrDefault(id, EntityFingerprint.NONE).highest();
+    all.put(
+        id,
+        new EntityFingerprint(
+            highest, EntityFingerprint.UNKNOWN, record.offset(), EntityFingerprint.UNKNOWN));
+    JournalRecord value = JournalRecord.fieldsOf(record.value());
+    if (value instanceof JournalRecord.Events it) {
+      noteWriter(id, it.node());
+    } else if (value instanceof State it) {
+      noteWriter(id, it.node());
+    } else if (value instanceof JournalRecord.Large it && !it.migrated()) {
+      foreign.add(id);
+    }
+  }
+
+  private void noteWriter(String id, int node) {
+    if (node == origin) {
+      hasCopies = true;
+    } else {
+      foreign.add(id);
+    }
+  }
+
+  /** Nobody can edit its records. */
+  @Override
+  public boolean showsEdits() {
+    return true;
+  }
+
+  @Override
+  public boolean isForeign(String id) {
+    return foreign.contains(id);
+  }
+
+  /** A snapshot does not name its writer. */
+  @Override
+  public boolean hasOnlyCopies(Set<String> ids) {
+    return ids.isEmpty() || hasCopies && foreign.isEmpty();
+  }
+
+  @Override
+  public boolean hasFinished() {
+    return !finished.isEmpty();
+  }
+
+  /** Returns whether it was closed at the last {@link #versions}. */
+  public boolean wasClosed() {
+    return closedAt.values().stream().anyMatch(it -> it >= 0);
+  }
+
+  /** Returns whether a later migration had closed it at the last {@link #versions}. */
+  public boolean wasLeftAfterFinish() {
+    return closedAt.entrySet().stream()
+        .anyMatch(it -> finished.movedAllBefore(it.getKey(), it.getValue()));
+  }
+
+  @Override
+  public boolean isInUse(List<String> ids) {
+    return ids.stream().anyMatch(this::isForeign) || finished.forbidCopyOf(ids);
+  }
+
+  @Override
+  public void noteFinish(boolean hasAllEntities) {
+    finished.add(hasAllEntities);
+  }
+
+  @Override
+  public void setClosed(boolean isClosed) {
+    IntStream.range(0, ends.length)
+        .forEach(partition -> await(it -> streams.setClosed(partition, isClosed)));
+  }
+
+  @Override
+  public long highest(String id) {
+    return await(it -> it.events().head(id)).number();
+  }
+
+  @Override
+  public ResultCursor<EntityEvent> events(String id, long from, long to) {
+    EventReplay replay =
+        await(it -> it.events().head(id).thenApply(head -> it.events().replay(id, head, from, to)));
+    return ResultCursor.flatten(() -> replay.hasNext() ? of(id, await(it -> replay.next())) : null);
+  }
+
+  /** Merges the partitions by their events' timestamps. */
+  @Override
+  public ResultCursor<EntityEvent> inOrder(Map<String, Long> after) {
+    record Next(EntityEvent first, ResultCursor<EntityEvent> rest) {}
+    PriorityQueue<Next> heads =
+        new PriorityQueue<>(Comparator.comparingLong(it -> it.first().event().timestamp()));
+    Consumer<ResultCursor<EntityEvent>> advance =
+        rest -> Optional.ofNullable(rest.next()).ifPresent(it -> heads.add(new Next(it, rest)));
+    List<ResultCursor<?>> open = new ArrayList<>();
+    for (int partition = 0; partition < ends.length && !after.isEmpty(); partition++) {
+      var records = records(readerOf(partition), ends[partition]);
+      open.add(records);
+      advance.accept(
+          ResultCursor.flatten(
+              () -> Optional.ofNullable(records.next()).map(this::eventsIn).orElse(null)));
+    }
+    return ResultCursor.of(
+        () -> {
+          Next next = heads.poll();
+          if (next == null) {
+            return null;
+          }
+          advance.accept(next.rest());
+          return next.first();
+        },
+        () -> open.forEach(ResultCursor::close));
+  }
+
+  private List<EntityEvent> eventsIn(ConsumerRecord<ByteBuffer, ByteBuffer> record) {
+    StreamId stream = StreamId.parse(record.key());
+    if (stream == null
+        || stream.kind() != StreamId.Kind.EVENTS
+        || record.offset() <= purgedAt.getOrDefault(stream.persistenceId(), -1L)) {
+      return List.of();
+    }
+    JournalRecord value = JournalRecord.decode(record.value());
+    if (value instanceof JournalRecord.Large large) {
+      value =
+          await(it -> LargeValueStore.load(it.streams(), stream, large))
+              .map(JournalRecord::decode)
+              .orElse(null);
+    }
+    return value instanceof JournalRecord.Events write
+        ? of(stream.persistenceId(), write.events())
+        : List.of();
+  }
+
+  private static List<EntityEvent> of(String id, List<StoredEvent> events) {
+    return events.stream().map(it -> new EntityEvent(id, it)).toList();
+  }
+
+  /** The first request to the journal creates its topic. */
+  private PartitionReader readerOf(int partition) {
+    return await(
+        it ->
+            it.streams()
+                .head(partition, "")
+                .thenCompose(exists -> it.client().reader(stores.journal().topic(), partition)));
+  }
+
+  private ResultCursor<ConsumerRecord<ByteBuffer, ByteBuffer>> records(
+      PartitionReader reader, long end) {
+    var pages =
+        reader
+            .source(0, end)
+            .groupedWeighted(
+                PAGE_BYTES,
+                it ->
+                    (long) JournalCommand.RECORD_BYTES
+                        + (it.value() == null ? 0 : it.value().remaining()))
+            .runWith(Sink.queue(), stores.system());
+    boolean[] hasEnded = {false};
+    return ResultCursor.flatten(
+        ResultCursor.of(
+            () -> {
+              var page = hasEnded[0] ? null : await(it -> pages.pull()).orElse(null);
+              hasEnded[0] = page == null;
+              return page;
+            },
+            () -> {
+              pages.cancel();
+              reader.close();
+            }));
+  }
+
+  @Override
+  public Optional<Snapshot> latestSnapshot(String id) {
+    return await(it -> it.snapshots().load(id, JournalRecord.SnapshotRange.ALL));
+  }
+
+  @Override
+  public boolean storesStateOf(String id) {
+    return true;
+  }
+
+  @Override
+  public Optional<State> state(String id) {
+    return await(it -> it.states().get(id));
+  }
+
+  /** A node's commands reach a partition in their order, so they need not wait for each other. */
+  @Override
+  public void append(List<EntityEvent> events, Map<String, Long> highest) {
+
+    Map<String, Long> last = new HashMap<>(highest);
+    List<CompletionStage<Void>> sent = new ArrayList<>();
+    for (EntityEvent it : events) {
+      Entry entry = started.events().migrated(it.id(), origin, it.number(), List.of(it.event()));
+      CompletionStage<Void> stored =
+          started.events().append(it.id(), last.put(it.id(), it.number()), List.of(entry));
+      sent.add(stored);
+      // A large event takes several commands.
+      if (sent.size() == MAX_COMMANDS
+          || entry.value().remaining() > started.streams().maxBytes() / 2) {
+        awaitAll(sent);
+      }
+    }
+    awaitAll(sent);
+  }
+
+  private void awaitAll(List<CompletionStage<Void>> sent) {
+    sent.forEach(one -> await(it -> one));
+    sent.clear();
+  }
+
+  @Override
+  public void deleteTo(String id, long number) {
+    long highest = highest(id);
+    if (highest < number) {
+      await(
+          it ->
+              it.events()
+                  .append(
+                      id, highest, List.of(it.events().migrated(id, origin, number, List.of()))));
+    }
+    await(it -> it.events().delete(id, number));
+  }
+
+  @Override
+  public void save(String id, Snapshot snapshot) {
+    await(it -> it.snapshots().save(id, snapshot));
+  }
+
+  @Override
+  public void put(String id, State state) {
+    long current = state(id).map(State::revision).orElse(0L);
+    State copy = new State(origin, state.revision(), state.timestamp(), state.tag(), state.value());
+    await(it -> it.states().replace(id, current, copy));
+  }
+
+  @Override
+  public void removeSnapshots(String id) {
+    await(it -> it.snapshots().delete(id, JournalRecord.SnapshotRange.ALL));
+  }
+
+  @Override
+  public void remove(String id) {
+    await(it -> it.events().purge(id));
+  }
+
+  private <T> T await(Function<JournalStores.Started, CompletionStage<T>> call) {
+    return BlockingAwait.await(stores.system(), call.apply(started));
+  }
+}

@@ -1,0 +1,112 @@
+package io.tidemark.migration.internal.sql;
+
+import com.typesafe.config.Config;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The offsets of projections over the JDBC plugin. An offset does not name its tag. By convention
+ * the projection's key is the tag; otherwise each tag that is possible counts.
+ */
+record JdbcProjectionOffsets(PluginTable journal, PluginTable tags, PluginTable states) {
+  private record Stored(String name, String key, long offset) {}
+
+  /** Whether each projection has handled everything of its tags, by name. */
+  Map<String, Boolean> read(Config config) {
+    Map<String, List<Stored>> byName =
+        Stream.of("jdbc", "slick")
+            .map(it -> tableOf(config, "akka.projection." + it + ".offset-store"))
+            .distinct()
+            .flatMap(
+                table ->
+                    PluginTable.find(journal.database(), table, Map.of())
+                        .select(
+                            "select projection_name, projection_key, current_offset from {table} where manifest = 'SEQ'",
+                            row ->
+                                new Stored(
+                                    row.getString(1),
+                                    row.getString(2),
+                                    Long.parseLong(row.getString(3))))
+                        .toList()
+                        .stream())
+            .collect(Collectors.groupingBy(Stored::name));
+    Map<String, Long> ends = byName.isEmpty() ? Map.of() : ends();
+    Map<String, Boolean> result = new TreeMap<>();
+    byName.forEach((name, instances) -> result.put(name, isAtEnd(instances, ends)));
+    return result;
+  }
+
+  private static String tableOf(Config config, String store) {
+    return config.hasPath(store + ".table") && config.hasPath(store + ".schema")
+        ? PluginTable.qualified(
+            config.getString(store + ".schema"), config.getString(store + ".table"))
+        : "akka_projection_offset_store";
+  }
+
+  /** The last offset of each tag. */
+  private Map<String, Long> ends() {
+    Map<String, Long> ends = new HashMap<>();
+    SqlDatabase.RowReader<Map.Entry<String, Long>> reader =
+        row -> Map.entry(row.getString(1), row.getLong(2));
+    tags.select(
+            "select {tag}, max({eventId}) from {table} join "
+                + journal.sql("{table} on {deleted} = ? and {ordering}")
+                + " = {eventId} group by {tag}",
+            reader,
+            false)
+        .forEach(it -> ends.put(it.getKey(), it.getValue()));
+    states
+        .select(
+            "select {tag}, max({globalOffset}) from {table} where {tag} is not null group by {tag}",
+            reader)
+        .forEach(it -> ends.merge(it.getKey(), it.getValue(), Math::max));
+    return ends;
+  }
+
+  private boolean isAtEnd(List<Stored> instances, Map<String, Long> ends) {
+    Set<String> known = families(ends.keySet());
+    Map<String, Long> handled = new HashMap<>();
+    for (Stored it : instances) {
+      Collection<String> possible =
+          known.contains(familyOf(it.key())) ? List.of(it.key()) : tagsAt(it.offset());
+      for (String tag : possible.isEmpty() ? ends.keySet() : possible) {
+        handled.merge(tag, it.offset(), Math::min);
+      }
+    }
+    // An instance that has handled nothing has no offset. So "carts-1" stands for "carts-2", too.
+    Set<String> own = families(handled.keySet());
+    return ends.entrySet().stream()
+        .allMatch(
+            it ->
+                !own.contains(familyOf(it.getKey()))
+                    || handled.getOrDefault(it.getKey(), 0L) >= it.getValue());
+  }
+
+  private List<String> tagsAt(long offset) {
+    List<String> all =
+        tags.select(
+                "select {tag} from {table} where {eventId} = ?", row -> row.getString(1), offset)
+            .toList();
+    states
+        .select(
+            "select {tag} from {table} where {globalOffset} = ? and {tag} is not null",
+            row -> row.getString(1),
+            offset)
+        .forEach(all::add);
+    return all;
+  }
+
+  private static Set<String> families(Set<String> names) {
+    return names.stream().map(JdbcProjectionOffsets::familyOf).collect(Collectors.toSet());
+  }
+
+  private static String familyOf(String tag) {
+    return tag.replaceAll("\\d+", "#");
+  }
+}

@@ -1,0 +1,102 @@
+package io.tidemark.migration.internal.sql;
+
+import io.tidemark.migration.internal.journal.MigrationErrors;
+import io.tidemark.migration.internal.journal.ResultCursor;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A table of a plugin.
+ *
+ * @param columns their names in SQL, by their keys in the settings of the JDBC plugin
+ * @param exists an application without snapshots or durable states may lack their table
+ * @param showsEdits whether each update of a row changes {@link #stamp}
+ */
+public record PluginTable(
+    SqlDatabase database,
+    String name,
+    Map<String, String> columns,
+    boolean exists,
+    boolean showsEdits) {
+  /** No new row meets this constraint. A writer's error has its name. */
+  private static final String CLOSED = "closed_by_tidemark_migration";
+
+  private static final Pattern KEY = Pattern.compile("\\{(\\w+)}");
+
+  static PluginTable find(SqlDatabase database, String name, Map<String, String> columns) {
+    boolean exists = database.has(name);
+    return new PluginTable(
+        database, name, columns, exists, !exists || database.hasRowVersions(name));
+  }
+
+  /** SQL for a hash of the version of a row, in the table with this alias. It reads no payload. */
+  String stamp(String alias) {
+    return showsEdits ? "hashtext(" + alias + ".xmin::text)" : "0";
+  }
+
+  static String qualified(String schema, String table) {
+    return schema.isBlank() ? table : schema + "." + table;
+  }
+
+  /** Replaces "{table}", and the keys of columns in braces. */
+  String sql(String template) {
+    return KEY.matcher(template)
+        .replaceAll(
+            it ->
+                Matcher.quoteReplacement(
+                    it.group(1).equals("table") ? name : columns.get(it.group(1))));
+  }
+
+  <T> ResultCursor<T> select(
+      String template, SqlDatabase.RowReader<T> reader, Object... parameters) {
+    return exists ? database.select(sql(template), reader, parameters) : () -> null;
+  }
+
+  /** The first column of the first row; 0 for none, and for null. */
+  long number(String template, Object... parameters) {
+    return select(template, row -> row.getLong(1), parameters).first().orElse(0L);
+  }
+
+  SqlDatabase.Update update(String template, Object... parameters) {
+    if (!exists) {
+      throw MigrationErrors.ofSettings(
+          "The target lacks the table %s, or its plugin has no database. Create and configure it",
+          name);
+    }
+    return SqlDatabase.Update.of(sql(template), parameters);
+  }
+
+  SqlDatabase.Update removal(String id) {
+    return update("delete from {table} where {persistenceId} = ?", id);
+  }
+
+  void remove(String id) {
+    if (exists) {
+      database.update(removal(id));
+    }
+  }
+
+  public boolean canClose() {
+    return database.isInCatalog(
+        "pg_class where oid = to_regclass(?) and relkind in ('r', 'p') and pg_has_role(relowner, 'usage')",
+        name);
+  }
+
+  public boolean isClosed() {
+    return database.isInCatalog(
+        "pg_constraint where conrelid = to_regclass(?) and conname = ?", name, CLOSED);
+  }
+
+  /** A closed table refuses inserts and updates. The change waits for open transactions. */
+  void setClosed(boolean isClosed) {
+    if (isClosed != isClosed()) {
+      database.update(
+          SqlDatabase.Update.of("set local lock_timeout = '60s'"),
+          update(
+              isClosed
+                  ? "alter table {table} add constraint " + CLOSED + " check (false) not valid"
+                  : "alter table {table} drop constraint " + CLOSED));
+    }
+  }
+}

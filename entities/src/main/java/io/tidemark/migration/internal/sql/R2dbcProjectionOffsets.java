@@ -1,0 +1,111 @@
+package io.tidemark.migration.internal.sql;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.migration.internal.journal.ResultCursor;
+import java.sql.Timestamp;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The offsets of projections over the R2DBC plugin. The newest timestamp proves nothing, because
+ * events arrive out of order. So this compares the handled number of each entity.
+ */
+final class R2dbcProjectionOffsets {
+  static final Config DEFAULTS =
+      ConfigFactory.parseMap(
+          Map.of(
+              "schema",
+              "",
+              "timestamp-offset-table",
+              "akka_projection_timestamp_offset_store",
+              "time-window",
+              "5m"));
+
+  /** An instance of a projection deletes the offsets of its slices that are older than this. */
+  private record Window(int minSlice, int maxSlice, Instant start) {}
+
+  /** The time is null if all events are deleted, perhaps before the projection began. */
+  private record LastChange(String id, int slice, long number, Timestamp time) {
+    boolean isBefore(Window it) {
+      return time == null
+          || it.minSlice() <= slice
+              && slice <= it.maxSlice()
+              && time.toInstant().isBefore(it.start());
+    }
+  }
+
+  private final PluginTable offsets;
+  private final Duration window;
+
+  R2dbcProjectionOffsets(SqlDatabase database, Config store) {
+    offsets =
+        PluginTable.find(
+            database,
+            PluginTable.qualified(
+                store.getString("schema"), store.getString("timestamp-offset-table")),
+            Map.of());
+    window = store.getDuration("time-window");
+  }
+
+  /** Whether each projection has handled everything of its entity types, by name. */
+  Map<String, Boolean> read(PluginTable journal, List<PluginTable> states) {
+    Map<String, Boolean> result = new TreeMap<>();
+    offsets
+        .select("select distinct projection_name from {table}", row -> row.getString(1))
+        .forEach(
+            name ->
+                result.put(
+                    name,
+                    isAtEnd(name, journal, "seq_nr", "filter (where not deleted)")
+                        && states.stream().allMatch(it -> isAtEnd(name, it, "revision", ""))));
+    return result;
+  }
+
+  private boolean isAtEnd(String name, PluginTable changes, String number, String condition) {
+    Map<String, Long> handled = new HashMap<>();
+    offsets
+        .select(
+            "select persistence_id, seq_nr from {table} where projection_name = ?",
+            row -> Map.entry(row.getString(1), row.getLong(2)),
+            name)
+        .forEach(it -> handled.merge(it.getKey(), it.getValue(), Math::max));
+    List<Window> windows =
+        offsets
+            .select(
+                "select min(slice), max(slice), max(timestamp_offset) from {table} where projection_name = ? group by projection_key",
+                row ->
+                    new Window(
+                        row.getInt(1),
+                        row.getInt(2),
+                        row.getTimestamp(3).toInstant().minus(window)),
+                name)
+            .toList();
+    Object types =
+        handled.keySet().stream()
+            .map(it -> StreamId.Kind.EVENTS.of(it).entityType())
+            .distinct()
+            .toArray(String[]::new);
+    try (ResultCursor<LastChange> all =
+        changes.select(
+            "select persistence_id, min(slice), max(%s), max(db_timestamp) %s from {table} where entity_type = any (?) group by persistence_id"
+                .formatted(number, condition),
+            row ->
+                new LastChange(
+                    row.getString(1), row.getInt(2), row.getLong(3), row.getTimestamp(4)),
+            types)) {
+      for (LastChange it = all.next(); it != null; it = all.next()) {
+        Long known = handled.get(it.id());
+        if (known == null ? windows.stream().noneMatch(it::isBefore) : known < it.number()) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+}

@@ -1,0 +1,212 @@
+package io.tidemark.migration.internal.sql;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.migration.internal.journal.MigrationErrors;
+import io.tidemark.migration.internal.journal.ResultCursor;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedDeque;
+
+/** Connections to one database: as many as were in use at once. Thread-safe. */
+final class SqlDatabase {
+  private static final int FETCH_ROWS = 200;
+  private static final int TIMEOUT_MS = 3_600_000;
+
+  /** The SQL states for a missing table: of PostgreSQL, of the standard, and of H2. */
+  private static final Set<String> NO_TABLE = Set.of("42P01", "42S02", "42S03", "42S04");
+
+  record Address(String url, Map<String, String> properties) {}
+
+  /** A statement, and its parameters for each execution. */
+  record Update(String sql, List<Object[]> rows) {
+    static Update of(String sql, Object... parameters) {
+      return new Update(sql, List.<Object[]>of(parameters));
+    }
+  }
+
+  interface RowReader<T> {
+    T read(ResultSet row) throws SQLException;
+  }
+
+  private interface Call<T> {
+    T run() throws SQLException;
+  }
+
+  private final String setting;
+  private final Address address;
+  private final Deque<Connection> idle = new ConcurrentLinkedDeque<>();
+
+  /**
+   * @param setting where the address is from. Errors name it, since a URL may have a password
+   */
+  SqlDatabase(String setting, Address address) {
+    this.setting = setting;
+    this.address = address;
+  }
+
+  String name() {
+    Connection connection = borrow();
+    return last(connection, connection::getCatalog);
+  }
+
+  String quoted(String identifier) {
+    Connection connection = borrow();
+    String quote = last(connection, () -> connection.getMetaData().getIdentifierQuoteString());
+    return quote + identifier + quote;
+  }
+
+  boolean has(String table) {
+    try {
+      select("select 1 from " + table + " where 1 = 0", row -> true).close();
+      return true;
+    } catch (JournalException e) {
+      if (e.getCause() instanceof SQLException it && NO_TABLE.contains("" + it.getSQLState())) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  /** PostgreSQL's column xmin has the transaction that last wrote a row. A view lacks it. */
+  boolean hasRowVersions(String table) {
+    return isInCatalog("pg_attribute where attrelid = to_regclass(?) and attname = 'xmin'", table);
+  }
+
+  /** Returns whether PostgreSQL's catalog has such a row; false in other databases. */
+  boolean isInCatalog(String rows, Object... parameters) {
+    Connection connection = borrow();
+    return last(connection, () -> connection.getMetaData().getDatabaseProductName())
+            .equals("PostgreSQL")
+        && select("select 1 from " + rows, row -> true, parameters).first().isPresent();
+  }
+
+  <T> ResultCursor<T> select(String sql, RowReader<T> reader, Object... parameters) {
+    Connection connection = borrow();
+    ResultSet rows =
+        on(
+            connection,
+            () -> {
+              PreparedStatement statement = connection.prepareStatement(sql);
+              statement.setFetchSize(FETCH_ROWS);
+              bind(statement, parameters);
+              return statement.executeQuery();
+            });
+    return ResultCursor.of(
+        () -> on(connection, () -> rows.next() ? reader.read(rows) : null),
+        () -> {
+          if (!on(connection, connection::isClosed)) {
+            last(
+                connection,
+                () -> {
+                  rows.getStatement().close();
+                  return null;
+                });
+          }
+        });
+  }
+
+  /** All or nothing. */
+  void update(Update... updates) {
+    Connection connection = borrow();
+    last(
+        connection,
+        () -> {
+          for (Update update : updates) {
+            try (PreparedStatement statement = connection.prepareStatement(update.sql())) {
+              for (Object[] row : update.rows()) {
+                bind(statement, row);
+                statement.addBatch();
+              }
+              statement.executeBatch();
+            }
+          }
+          return null;
+        });
+  }
+
+  void disconnect() {
+    for (Connection it = idle.poll(); it != null; it = idle.poll()) {
+      close(it);
+    }
+  }
+
+  private static void bind(PreparedStatement statement, Object[] parameters) throws SQLException {
+    for (int i = 0; i < parameters.length; i++) {
+      statement.setObject(i + 1, parameters[i]);
+    }
+  }
+
+  private Connection borrow() {
+    Connection known = idle.poll();
+    if (known != null) {
+      return known;
+    }
+    try {
+      DriverManager.getDriver(address.url());
+    } catch (SQLException e) {
+      throw MigrationErrors.ofSettings(
+          "The class path has no JDBC driver for the database of %s. For PostgreSQL, add org.postgresql:postgresql",
+          setting);
+    }
+    try {
+      Properties properties = new Properties();
+      address.properties().forEach(properties::setProperty);
+      Connection connection = DriverManager.getConnection(address.url(), properties);
+      // Outside of a transaction, PostgreSQL's driver loads a whole result at once.
+      connection.setAutoCommit(false);
+      connection.setNetworkTimeout(Runnable::run, TIMEOUT_MS);
+      return connection;
+    } catch (SQLException e) {
+      throw failure(e);
+    }
+  }
+
+  /** The last call of a transaction. */
+  private <T> T last(Connection connection, Call<T> call) {
+    return on(
+        connection,
+        () -> {
+          T result = call.run();
+          connection.commit();
+          idle.push(connection);
+          return result;
+        });
+  }
+
+  private <T> T on(Connection connection, Call<T> call) {
+    try {
+      return call.run();
+    } catch (SQLException e) {
+      close(connection);
+      throw failure(e);
+    }
+  }
+
+  private JournalException failure(SQLException cause) {
+    // The message of a batch would show an event's content.
+    String reason = Objects.requireNonNullElse(cause.getNextException(), cause).getMessage();
+    return new JournalException(
+        ErrorCode.UNKNOWN_SERVER_ERROR,
+        "The database of %s has failed: %s. Fix that, and run the migration again"
+            .formatted(setting, reason),
+        cause);
+  }
+
+  private static void close(Connection connection) {
+    try {
+      connection.close();
+    } catch (SQLException ignored) {
+      // The server ends the transaction of a broken connection.
+    }
+  }
+}

@@ -1,0 +1,34 @@
+package io.tidemark.entities;
+
+import static io.tidemark.entities.SharedNode.assertSays;
+import static io.tidemark.entities.SharedNode.failureOf;
+import static io.tidemark.entities.SharedNode.result;
+import static io.tidemark.entities.SharedNode.system;
+
+import io.tidemark.entities.internal.journal.JournalStores;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+@ExtendWith(SharedNode.class)
+class JournalDurableStateStoreTest {
+  @TestFactory
+  Stream<DynamicTest> the_suite_for_durable_states_passes() {
+    return DurableStateTck.tests(system);
+  }
+
+  @Test
+  void errors_name_the_entity_and_the_other_writer() {
+    JournalDurableStateStore states = new JournalDurableStateStore(JournalStores.of(system));
+    result(states.upsertObject("Profile|1", 1, "a", ""));
+
+    assertSays(
+        failureOf(states.upsertObject("Profile|1", 1, "b", "")), "Profile|1", "a writer on node 1");
+    assertSays(
+        failureOf(states.upsertObject("Profile|1", 2, new byte[65 << 20], "")),
+        "Profile|1",
+        "limit");
+  }
+}

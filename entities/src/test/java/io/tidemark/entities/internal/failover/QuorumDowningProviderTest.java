@@ -1,0 +1,163 @@
+package io.tidemark.entities.internal.failover;
+
+import static io.tidemark.entities.Counters.LONG_TIMEOUTS;
+import static io.tidemark.entities.Counters.SETTINGS;
+import static io.tidemark.entities.Counters.ask;
+import static io.tidemark.entities.Counters.askAll;
+import static io.tidemark.entities.Counters.askStubbornly;
+import static io.tidemark.entities.Counters.assertReplaced;
+import static io.tidemark.entities.Counters.await;
+import static io.tidemark.entities.Counters.awaitRegions;
+import static io.tidemark.entities.Counters.awaitUp;
+import static io.tidemark.entities.Counters.failoversOf;
+import static io.tidemark.entities.Counters.host;
+import static io.tidemark.entities.Counters.uidOf;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.cluster.typed.Cluster;
+import akka.cluster.typed.Join;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.cluster.Failover;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.entities.Counters;
+import io.tidemark.testkit.TidemarkTestKit;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class QuorumDowningProviderTest {
+  @Test
+  void entities_of_a_dead_or_isolated_node_move_to_exactly_one_other_node() {
+    try (TidemarkTestKit kit =
+        TidemarkTestKit.threeNodes().withNetworkFaults().withSettings(SETTINGS).start()) {
+      IntStream.rangeClosed(1, 3).forEach(id -> host(kit.node(id)));
+      awaitRegions(kit.node(1));
+      Set<Long> hosts = new HashSet<>();
+      askAll(kit.node(1)).values().forEach(answer -> hosts.add(answer.node()));
+      assertEquals(3, hosts.size());
+      askAll(kit.node(1))
+          .values()
+          .forEach(it -> assertTrue(it.thread().contains("-entities-"), it::toString));
+
+      long dead = uidOf(kit.node(1));
+      long killedAt = System.nanoTime();
+      kit.kill(1);
+      askAll(kit.node(2)).values().forEach(answer -> assertNotEquals(dead, answer.node()));
+      tell("killed", killedAt);
+
+      ActorSystem<Void> cut = kit.node(2);
+      long cutOff = uidOf(cut);
+      kit.restart(1);
+      host(kit.node(1));
+      awaitRegions(kit.node(1));
+      askStubbornly(cut);
+      long cutAt = System.nanoTime();
+      kit.isolate(2);
+      askAll(kit.node(3)).values().forEach(answer -> assertNotEquals(cutOff, answer.node()));
+      tell("cut off", cutAt);
+
+      await(() -> failoversOf(kit.node(3)).size() == 2);
+      List<Failover> seen = failoversOf(kit.node(3));
+      assertEquals(List.of(2, 1), seen.stream().map(Failover::brokerId).toList());
+      assertTrue(seen.get(0).silent(), seen::toString);
+
+      kit.heal();
+      cut.getWhenTerminated().toCompletableFuture().join();
+      assertReplaced(dead, killedAt);
+      assertReplaced(cutOff, cutAt);
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void a_member_that_the_quorum_has_not_accepted_gets_no_shards(@TempDir Path dir) {
+    try (TidemarkTestKit kit =
+        TidemarkTestKit.singleNode().withSettings(SETTINGS + LONG_TIMEOUTS).start()) {
+      ActorSystem<Void> ready = kit.node(1);
+      host(ready);
+      ask(ready, "first");
+      // Its ID is taken.
+      ActorSystem<Void> unready = beside(ready, 1, dir, kit.remotingAddresses());
+      try {
+        host(unready);
+        Cluster.get(unready).manager().tell(Join.create(ready.address()));
+        awaitUp(unready);
+
+        for (int shard = 0; shard < 100; shard++) {
+          assertEquals(uidOf(ready), ask(ready, "later-" + shard).node());
+        }
+      } finally {
+        unready.terminate();
+        unready.getWhenTerminated().toCompletableFuture().join();
+      }
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void the_other_nodes_take_the_entities_of_the_only_voter(@TempDir Path dir) {
+    List<ActorSystem<Void>> others = new ArrayList<>();
+    String quick =
+        "tidemark.controller.session-timeout = 5 s, akka.cluster.failure-detector.acceptable-heartbeat-pause = 3 s";
+    try (TidemarkTestKit kit =
+        TidemarkTestKit.singleNode().withSettings(SETTINGS + quick).start()) {
+      ActorSystem<Void> voter = kit.node(1);
+      host(voter);
+      for (int id : List.of(2, 3)) {
+        ActorSystem<Void> other =
+            beside(voter, id, dir.resolve("node-" + id), kit.remotingAddresses());
+        others.add(other);
+        host(other);
+        Tidemark.get(other).joinCluster(other::terminate);
+      }
+      awaitRegions(voter);
+      others.forEach(Counters::awaitUp);
+      askAll(voter);
+      long dead = uidOf(voter);
+      kit.kill(1);
+      askAll(others.get(0)).values().forEach(answer -> assertNotEquals(dead, answer.node()));
+    } finally {
+      others.forEach(ActorSystem::terminate);
+      others.forEach(it -> it.getWhenTerminated().toCompletableFuture().join());
+    }
+  }
+
+  /** A node like the other. */
+  private static ActorSystem<Void> beside(
+      ActorSystem<?> other, int id, Path dir, List<String> voters) {
+    Config own =
+        ConfigFactory.parseMap(
+            Map.of(
+                "akka.remote.artery.canonical.port",
+                FreePorts.find(1).get(0),
+                "tidemark.ports.client",
+                0,
+                "tidemark.broker.id",
+                id,
+                "tidemark.storage.directory",
+                dir.toString(),
+                "tidemark.controller.voters",
+                voters));
+    return ActorSystem.create(
+        Behaviors.empty(), other.name(), own.withFallback(other.settings().config()));
+  }
+
+  private static void tell(String what, long since) {
+    System.out.printf(
+        "all entities of a node that was %s are back after %s ms%n",
+        what, (System.nanoTime() - since) / 1_000_000);
+  }
+}

@@ -1,0 +1,76 @@
+package io.tidemark.entities.internal.failover;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import akka.actor.ActorRef;
+import akka.actor.ActorSystem;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Props;
+import akka.cluster.sharding.ShardCoordinator$;
+import akka.cluster.sharding.ShardCoordinator$Internal$BeginHandOffAck;
+import akka.cluster.sharding.ShardCoordinator$RebalanceWorker$ShardRegionTerminated;
+import akka.testkit.javadsl.TestKit;
+import com.typesafe.config.ConfigFactory;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import scala.concurrent.duration.FiniteDuration;
+import scala.jdk.javaapi.CollectionConverters;
+
+/** Akka's own worker, with the mailbox that entity-failover.conf gives to its path. */
+class RebalanceMailboxTest {
+  private final ActorSystem system =
+      ActorSystem.create(
+          "rebalance",
+          ConfigFactory.parseResources("entity-failover.conf")
+              .withOnlyPath("akka.actor.deployment"));
+  private final TestKit coordinator = new TestKit(system);
+  private final ActorRef owner = new TestKit(system).getRef();
+  private final ActorRef other = new TestKit(system).getRef();
+
+  @AfterEach
+  void stop() {
+    TestKit.shutdownActorSystem(system);
+  }
+
+  private ActorRef startMove() {
+    Props worker =
+        ShardCoordinator$.MODULE$.rebalanceWorkerProps(
+            "Cart",
+            "7",
+            owner,
+            FiniteDuration.apply(1, TimeUnit.HOURS),
+            CollectionConverters.asScala(Set.of(owner, other)).toSet(),
+            true);
+    var path =
+        system.descendant(List.of("sharding", "CartCoordinator", "singleton", "coordinator", "$a"));
+    var deploy = ((ExtendedActorSystem) system).provider().deployer().lookup(path);
+    return coordinator.childActorOf(
+        deploy.fold(() -> worker, it -> worker.withMailbox(it.mailbox())));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"other death", "death other", "owner death other", "owner other death"})
+  void a_move_ends_with_the_death_of_the_shards_owner_whoever_has_answered_before(String order) {
+    ActorRef worker = startMove();
+
+    for (String event : order.split(" ")) {
+      if (event.equals("death")) {
+        worker.tell(
+            new ShardCoordinator$RebalanceWorker$ShardRegionTerminated(owner),
+            coordinator.getRef());
+      } else {
+        worker.tell(
+            new ShardCoordinator$Internal$BeginHandOffAck("7"),
+            event.equals("owner") ? owner : other);
+      }
+    }
+
+    assertEquals(
+        "RebalanceDone(7,true)", String.valueOf(coordinator.receiveOne(Duration.ofSeconds(20))));
+  }
+}

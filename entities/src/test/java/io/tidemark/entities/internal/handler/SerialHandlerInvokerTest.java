@@ -1,0 +1,40 @@
+package io.tidemark.entities.internal.handler;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Test;
+
+class SerialHandlerInvokerTest {
+  private final CompletableFuture<String> first = new CompletableFuture<>();
+
+  @Test
+  void a_call_waits_for_the_one_before_it() {
+    SerialHandlerInvoker calls = new SerialHandlerInvoker(Runnable::run, Duration.ofDays(1));
+    calls.run(() -> first);
+    var second = calls.run(() -> CompletableFuture.completedFuture("b"));
+    assertFalse(second.result().isDone());
+
+    first.completeExceptionally(new IllegalStateException("planted"));
+
+    assertEquals("b", second.inTime().join());
+  }
+
+  @Test
+  void a_call_that_hangs_lets_the_next_one_run_and_may_still_complete() {
+    SerialHandlerInvoker calls = new SerialHandlerInvoker(Runnable::run, Duration.ofMillis(1));
+    var hanging = calls.run(() -> first);
+
+    assertEquals("b", calls.run(() -> CompletableFuture.completedFuture("b")).result().join());
+    assertInstanceOf(
+        SerialHandlerInvoker.Overdue.class,
+        assertThrows(CompletionException.class, hanging.inTime()::join).getCause());
+    first.complete("a");
+    assertEquals("a", hanging.result().join());
+  }
+}

@@ -1,0 +1,429 @@
+package io.tidemark.entities.internal.lease;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.entities.internal.lease.ClusterMembershipView.Observation;
+import io.tidemark.entities.internal.lease.FailoverEffect.Confirm;
+import io.tidemark.entities.internal.lease.FailoverEffect.Down;
+import io.tidemark.entities.internal.lease.FailoverEffect.Report;
+import io.tidemark.entities.internal.lease.FailoverEffect.Revoke;
+import io.tidemark.entities.internal.lease.FailoverEffect.ShutDownNode;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.controller.ControllerResponse.SessionConfirmed;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class FailoverCoreTest {
+  private static final long MS = 1_000_000;
+  private static final long SESSION = 2_000 * MS;
+  private static final OtherMember OTHER = new OtherMember("h:2", 2, true, true, false);
+
+  private static final OtherMember CUT = new OtherMember("h:3", 3, false, true, false);
+
+  private static final long PATIENCE = 20_000 * MS;
+
+  /** Node 3 is no voter. */
+  private final FailoverCore core =
+      new FailoverCore(
+          new FailoverCore.Setup(1, 1, "h:1", SESSION),
+          new SessionLease(),
+          new EndedSessions(SESSION),
+          new KeepMajorityFallback(1, "h:1", () -> List.of("h:1", "h:2"), 10_000 * MS),
+          0);
+
+  private final Set<Observation> observed = new HashSet<>();
+  private final Map<Integer, RegisteredBroker> brokers = new TreeMap<>();
+  private final List<FailoverEffect> done = new ArrayList<>();
+  private long offset;
+
+  private ClusterMembershipView cluster(OtherMember... others) {
+    return new ClusterMembershipView(true, List.of(others), observed);
+  }
+
+  private List<String> revocations() {
+    return done.stream()
+        .flatMap(it -> it instanceof Revoke revoke ? Stream.of(revoke.request()) : Stream.empty())
+        .map(it -> it.heirId() + " takes over from " + it.brokerId())
+        .distinct()
+        .toList();
+  }
+
+  private void passUntil(long from, long to, OtherMember... others) {
+    for (long now = from; now <= to; now += 100 * MS) {
+      pass(now, others);
+    }
+  }
+
+  private static UUID incarnation(long uid) {
+    return new UUID(9, uid);
+  }
+
+  /** The lease of a fenced one is revoked. */
+  private static RegisteredBroker broker(int id, long uid, boolean fenced, boolean expired) {
+    return new RegisteredBroker(
+        id,
+        1,
+        incarnation(uid),
+        new UUID(id, 0),
+        "h:" + id,
+        0,
+        "",
+        1 << 20,
+        fenced,
+        false,
+        fenced,
+        expired,
+        "",
+        0,
+        fenced);
+  }
+
+  private void change(long now, RegisteredBroker... changed) {
+    for (RegisteredBroker broker : changed) {
+      brokers.put(broker.id(), broker);
+    }
+    done.addAll(core.metadataChanged(offset++, brokers.values(), now));
+  }
+
+  /** The quorum answers what it is asked. */
+  private void pass(long now, OtherMember... others) {
+    for (FailoverEffect effect : core.timePassed(cluster(others), now)) {
+      if (effect instanceof Confirm confirm) {
+        core.confirmed(confirm.requestId(), new SessionConfirmed(ErrorCode.NONE, 2_000), now);
+      }
+      done.add(effect);
+    }
+  }
+
+  private boolean isDowned(OtherMember member) {
+    return done.stream().anyMatch(it -> it instanceof Down down && down.member().equals(member));
+  }
+
+  private boolean hasEnded() {
+    return done.contains(new ShutDownNode());
+  }
+
+  private long reports(String text) {
+    return done.stream().filter(it -> it instanceof Report r && r.message().contains(text)).count();
+  }
+
+  @Test
+  void entities_run_when_the_quorum_has_confirmed_the_session() {
+    pass(0, OTHER);
+    assertTrue(core.leaseEndsAt() < 0, "not registered yet");
+
+    change(10 * MS, broker(1, 1, false, false));
+    pass(20 * MS, OTHER);
+
+    assertEquals(20 * MS + SESSION * 9 / 10, core.leaseEndsAt());
+  }
+
+  @Test
+  void only_members_that_can_get_a_lease_are_ready() {
+    change(0, broker(2, 2, false, false), broker(3, 3, true, false), broker(4, 4, false, false));
+    OtherMember fenced = new OtherMember("h:3", 3, true, true, false);
+    OtherMember restarted = new OtherMember("h:4", 44, true, true, false);
+
+    assertEquals(Set.of("h:2"), core.ready(List.of(OTHER, fenced, restarted)));
+  }
+
+  @Test
+  void a_silent_member_is_removed_when_its_lease_is_revoked() {
+    change(0, broker(1, 1, false, false), broker(2, 2, false, false));
+    pass(0, OTHER);
+    assertFalse(isDowned(OTHER));
+
+    change(10 * MS, broker(2, 2, true, true));
+    pass(20 * MS, OTHER);
+    pass(70 * MS, OTHER);
+
+    assertTrue(isDowned(OTHER));
+    assertEquals(1, reports("removes h:2"));
+  }
+
+  @Test
+  void a_member_that_others_report_dead_is_removed_when_its_lease_has_ended() {
+    change(0, broker(1, 1, false, false), broker(2, 2, false, false));
+    change(10 * MS, broker(2, 2, true, false));
+    pass(1_900 * MS, OTHER);
+    assertFalse(isDowned(OTHER));
+
+    pass(10 * MS + SESSION, OTHER);
+    assertTrue(isDowned(OTHER));
+  }
+
+  @Test
+  void a_member_whose_process_exit_this_node_observed_is_removed_at_once() {
+    change(0, broker(1, 1, false, false), broker(2, 2, false, false));
+    core.processEnded(incarnation(2));
+    change(10 * MS, broker(2, 2, true, false));
+    pass(20 * MS, OTHER);
+
+    assertTrue(isDowned(OTHER));
+  }
+
+  @Test
+  void a_restarted_node_is_a_new_member() {
+    change(0, broker(1, 1, false, false), broker(2, 2, false, false));
+    core.processEnded(incarnation(2));
+    OtherMember again = new OtherMember("h:2", 3, true, true, false);
+    change(10 * MS, broker(2, 3, false, false));
+    pass(20 * MS, OTHER, again);
+
+    assertTrue(isDowned(OTHER));
+    assertFalse(isDowned(again));
+  }
+
+  @Test
+  void a_node_whose_lease_is_revoked_ends_and_never_gets_a_lease_again() {
+    change(0, broker(1, 1, false, false));
+    pass(0);
+    change(10 * MS, broker(1, 1, true, false));
+    assertTrue(hasEnded());
+
+    change(20 * MS, broker(1, 1, false, false));
+    pass(30 * MS);
+
+    assertTrue(core.leaseEndsAt() < 0);
+    assertEquals(1, reports("ends its actor system"));
+  }
+
+  @Test
+  void a_node_whose_id_another_process_has_taken_ends() {
+    change(0, broker(1, 1, false, false));
+    change(10 * MS, broker(1, 5, false, false));
+
+    assertTrue(hasEnded());
+  }
+
+  @Test
+  void a_fenced_node_continues_when_nobody_has_taken_over() {
+    RegisteredBroker self = broker(1, 1, false, false);
+    change(0, self);
+    pass(0);
+    change(3_000 * MS, self.asFenced(true));
+    change(3_100 * MS, self);
+    pass(3_100 * MS);
+
+    assertFalse(hasEnded());
+    assertTrue(core.leaseEndsAt() > 3_100 * MS);
+  }
+
+  @Test
+  void a_fenced_member_is_not_removed_before_its_lease_is_revoked() {
+    change(0, broker(1, 1, false, false), broker(2, 2, false, false).asFenced(true));
+    passUntil(0, 100 * MS, OTHER);
+
+    assertEquals(List.of("1 takes over from 2"), revocations());
+    assertFalse(isDowned(OTHER));
+  }
+
+  @Test
+  void a_member_that_only_others_report_dead_has_a_session_to_return() {
+    change(0, broker(1, 1, false, false), broker(2, 2, false, false).asFenced(false));
+    passUntil(0, SESSION, OTHER);
+    assertEquals(List.of(), revocations());
+
+    passUntil(SESSION, SESSION + 100 * MS, OTHER);
+    assertEquals(List.of("1 takes over from 2"), revocations());
+  }
+
+  @Test
+  void of_two_members_with_a_broken_link_the_higher_address_loses_its_lease() {
+    startThree();
+    observed.add(new Observation(1, 3));
+    passUntil(100 * MS, PATIENCE, OTHER, CUT);
+    assertEquals(List.of(), revocations());
+
+    pass(PATIENCE + 100 * MS, OTHER, CUT);
+    assertEquals(List.of("1 takes over from 3"), revocations());
+    assertFalse(hasEnded() || isDowned(CUT), "both have a lease");
+  }
+
+  @Test
+  void a_node_with_two_broken_links_gives_up_its_own_lease() {
+    startThree();
+    observed.addAll(List.of(new Observation(1, 3), new Observation(2, 1)));
+    passUntil(100 * MS, 2 * PATIENCE, OTHER, CUT);
+
+    assertEquals(List.of("3 takes over from 1"), revocations());
+  }
+
+  @Test
+  void a_broken_link_between_two_others_does_not_concern_a_node() {
+    startThree();
+    observed.add(new Observation(2, 3));
+    passUntil(100 * MS, 2 * PATIENCE, OTHER, CUT);
+
+    assertEquals(List.of(), revocations());
+    assertFalse(hasEnded() || isDowned(CUT));
+  }
+
+  @Test
+  void time_without_a_quorum_does_not_count_against_a_link() {
+    startThree();
+    OtherMember voter = new OtherMember("h:2", 2, false, true, false);
+    observed.add(new Observation(1, 2));
+    passAlone(1, 40, voter);
+    passUntil(41_000 * MS, 55_000 * MS, voter);
+
+    assertEquals(List.of(), revocations());
+    assertFalse(hasEnded());
+  }
+
+  @Test
+  void an_unreachable_member_that_never_was_in_service_does_not_stay_for_ever() {
+    change(0, broker(1, 1, false, false));
+    OtherMember stranger = new OtherMember("h:7", 7, false, true, false);
+    for (long now = 0; now < PATIENCE; now += 100 * MS) {
+      pass(now, stranger);
+    }
+    assertFalse(isDowned(stranger));
+
+    passUntil(PATIENCE, PATIENCE + 100 * MS, stranger);
+    assertTrue(isDowned(stranger));
+  }
+
+  @Test
+  void a_node_reports_when_entities_pause_without_a_quorum_and_when_they_resume() {
+    change(0, broker(1, 1, false, false));
+    pass(0);
+    for (long now = 100 * MS; now < 3_000 * MS; now += 100 * MS) {
+      done.addAll(core.timePassed(cluster(), now));
+    }
+    assertEquals(1, reports("Entities wait on node 1"));
+
+    pass(3_000 * MS);
+    pass(3_100 * MS);
+    pass(3_500 * MS);
+    pass(3_600 * MS);
+    assertEquals(2, reports("Entities run on node 1"));
+  }
+
+  /** From one second to another, the quorum answers nothing. */
+  private void passAlone(int from, int to, OtherMember... others) {
+    for (int second = from; second <= to; second++) {
+      done.addAll(core.timePassed(cluster(others), second * 1_000 * MS));
+    }
+  }
+
+  private void startThree() {
+    change(0, broker(1, 1, false, false), broker(2, 2, false, false), broker(3, 3, false, false));
+    pass(0);
+    pass(MS);
+  }
+
+  @Test
+  void without_a_quorum_the_larger_side_continues_and_later_removes_the_rest() {
+    startThree();
+    passAlone(1, 10, OTHER, CUT);
+    assertTrue(core.leaseEndsAt() < SESSION);
+    passAlone(11, 30, OTHER, CUT);
+    assertTrue(core.leaseEndsAt() > 30_000 * MS);
+    assertEquals(1, reports("as slow and as safe as Akka's own"));
+    assertFalse(isDowned(CUT));
+    passAlone(31, 32, OTHER, CUT);
+    assertTrue(isDowned(CUT));
+    assertFalse(isDowned(OTHER));
+  }
+
+  @Test
+  void without_a_quorum_half_of_the_members_wait() {
+    startThree();
+    passAlone(1, 60, CUT);
+    assertTrue(core.leaseEndsAt() < SESSION);
+    assertFalse(isDowned(CUT));
+  }
+
+  @Test
+  void without_a_quorum_a_node_that_was_suspended_waits_again() {
+    startThree();
+    passAlone(1, 20, OTHER, CUT);
+    passAlone(60, 61, OTHER, CUT);
+    assertTrue(core.leaseEndsAt() < SESSION);
+  }
+
+  @Test
+  void a_quorum_on_the_smaller_side_runs_no_entities_and_restarts_when_the_others_are_back() {
+    startThree();
+    change(10 * MS, broker(2, 2, true, true), broker(3, 3, true, true));
+    pass(20 * MS, OTHER, CUT);
+    assertTrue(core.leaseEndsAt() < 0);
+    core.processEnded(incarnation(2));
+    pass(60_000 * MS, OTHER, CUT);
+    assertTrue(core.leaseEndsAt() < 0);
+    assertFalse(isDowned(CUT) || hasEnded());
+    passUntil(61_000 * MS, 72_000 * MS, new OtherMember("h:2", 22, true, true, false), CUT);
+    assertTrue(hasEnded());
+  }
+
+  @Test
+  void an_overruled_node_continues_when_most_members_have_kept_it() {
+    startThree();
+    passAlone(1, 60, new OtherMember("h:2", 2, false, true, false), CUT);
+    passUntil(61_000 * MS, 70_000 * MS, OTHER, CUT);
+    assertTrue(core.leaseEndsAt() < 0);
+
+    passUntil(70_100 * MS, 72_000 * MS, OTHER, CUT);
+    assertTrue(core.leaseEndsAt() > 72_000 * MS);
+  }
+
+  @Test
+  void a_joining_member_makes_no_majority() {
+    startThree();
+    passAlone(1, 60, CUT, new OtherMember("h:4", 4, true, false, false));
+    assertTrue(core.leaseEndsAt() < SESSION);
+  }
+
+  @Test
+  void a_node_that_another_cannot_reach_does_not_run_without_a_lease() {
+    startThree();
+    observed.add(new Observation(2, 1));
+    passAlone(1, 60, OTHER, CUT);
+    assertTrue(core.leaseEndsAt() < SESSION);
+  }
+
+  @Test
+  void among_voters_nothing_runs_without_a_lease() {
+    startThree();
+    passAlone(1, 60, OTHER);
+    assertTrue(core.leaseEndsAt() < SESSION);
+  }
+
+  @Test
+  void a_restored_quorum_gives_a_silent_member_time_to_detect_its_isolation() {
+    startThree();
+    passAlone(1, 20, OTHER);
+    change(20_000 * MS, broker(3, 3, true, true));
+    for (long second = 21; second <= 33; second++) {
+      pass(second * 1_000 * MS, OTHER, CUT);
+      assertTrue(second > 30 || !isDowned(CUT));
+    }
+    assertTrue(isDowned(CUT));
+  }
+
+  @Test
+  void a_new_node_lets_an_older_node_down_a_silent_member() {
+    startThree();
+    change(10 * MS, broker(3, 3, true, true));
+    passUntil(20 * MS, 5_000 * MS, new OtherMember("h:2", 2, true, true, true), CUT);
+    assertFalse(isDowned(CUT));
+  }
+
+  @Test
+  void members_that_the_quorum_reaches_do_not_outnumber_a_node() {
+    startThree();
+    pass(20 * MS, new OtherMember("h:2", 2, false, true, false), CUT);
+    assertTrue(core.leaseEndsAt() > 0);
+  }
+}

@@ -1,0 +1,65 @@
+package io.tidemark.entities.internal.lease;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.entities.internal.lease.FailoverDurationTracker.Measured;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class FailoverDurationTrackerTest {
+  private static final RegisteredBroker ALIVE = broker(22);
+  private static final RegisteredBroker DEAD = ALIVE.asFenced(false).asRevoked();
+  private static final RegisteredBroker SILENT = ALIVE.asFenced(true).asRevoked();
+
+  private final FailoverDurationTracker times = new FailoverDurationTracker(2_000);
+
+  FailoverDurationTrackerTest() {
+    times.metadataChanged(List.of(ALIVE), 1, 0);
+  }
+
+  private static RegisteredBroker broker(long uid) {
+    UUID id = new UUID(9, uid);
+    return new RegisteredBroker(
+        2, 1, id, id, "h:2", 0, "", 1 << 20, false, false, false, false, "", 0, false);
+  }
+
+  @Test
+  void entity_downtime_lasts_from_process_exit_to_member_removal() {
+    times.processEnded(22, 100);
+    times.metadataChanged(List.of(DEAD), 3, 150);
+    assertEquals(List.of(), times.takeComplete());
+
+    times.removed(22, 400);
+
+    assertEquals(List.of(new Measured(DEAD, 3, 300)), times.takeComplete());
+    assertEquals(List.of(), times.takeComplete());
+  }
+
+  @Test
+  void downtime_includes_the_session_of_a_silent_node_even_if_the_metadata_arrives_last() {
+    times.removed(22, 5_000);
+    times.metadataChanged(List.of(SILENT), 1, 5_010);
+
+    assertEquals(List.of(new Measured(SILENT, 1, 1_990)), times.takeComplete());
+  }
+
+  @Test
+  void downtime_includes_the_election_after_a_silent_controller() {
+    times.confirmed(2, 1_000);
+    times.confirmed(3, 2_200);
+    times.metadataChanged(List.of(SILENT), 3, 4_200);
+    times.removed(22, 4_400);
+
+    assertEquals(List.of(new Measured(SILENT, 3, 3_400)), times.takeComplete());
+  }
+
+  @Test
+  void a_node_that_restarts_before_it_is_fenced_is_reported() {
+    times.metadataChanged(List.of(broker(23)), 1, 100);
+    times.removed(22, 300);
+
+    assertEquals(List.of(new Measured(ALIVE, 1, 200)), times.takeComplete());
+  }
+}

@@ -1,0 +1,181 @@
+package io.tidemark.entities.internal.reader;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.cluster.internal.journal.JournalRecord;
+import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.Scan;
+import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.StoredEvent;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.cluster.internal.journal.state.JournalState;
+import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.Header;
+import io.tidemark.common.JournalException;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.stream.IndexCheckpoint;
+import io.tidemark.internal.stream.StreamLink;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** A journal of one partition with the real state, a log in memory, and steps in a random order. */
+final class ModelPartition implements ScanPort {
+  private final PartitionId id;
+  private final Random random;
+  private final List<Runnable> steps = new ArrayList<>();
+  private final List<ByteBuffer> log = new ArrayList<>();
+  private final Map<StreamId, Long> numbers = new HashMap<>();
+  JournalState state;
+  private IndexCheckpoint checkpoint;
+  int epoch;
+  long now;
+  int requests;
+  long readRecords;
+  double failureRate;
+
+  ModelPartition(long topic, Random random) {
+    this.id = new PartitionId(new UUID(0, topic), 0);
+    this.random = random;
+    load();
+  }
+
+  @SuppressWarnings("unchecked")
+  private void load() {
+    java.lang.reflect.InvocationHandler calls =
+        (proxy, method, args) ->
+            switch (method.getName()) {
+              case "partition" -> id;
+              case "applied" -> (long) log.size();
+              case "isReload" -> false;
+              case "isCaughtUp" -> true;
+              case "maxBytes" -> 1 << 20;
+              case "memory" -> MemoryBudget.unlimited().open((MemoryCategory) args[0], "test");
+              case "checkpoint" -> ByteBuffer.allocate(0);
+              case "offload" -> ((Supplier<?>) args[0]).get();
+              case "runQuery" -> {
+                ((Consumer<Object>) args[1]).accept(args[0]);
+                yield null;
+              }
+              case "askLog" ->
+                  steps.add(
+                      () -> ((Consumer<Object>) args[1]).accept(fetch((FetchRequest) args[0])));
+              default -> throw new UnsupportedOperationException(method.getName());
+            };
+    var host =
+        (ReplicatedStateContext)
+            java.lang.reflect.Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {ReplicatedStateContext.class}, calls);
+    state =
+        new JournalState(
+            host, new JournalState.Setup(id.topicId(), checkpoint, it -> checkpoint = it, 0));
+  }
+
+  void restartFromCheckpoint() {
+    state.timePassed();
+    load();
+  }
+
+  private FetchResponse fetch(FetchRequest request) {
+    FieldWriter out = new FieldWriter();
+    for (int at = (int) request.fetchOffset();
+        at < log.size() && out.toBuffer().remaining() < request.maxBytes();
+        at++) {
+      out.rest(log.get(at));
+      readRecords++;
+    }
+    return FetchResponse.of(log.size(), 0, 1, epoch).withRecords(out.toBuffer());
+  }
+
+  /** Returns the offset. */
+  long write(String entity, String tag) {
+    var event =
+        new StoredEvent(
+            0,
+            0,
+            "",
+            "",
+            List.of(tag),
+            new Payload(1, "", ByteBuffer.allocate(200)),
+            Optional.empty());
+    return append(
+        StreamId.Kind.EVENTS.of(entity),
+        new JournalRecord.Events(1, List.of(event, event)).encode());
+  }
+
+  long purge(String entity) {
+    return append(StreamId.Kind.EVENTS.of(entity), null);
+  }
+
+  private long append(StreamId stream, ByteBuffer value) {
+    long offset = log.size();
+    List<Header> link = List.of(new StreamLink(-1, numbers.merge(stream, 1L, Long::sum)).header());
+    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 512);
+    batch.append(0, UTF_8.encode(stream.key()), value, link);
+    log.add(batch.build(offset, epoch));
+    state.epochAt(epoch, offset);
+    state.apply(RecordBatch.at(log.get((int) offset), 0).records().get(0), null);
+    state.afterApply();
+    return offset;
+  }
+
+  /** Returns false if nothing is left to do. */
+  boolean step() {
+    if (steps.isEmpty()) {
+      return false;
+    }
+    steps.remove(random.nextInt(steps.size())).run();
+    return true;
+  }
+
+  @Override
+  public void ask(Kind kind, int partition, Scan scan, BiConsumer<ScanPage, Throwable> then) {
+    requests++;
+    Runnable query =
+        () ->
+            state.query(
+                scan.encode(), page -> steps.add(() -> then.accept(ScanPage.decode(page), null)));
+    if (random.nextDouble() < failureRate) {
+      steps.add(
+          () -> then.accept(null, new JournalException(ErrorCode.REQUEST_TIMED_OUT, "planted")));
+    } else if (kind == Kind.WATCH) {
+      state.watch(scan.encode(), scan.from().offset(), () -> steps.add(query));
+    } else {
+      steps.add(query);
+    }
+  }
+
+  @Override
+  public void later(Duration delay, Runnable task) {
+    steps.add(task);
+  }
+
+  @Override
+  public String topic() {
+    return "model";
+  }
+
+  @Override
+  public long now() {
+    return now;
+  }
+}

@@ -1,0 +1,280 @@
+package io.tidemark.entities.internal.reader;
+
+import static io.tidemark.cluster.internal.journal.StreamId.Kind.EVENTS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.cluster.internal.journal.LogPosition;
+import io.tidemark.cluster.internal.journal.Scan;
+import io.tidemark.cluster.internal.journal.ScanFilter;
+import io.tidemark.cluster.internal.journal.Term;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class QueryFeedCoreTest {
+  private static final long SEED = Long.getLong("tidemark.feeds.seed", System.nanoTime());
+  private static final int MAX_BYTES = 64 << 10;
+
+  private final Random random = new Random(SEED);
+  private ModelPartition log;
+  private QueryFeedCore feeds;
+  private MemoryAccount memory;
+
+  /** Polls as a stream does: only on demand, and after an empty poll only when it is woken. */
+  private final class Query {
+    private final QueryFeedCore.Feed feed;
+    private final List<Long> offsets = new ArrayList<>();
+    private LogPosition position;
+    private long demand;
+    private boolean waits;
+
+    Query(Term term, LogPosition from, QueryMode reach) {
+      feed =
+          feeds.open(
+              ScanFilter.of(term),
+              Map.of(0, new QueryStartPosition(from, 0)),
+              reach,
+              () -> log.later(Duration.ZERO, this::wake));
+    }
+
+    private void wake() {
+      waits = false;
+      request(0);
+    }
+
+    Query request(int more) {
+      for (demand += more; demand > 0 && !waits; ) {
+        ScanResult found = feed.poll();
+        waits = found == null;
+        position = waits ? position : found.after();
+        if (!waits && found.entry() != null) {
+          offsets.add(found.entry().offset());
+          demand--;
+        }
+      }
+      return this;
+    }
+
+    Query drain() {
+      request(Integer.MAX_VALUE);
+      settle();
+      return this;
+    }
+  }
+
+  @BeforeAll
+  static void printSeed() {
+    System.out.println("tidemark.feeds.seed=" + SEED);
+  }
+
+  @BeforeEach
+  void start() {
+    start(1);
+  }
+
+  private void start(long topic) {
+    log = new ModelPartition(topic, random);
+    memory = new MemoryBudget(20 * MAX_BYTES).open(MemoryCategory.READS, "queries");
+    feeds = new QueryFeedCore(1, memory, log);
+  }
+
+  private void settle() {
+    for (int steps = 0; log.step(); steps++) {
+      assertTrue(steps < 1_000_000, "it never rests");
+    }
+  }
+
+  private Query byTag(String tag, QueryMode reach) {
+    return new Query(Term.tag(EVENTS, tag), LogPosition.START, reach);
+  }
+
+  private List<Long> write(int count, String entity, String tag) {
+    return Stream.generate(() -> log.write(entity, tag)).limit(count).toList();
+  }
+
+  @Test
+  void the_repetitions_of_a_slow_scan_share_its_fetch() {
+    log.write("A|1", "t");
+    Scan scan = new Scan(ScanFilter.of(Term.tag(EVENTS, "t")), LogPosition.START, 1, MAX_BYTES);
+    List<Boolean> served = new ArrayList<>();
+
+    for (int i = 0; i < 30; i++) {
+      log.state.query(scan.encode(), page -> served.add(page != null));
+    }
+    settle();
+
+    assertEquals(Collections.nCopies(30, true), served);
+    assertEquals(1, log.readRecords);
+  }
+
+  @Test
+  void queries_of_any_speed_get_each_record_once_through_failures_and_dropped_buffers() {
+    List<List<Long>> written = Stream.<List<Long>>generate(ArrayList::new).limit(4).toList();
+    List<Query> queries = new ArrayList<>();
+    log.failureRate = 0.05;
+    for (int i = 0; i < 10_000; i++) {
+      if (i % 500 == 0) {
+        queries.add(
+            byTag(
+                "t" + queries.size() % 4,
+                random.nextBoolean() ? QueryMode.LIVE : QueryMode.LIVE_WITH_PROGRESS));
+        log.epoch++;
+      }
+      int tag = random.nextInt(1 + random.nextInt(4));
+      switch (random.nextInt(10)) {
+        case 0, 1 -> written.get(tag).add(log.write("A|1", "t" + tag));
+        case 2 -> queries.get(random.nextInt(queries.size())).request(1 << random.nextInt(7));
+        default -> log.step();
+      }
+      log.now += 3_000_000;
+    }
+
+    for (int i = 0; i < queries.size(); i++) {
+      assertEquals(written.get(i % 4), queries.get(i).drain().offsets);
+    }
+  }
+
+  @Test
+  void two_thousand_live_queries_share_one_request_for_a_write() {
+    List<Query> queries =
+        IntStream.range(0, 2_000)
+            .mapToObj(
+                it ->
+                    new Query(Term.entity(EVENTS.of("A|" + it)), LogPosition.START, QueryMode.LIVE)
+                        .drain())
+            .toList();
+    log.requests = 0;
+
+    long offset = log.write("A|7", "t");
+    settle();
+
+    assertEquals(List.of(offset), queries.get(7).offsets);
+    assertEquals(1, queries.stream().mapToInt(it -> it.offsets.size()).sum());
+    assertEquals(1, log.requests);
+  }
+
+  @Test
+  void stalled_queries_together_keep_no_more_than_the_limit() {
+    write(200, "A|1", "t");
+    List<Query> queries =
+        Stream.generate(() -> byTag("t", QueryMode.LIVE).request(1)).limit(50).toList();
+    settle();
+
+    int buffered = queries.stream().mapToInt(it -> it.request(200).offsets.size() - 1).sum();
+
+    assertTrue(buffered > 0 && buffered * 400 < MAX_BYTES, buffered + " records");
+  }
+
+  @Test
+  void fifty_slow_queries_by_tag_catch_up_within_the_bytes_of_their_pool() {
+    var written = IntStream.range(0, 50).mapToObj(it -> write(20, "A|" + it, "t" + it)).toList();
+    var queries = IntStream.range(0, 50).mapToObj(it -> byTag("t" + it, QueryMode.LIVE)).toList();
+    long most = 0;
+    for (int round = 0; round < 4; round++) {
+      queries.forEach(it -> it.request(5));
+      while (log.step()) {
+        most = Math.max(most, memory.bytes());
+      }
+    }
+
+    assertTrue(most > MAX_BYTES / 2 && most <= MAX_BYTES, most + " bytes");
+    assertEquals(written, queries.stream().map(it -> it.offsets).toList());
+  }
+
+  @Test
+  void a_rare_tag_reads_little_and_no_purged_record_also_after_a_restart() {
+    log.write("A|rare", "rare");
+    log.purge("A|rare");
+    List<Long> rare = new ArrayList<>();
+    for (int i = 0; i < 5; i++) {
+      write(500, "A|1", "t");
+      rare.add(log.write("A|rare", "rare"));
+    }
+    log.restartFromCheckpoint();
+
+    Query query = byTag("rare", QueryMode.CURRENT).drain();
+
+    assertEquals(rare, query.offsets);
+    assertTrue(query.feed.hasEnded());
+    assertTrue(log.readRecords < 25, log.readRecords + " records");
+  }
+
+  @Test
+  void a_slow_query_drops_the_waiting_records_that_another_node_has_purged() {
+    write(3, "A|1", "t");
+    long kept = log.write("A|2", "t");
+    Query query = byTag("t", QueryMode.CURRENT).request(1);
+    settle();
+
+    log.purge("A|1");
+    log.now += 1_100_000_000;
+
+    assertEquals(List.of(0L, kept), query.drain().offsets);
+  }
+
+  @Test
+  void
+      a_position_from_a_lost_future_fails_however_far_the_log_grows_and_an_earlier_one_continues() {
+    write(2, "A|1", "t");
+    LogPosition atCut = byTag("t", QueryMode.CURRENT).drain().position;
+    write(2, "A|1", "t");
+    LogPosition lost = byTag("t", QueryMode.CURRENT).drain().position;
+
+    start();
+    write(2, "A|1", "t");
+    log.epoch = 1 << 20;
+    for (int i = 0; i < 4; i++) {
+      assertFails(lost, "a restore");
+      log.write("A|1", "t");
+    }
+    log.restartFromCheckpoint();
+    assertEquals(
+        List.of(2L, 3L, 4L, 5L),
+        new Query(Term.all(EVENTS), atCut, QueryMode.LIVE).drain().offsets);
+
+    start(2);
+    write(5, "A|1", "t");
+    assertFails(atCut, "another journal");
+  }
+
+  @Test
+  void a_late_answer_lets_a_query_continue_but_excludes_no_purge() {
+    write(2, "A|1", "t");
+    Query query = byTag("t", QueryMode.CURRENT).request(1);
+    log.step();
+    log.now += PurgeLease.PURGE_WAIT.toNanos();
+
+    assertEquals(List.of(0L, 1L), query.drain().offsets);
+    assertFalse(feeds.lease(0).excludesPurgeFrom(2, log.now));
+  }
+
+  @Test
+  void a_lease_knows_the_last_purge_and_ends_before_the_next_one_completes() {
+    long purge = log.purge("A|1");
+    byTag("t", QueryMode.CURRENT).drain();
+
+    assertFalse(feeds.lease(0).excludesPurgeFrom(purge, log.now));
+    assertTrue(feeds.lease(0).excludesPurgeFrom(purge + 1, log.now));
+    assertFalse(
+        feeds.lease(0).excludesPurgeFrom(purge + 1, log.now + PurgeLease.PURGE_WAIT.toNanos()));
+  }
+
+  private void assertFails(LogPosition from, String reason) {
+    Query query = new Query(Term.all(EVENTS), from, QueryMode.LIVE).drain();
+    assertEquals(List.of(), query.offsets);
+    assertTrue(query.feed.failure().getMessage().contains(reason));
+  }
+}

@@ -1,0 +1,89 @@
+package io.tidemark.internal.kafka;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.KafkaClientIdentity;
+import io.tidemark.internal.kafka.common.SequentialRequests;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.security.Caller;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
+
+/** The handler of each API that the port offers. */
+final class ApiHandlers {
+  /**
+   * Answers the requests of one API.
+   *
+   * @param <S> what it needs to know of the sender
+   */
+  interface Handler<T extends AbstractRequest, S> {
+    void handle(T request, S sender, Consumer<AbstractResponse> answer);
+  }
+
+  private final Map<ApiKeys, Handler<AbstractRequest, KafkaClientIdentity>> byApi =
+      new EnumMap<>(ApiKeys.class);
+  private final BrokerApi broker;
+
+  ApiHandlers(BrokerApi broker) {
+    this.broker = broker;
+  }
+
+  <T extends AbstractRequest> void add(ApiKeys api, Class<T> type, Handler<T, Caller> handler) {
+    addWithClient(
+        api, type, (request, client, answer) -> handler.handle(request, client.caller(), answer));
+  }
+
+  <T extends AbstractRequest> void addWithClient(
+      ApiKeys api, Class<T> type, Handler<T, KafkaClientIdentity> handler) {
+    byApi.put(api, (request, client, answer) -> handler.handle(type.cast(request), client, answer));
+  }
+
+  /**
+   * For handlers that work in {@link SequentialRequests}. The client sees an exception as an error.
+   */
+  <T extends AbstractRequest> void addSteps(
+      ApiKeys api,
+      Class<T> type,
+      BiFunction<T, Caller, CompletableFuture<AbstractResponse>> handler) {
+    add(
+        api,
+        type,
+        (request, caller, answer) ->
+            handler
+                .apply(request, caller)
+                .exceptionally(request::getErrorResponse)
+                .thenAccept(answer));
+  }
+
+  /** Protects an API whose handler answers from the metadata, and so passes no authorizer. */
+  void restrict(ApiKeys api, Operation onCluster) {
+    var handler = byApi.get(api);
+    byApi.put(
+        api,
+        (request, client, answer) -> {
+          if (broker.allows(client.caller(), RequiredPermission.cluster(onCluster))) {
+            handler.handle(request, client, answer);
+          } else {
+            answer.accept(
+                request.getErrorResponse(Errors.CLUSTER_AUTHORIZATION_FAILED.exception()));
+          }
+        });
+  }
+
+  Set<ApiKeys> apis() {
+    return byApi.keySet();
+  }
+
+  /** Null for an API that is not offered. */
+  Handler<AbstractRequest, KafkaClientIdentity> get(ApiKeys api) {
+    return byApi.get(api);
+  }
+}

@@ -1,0 +1,87 @@
+package io.tidemark.internal.kafka;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import org.apache.kafka.common.network.Send;
+import org.apache.kafka.common.network.TransferableChannel;
+
+/** Writes the answer to a fetch in small parts. */
+final class FetchResponseSend implements Send {
+  /**
+   * Java first copies all that it is asked to write, even if the socket then takes little of it.
+   */
+  private static final int PART_BYTES = 256 << 10;
+
+  private final Send encoded;
+
+  FetchResponseSend(Send encoded) {
+    this.encoded = encoded;
+  }
+
+  @Override
+  public boolean completed() {
+    return encoded.completed();
+  }
+
+  @Override
+  public long size() {
+    return encoded.size();
+  }
+
+  @Override
+  public long writeTo(TransferableChannel channel) throws IOException {
+    return encoded.writeTo(size() > PART_BYTES ? new InParts(channel) : channel);
+  }
+
+  private record InParts(TransferableChannel socket) implements TransferableChannel {
+    @Override
+    public int write(ByteBuffer bytes) throws IOException {
+      int start = bytes.position();
+      for (boolean isFull = false; bytes.hasRemaining() && !isFull; ) {
+        ByteBuffer part = bytes.slice(bytes.position(), Math.min(PART_BYTES, bytes.remaining()));
+        socket.write(part);
+        bytes.position(bytes.position() + part.position());
+        isFull = part.hasRemaining();
+      }
+      return bytes.position() - start;
+    }
+
+    @Override
+    public long write(ByteBuffer[] buffers, int from, int count) throws IOException {
+      long written = 0;
+      for (int i = from; i < from + count; i++) {
+        written += write(buffers[i]);
+        if (buffers[i].hasRemaining()) {
+          break;
+        }
+      }
+      return written;
+    }
+
+    @Override
+    public long write(ByteBuffer[] buffers) throws IOException {
+      return write(buffers, 0, buffers.length);
+    }
+
+    @Override
+    public boolean hasPendingWrites() {
+      return socket.hasPendingWrites();
+    }
+
+    @Override
+    public long transferFrom(FileChannel file, long position, long count) throws IOException {
+      return socket.transferFrom(file, position, count);
+    }
+
+    @Override
+    public boolean isOpen() {
+      return socket.isOpen();
+    }
+
+    @Override
+    public void close() throws IOException {
+      socket.close();
+    }
+  }
+}

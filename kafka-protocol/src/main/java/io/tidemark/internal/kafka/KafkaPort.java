@@ -1,0 +1,123 @@
+package io.tidemark.internal.kafka;
+
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.broker.access.ClientPort;
+import io.tidemark.internal.kafka.common.KafkaSettings;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.security.ClientMemoryLimiter;
+import io.tidemark.internal.security.ClientQuotas;
+import io.tidemark.internal.security.RateLimitedLogger;
+import java.io.IOException;
+import java.net.StandardSocketOptions;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Accepts the connections of Kafka's clients. */
+final class KafkaPort implements ClientPort {
+  private static final Logger LOG = LoggerFactory.getLogger(KafkaPort.class);
+
+  /** After a failure, which is often one that lasts: no file handles are left. */
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private final RateLimitedLogger faults = new RateLimitedLogger(LOG);
+  private final KafkaSettings settings;
+  private final ServerSocketChannel server;
+  private volatile KafkaConnectionLoop connections;
+
+  private KafkaPort(KafkaSettings settings, ServerSocketChannel server) {
+    this.settings = settings;
+    this.server = server;
+  }
+
+  /**
+   * @throws IllegalStateException when the address cannot be had
+   */
+  static KafkaPort listen(KafkaSettings settings) {
+    try {
+      ServerSocketChannel server = ServerSocketChannel.open();
+      try {
+        server.setOption(StandardSocketOptions.SO_REUSEADDR, true);
+        server.bind(settings.bindAddress(), KafkaConnectionLoop.BACKLOG);
+      } catch (IOException e) {
+        server.close();
+        throw e;
+      }
+      return new KafkaPort(settings, server);
+    } catch (IOException e) {
+      throw new IllegalStateException(
+          "cannot listen for Kafka's clients on %s: %s; stop what uses it, or set another tidemark.kafka.port"
+              .formatted(settings.bindAddress(), e.getMessage()),
+          e);
+    }
+  }
+
+  @Override
+  public String address() {
+    return settings.advertisedAddress();
+  }
+
+  @Override
+  public Runnable prepare(
+      int brokerId,
+      BrokerApi broker,
+      ClientQuotas quotas,
+      MemoryBudget memory,
+      BiConsumer<String, Runnable> threads,
+      Consumer<String> keysFailed) {
+    ClientMemoryLimiter buffers =
+        new ClientMemoryLimiter(
+            memory.open(MemoryCategory.REQUESTS, "kafka-port"),
+            KafkaConnectionLoop.MAX_REQUEST_BYTES);
+    RequestRouter router =
+        new RequestRouter(brokerId, broker, settings, buffers, task -> connections.execute(task));
+    connections =
+        new KafkaConnectionLoop(
+            router,
+            settings.security().channels(router::versions, broker::image),
+            settings.maxConnections(),
+            quotas,
+            memory,
+            keysFailed);
+    threads.accept("tidemark-kafka-network", connections);
+    return () -> {
+      threads.accept("tidemark-kafka-accept", this::accept);
+      LOG.info("Kafka's clients can connect to {}", settings.advertisedAddress());
+    };
+  }
+
+  private void accept() {
+    while (server.isOpen()) {
+      try {
+        SocketChannel socket = server.accept();
+        if (!connections.offer(socket)) {
+          socket.close();
+        }
+      } catch (ClosedChannelException e) {
+        return;
+      } catch (IOException e) {
+        faults.warn(() -> "Cannot accept a connection of a Kafka client; trying again: " + e);
+        LockSupport.parkNanos(PAUSE_NANOS);
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    try {
+      server.close();
+    } catch (IOException e) {
+      LOG.warn("Cannot close the port for Kafka's clients", e);
+    }
+    if (connections != null) {
+      connections.close();
+    }
+  }
+}

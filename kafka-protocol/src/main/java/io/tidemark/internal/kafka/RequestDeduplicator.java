@@ -1,0 +1,127 @@
+package io.tidemark.internal.kafka;
+
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.CreatePartitionsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeProducersRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.LeaveGroupRequestData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.protocol.ApiMessage;
+
+/**
+ * Removes what a request names for a second time, where a few bytes ask for a large answer. So an
+ * answer has each part of the cluster's state at most once. Clients look up answers by their names.
+ */
+final class RequestDeduplicator {
+  private static final int MAX_REPEATED_CHARACTERS = 4 << 20;
+
+  /** The partitions that were named, by the topic's name and id. */
+  private final Map<String, Set<Integer>> seen = new HashMap<>();
+
+  private RequestDeduplicator() {}
+
+  /**
+   * @throws InvalidRequestException when no part of the request can be left out
+   */
+  static void remove(ApiMessage request) {
+    if (request instanceof FetchRequestData data) {
+      RequestDeduplicator all = new RequestDeduplicator();
+      for (var topic : data.topics()) {
+        all.remove(topic.topic() + topic.topicId(), topic.partitions(), it -> it.partition());
+      }
+    } else if (request instanceof ProduceRequestData data) {
+      RequestDeduplicator all = new RequestDeduplicator();
+      for (var topic : data.topicData()) {
+        if (all.remove(topic.name() + topic.topicId(), topic.partitionData(), it -> it.index())) {
+          throw new InvalidRequestException("a produce request names a partition twice");
+        }
+      }
+    } else if (request instanceof OffsetFetchRequestData data) {
+      removeOffsets(data);
+    } else if (request instanceof OffsetForLeaderEpochRequestData data) {
+      RequestDeduplicator all = new RequestDeduplicator();
+      data.topics()
+          .forEach(topic -> all.remove(topic.topic(), topic.partitions(), it -> it.partition()));
+    } else if (request instanceof DescribeProducersRequestData data) {
+      RequestDeduplicator all = new RequestDeduplicator();
+      data.topics().forEach(topic -> all.remove(topic.name(), topic.partitionIndexes(), it -> it));
+    } else if (request instanceof DescribeTransactionsRequestData data) {
+      keepFirst(data.transactionalIds(), it -> it);
+    } else if (request instanceof DescribeConfigsRequestData data) {
+      keepFirst(data.resources(), it -> it.resourceType() + " " + it.resourceName());
+    } else if (request instanceof LeaveGroupRequestData data) {
+      keepFirst(data.members(), it -> it.memberId() + "\0" + it.groupInstanceId());
+      limit(data.groupId(), data.members().size());
+    } else if (request instanceof AlterConfigsRequestData data) {
+      requireOnce(data.resources(), it -> it.resourceType() + " " + it.resourceName());
+    } else if (request instanceof IncrementalAlterConfigsRequestData data) {
+      requireOnce(data.resources(), it -> it.resourceType() + " " + it.resourceName());
+    } else if (request instanceof CreatePartitionsRequestData data) {
+      requireOnce(data.topics(), it -> it.name());
+    } else if (request instanceof OffsetDeleteRequestData data) {
+      limit(data.groupId(), data.topics().size());
+      RequestDeduplicator all = new RequestDeduplicator();
+      data.topics()
+          .forEach(
+              topic -> all.remove(topic.name(), topic.partitions(), it -> it.partitionIndex()));
+    }
+  }
+
+  /** Each entry becomes a request of its own, which repeats the group's id. */
+  private static void limit(String groupId, int entries) {
+    if ((long) groupId.length() * entries > MAX_REPEATED_CHARACTERS) {
+      throw new InvalidRequestException(
+          "%s entries are too many for a group id of %s characters"
+              .formatted(entries, groupId.length()));
+    }
+  }
+
+  private static void removeOffsets(OffsetFetchRequestData data) {
+    if (data.topics() != null) {
+      RequestDeduplicator all = new RequestDeduplicator();
+      data.topics().forEach(topic -> all.remove(topic.name(), topic.partitionIndexes(), it -> it));
+    }
+    keepFirst(data.groups(), it -> it.groupId());
+    for (var group : data.groups()) {
+      if (group.topics() != null) {
+        RequestDeduplicator all = new RequestDeduplicator();
+        for (var topic : group.topics()) {
+          all.remove(topic.name() + topic.topicId(), topic.partitionIndexes(), it -> it);
+        }
+      }
+    }
+  }
+
+  private <T> boolean remove(String topic, List<T> partitions, Function<T, Integer> number) {
+    Set<Integer> named = seen.computeIfAbsent(topic, name -> new HashSet<>());
+    return partitions.removeIf(it -> !named.add(number.apply(it)));
+  }
+
+  /** Kafka refuses two changes of one thing, too, and its clients do not send them. */
+  private static <T> void requireOnce(Collection<T> changes, Function<T, String> key) {
+    Set<String> named = new HashSet<>();
+    if (!changes.stream().allMatch(it -> named.add(key.apply(it)))) {
+      throw new InvalidRequestException("a request changes the same topic or broker twice");
+    }
+  }
+
+  /** The keys are strings, because a hash set can order them when they collide. */
+  private static <T> void keepFirst(List<T> entries, Function<T, String> key) {
+    Set<String> named = new HashSet<>();
+    entries.removeIf(it -> !named.add(key.apply(it)));
+  }
+}

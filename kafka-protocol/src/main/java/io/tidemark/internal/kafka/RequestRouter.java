@@ -1,0 +1,316 @@
+package io.tidemark.internal.kafka;
+
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.broker.access.ResponseDispatchingBroker;
+import io.tidemark.internal.kafka.admin.AclRequests;
+import io.tidemark.internal.kafka.common.KafkaClientIdentity;
+import io.tidemark.internal.kafka.common.KafkaSettings;
+import io.tidemark.internal.kafka.common.RequestExchange;
+import io.tidemark.internal.kafka.group.ClassicMembershipRequests;
+import io.tidemark.internal.kafka.group.ConsumerHeartbeatRequests;
+import io.tidemark.internal.kafka.group.FindCoordinatorRequests;
+import io.tidemark.internal.kafka.group.GroupOffsetRequests;
+import io.tidemark.internal.kafka.group.TxnOffsetCommitRequests;
+import io.tidemark.internal.kafka.partition.FetchRequests;
+import io.tidemark.internal.kafka.partition.ListOffsetsRequests;
+import io.tidemark.internal.kafka.partition.MetadataRequests;
+import io.tidemark.internal.kafka.partition.OffsetsForLeaderEpochRequests;
+import io.tidemark.internal.kafka.partition.ProduceRequests;
+import io.tidemark.internal.kafka.transaction.HangingTransactionRequests;
+import io.tidemark.internal.kafka.transaction.InitProducerIdRequests;
+import io.tidemark.internal.kafka.transaction.TransactionListingRequests;
+import io.tidemark.internal.kafka.transaction.TransactionRequests;
+import io.tidemark.internal.security.Caller;
+import io.tidemark.internal.security.ClientMemoryLimiter;
+import io.tidemark.internal.security.RateLimitedLogger;
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.apache.kafka.common.errors.InvalidRegularExpression;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
+import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersionCollection;
+import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
+import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureKey;
+import org.apache.kafka.common.network.ClientInformation;
+import org.apache.kafka.common.network.KafkaChannel;
+import org.apache.kafka.common.network.ListenerName;
+import org.apache.kafka.common.network.Send;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.AddOffsetsToTxnRequest;
+import org.apache.kafka.common.requests.AddPartitionsToTxnRequest;
+import org.apache.kafka.common.requests.ApiVersionsRequest;
+import org.apache.kafka.common.requests.ApiVersionsResponse;
+import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
+import org.apache.kafka.common.requests.CreateAclsRequest;
+import org.apache.kafka.common.requests.DeleteAclsRequest;
+import org.apache.kafka.common.requests.DescribeAclsRequest;
+import org.apache.kafka.common.requests.DescribeProducersRequest;
+import org.apache.kafka.common.requests.DescribeTransactionsRequest;
+import org.apache.kafka.common.requests.EndTxnRequest;
+import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.common.requests.FindCoordinatorRequest;
+import org.apache.kafka.common.requests.HeartbeatRequest;
+import org.apache.kafka.common.requests.InitProducerIdRequest;
+import org.apache.kafka.common.requests.JoinGroupRequest;
+import org.apache.kafka.common.requests.LeaveGroupRequest;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.common.requests.ListTransactionsRequest;
+import org.apache.kafka.common.requests.MetadataRequest;
+import org.apache.kafka.common.requests.OffsetCommitRequest;
+import org.apache.kafka.common.requests.OffsetFetchRequest;
+import org.apache.kafka.common.requests.OffsetsForLeaderEpochRequest;
+import org.apache.kafka.common.requests.ProduceRequest;
+import org.apache.kafka.common.requests.RequestContext;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.SyncGroupRequest;
+import org.apache.kafka.common.requests.TxnOffsetCommitRequest;
+import org.apache.kafka.common.requests.WriteTxnMarkersRequest;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+import org.slf4j.LoggerFactory;
+
+/** Reads each request, and gives it to who answers that API. */
+final class RequestRouter {
+
+  private static final ListenerName LISTENER =
+      ListenerName.forSecurityProtocol(SecurityProtocol.PLAINTEXT);
+
+  /** Shared by the connections and the fetches. */
+  final ClientMemoryLimiter buffers;
+
+  private final ApiHandlers handlers;
+  private final RateLimitedLogger faults =
+      new RateLimitedLogger(LoggerFactory.getLogger(RequestRouter.class));
+  private final Executor network;
+  private final ProduceRequests produces;
+  private final PendingLeaderships starting;
+  private final ApiVersionCollection versions = new ApiVersionCollection();
+
+  /**
+   * @param brokerId this node's
+   * @param network runs a task on the thread of the connections
+   */
+  RequestRouter(
+      int brokerId,
+      BrokerApi node,
+      KafkaSettings settings,
+      ClientMemoryLimiter buffers,
+      Executor network) {
+    BrokerApi broker = new ResponseDispatchingBroker(network::execute, node);
+    this.network = network;
+    this.buffers = buffers;
+    this.starting = new PendingLeaderships(brokerId, broker);
+    this.handlers = new ApiHandlers(broker);
+    this.produces = new ProduceRequests(broker);
+    handlers.add(ApiKeys.API_VERSIONS, ApiVersionsRequest.class, this::apiVersions);
+    handlers.add(
+        ApiKeys.METADATA,
+        MetadataRequest.class,
+        new MetadataRequests(brokerId, broker, settings.newTopics())::answer);
+    handlers.add(ApiKeys.PRODUCE, ProduceRequest.class, produces::answer);
+    handlers.add(ApiKeys.FETCH, FetchRequest.class, new FetchRequests(broker, buffers)::answer);
+    handlers.add(
+        ApiKeys.LIST_OFFSETS, ListOffsetsRequest.class, new ListOffsetsRequests(broker)::answer);
+    handlers.add(
+        ApiKeys.INIT_PRODUCER_ID,
+        InitProducerIdRequest.class,
+        new InitProducerIdRequests(broker)::answer);
+    handlers.add(
+        ApiKeys.OFFSET_FOR_LEADER_EPOCH,
+        OffsetsForLeaderEpochRequest.class,
+        new OffsetsForLeaderEpochRequests(broker)::answer);
+    addGroups(brokerId, broker);
+    addTransactions(brokerId, broker);
+    AclRequests acls = new AclRequests(broker);
+    handlers.add(ApiKeys.DESCRIBE_ACLS, DescribeAclsRequest.class, acls::describe);
+    handlers.add(ApiKeys.CREATE_ACLS, CreateAclsRequest.class, acls::create);
+    handlers.add(ApiKeys.DELETE_ACLS, DeleteAclsRequest.class, acls::delete);
+    AdminApis.addTopics(handlers, brokerId, broker, settings);
+    AdminApis.addCluster(handlers, brokerId, broker, settings);
+    if (settings.security().hasLogin()) {
+      // The connection itself answers them when a login is due.
+      handlers.add(ApiKeys.SASL_HANDSHAKE, AbstractRequest.class, RequestRouter::refuseLogin);
+      handlers.add(ApiKeys.SASL_AUTHENTICATE, AbstractRequest.class, RequestRouter::refuseLogin);
+    }
+    handlers.apis().forEach(api -> versions.add(versionsOf(api)));
+  }
+
+  private static void refuseLogin(
+      AbstractRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    answer.accept(request.getErrorResponse(Errors.ILLEGAL_SASL_STATE.exception()));
+  }
+
+  private void addGroups(int brokerId, BrokerApi broker) {
+    ClassicMembershipRequests memberships = new ClassicMembershipRequests(broker);
+    GroupOffsetRequests offsets = new GroupOffsetRequests(broker);
+    handlers.add(
+        ApiKeys.FIND_COORDINATOR,
+        FindCoordinatorRequest.class,
+        new FindCoordinatorRequests(broker)::answer);
+    handlers.addWithClient(ApiKeys.JOIN_GROUP, JoinGroupRequest.class, memberships::join);
+    handlers.add(ApiKeys.SYNC_GROUP, SyncGroupRequest.class, memberships::sync);
+    handlers.add(ApiKeys.HEARTBEAT, HeartbeatRequest.class, memberships::heartbeat);
+    handlers.addSteps(ApiKeys.LEAVE_GROUP, LeaveGroupRequest.class, memberships::leave);
+    handlers.addWithClient(
+        ApiKeys.CONSUMER_GROUP_HEARTBEAT,
+        ConsumerGroupHeartbeatRequest.class,
+        new ConsumerHeartbeatRequests(broker)::answer);
+    handlers.add(ApiKeys.OFFSET_COMMIT, OffsetCommitRequest.class, offsets::commit);
+    handlers.add(ApiKeys.OFFSET_FETCH, OffsetFetchRequest.class, offsets::fetch);
+    AdminApis.addGroups(handlers, brokerId, broker);
+    handlers.add(
+        ApiKeys.TXN_OFFSET_COMMIT,
+        TxnOffsetCommitRequest.class,
+        new TxnOffsetCommitRequests(broker)::answer);
+  }
+
+  private void addTransactions(int brokerId, BrokerApi broker) {
+    var transactions = new TransactionRequests(broker);
+    var listings = new TransactionListingRequests(brokerId, broker);
+    var hanging = new HangingTransactionRequests(broker);
+    handlers.add(
+        ApiKeys.ADD_PARTITIONS_TO_TXN,
+        AddPartitionsToTxnRequest.class,
+        transactions::addPartitions);
+    handlers.add(
+        ApiKeys.ADD_OFFSETS_TO_TXN, AddOffsetsToTxnRequest.class, transactions::addOffsets);
+    handlers.add(ApiKeys.END_TXN, EndTxnRequest.class, transactions::end);
+    handlers.add(ApiKeys.LIST_TRANSACTIONS, ListTransactionsRequest.class, listings::list);
+    handlers.add(
+        ApiKeys.DESCRIBE_TRANSACTIONS, DescribeTransactionsRequest.class, listings::describe);
+    handlers.add(
+        ApiKeys.DESCRIBE_PRODUCERS, DescribeProducersRequest.class, hanging::describeProducers);
+    handlers.add(ApiKeys.WRITE_TXN_MARKERS, WriteTxnMarkersRequest.class, hanging::abort);
+  }
+
+  private static ApiVersion versionsOf(ApiKeys api) {
+    // Without the first versions, old releases of librdkafka do not compress.
+    short oldest = api == ApiKeys.PRODUCE ? 0 : api.oldestVersion();
+    return new ApiVersion()
+        .setApiKey(api.id)
+        .setMinVersion(oldest)
+        .setMaxVersion(
+            api == ApiKeys.ADD_PARTITIONS_TO_TXN
+                ? TransactionRequests.LAST_CLIENT_VERSION
+                : api.latestVersion(false));
+  }
+
+  /**
+   * @throws RuntimeException when it is no request, or one that was not offered: there is no answer
+   *     that the client could read
+   */
+  BoundedRequestParser.Parsed parse(
+      ByteBuffer payload, KafkaChannel connection, InetAddress client) {
+    RequestHeader header = BoundedRequestParser.header(payload);
+    if (handlers.get(header.apiKey()) == null) {
+      throw new InvalidRequestException(header.apiKey() + " is not supported");
+    }
+    RequestContext context =
+        new RequestContext(
+            header,
+            connection.id(),
+            client,
+            connection.principal(),
+            LISTENER,
+            SecurityProtocol.PLAINTEXT,
+            ClientInformation.EMPTY,
+            false);
+    return BoundedRequestParser.body(context, payload);
+  }
+
+  RequestsAwaitingLeadership.Request route(
+      BoundedRequestParser.Parsed parsed, RequestExchange exchange) {
+    RequestContext context = parsed.context();
+    AbstractRequest request = parsed.request();
+    Caller caller =
+        new Caller(
+            Caller.Kind.CLIENT,
+            context.principal().getName(),
+            context.clientAddress.getHostAddress());
+    if (request instanceof ProduceRequest produce && produce.acks() == 0) {
+      // It may have to wait for room at its leader.
+      exchange.holdBackLater();
+    }
+    return new RequestsAwaitingLeadership.Request(
+        starting.awaitedBy(request),
+        System.nanoTime(),
+        () -> handle(request, context, caller, exchange));
+  }
+
+  private void handle(
+      AbstractRequest request, RequestContext context, Caller caller, RequestExchange exchange) {
+    RequestHeader header = context.header;
+    Consumer<AbstractResponse> answer =
+        response -> network.execute(() -> send(response, context, exchange));
+    try {
+      if (request instanceof ProduceRequest produce && produce.acks() == 0) {
+        produces.write(produce, caller, exchange);
+      } else {
+        handlers
+            .get(header.apiKey())
+            .handle(request, new KafkaClientIdentity(caller, header.clientId()), answer);
+      }
+    } catch (InvalidRegularExpression e) {
+      answer.accept(request.getErrorResponse(e));
+    } catch (RuntimeException e) {
+      faults.warn(() -> "Cannot answer a Kafka client: %s: %s".formatted(e, header));
+      exchange.closeConnection();
+    }
+  }
+
+  private void send(AbstractResponse response, RequestContext context, RequestExchange exchange) {
+    try {
+      Send send = context.buildResponseSend(response);
+      exchange.answer(response instanceof FetchResponse ? new FetchResponseSend(send) : send);
+    } catch (RuntimeException e) {
+      faults.warn(
+          () -> "Cannot encode the answer to a Kafka client: %s: %s".formatted(e, context.header));
+      exchange.closeConnection();
+    }
+  }
+
+  private void apiVersions(
+      ApiVersionsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    if (request.hasUnsupportedRequestVersion()) {
+      answer.accept(request.getErrorResponse(0, Errors.UNSUPPORTED_VERSION.exception()));
+    } else if (!request.isValid()) {
+      answer.accept(request.getErrorResponse(0, Errors.INVALID_REQUEST.exception()));
+    } else {
+      answer.accept(versions(request.version()));
+    }
+  }
+
+  /**
+   * The supported APIs with their versions.
+   *
+   * @param asked the same for all versions of the question
+   */
+  ApiVersionsResponse versions(short asked) {
+    var response =
+        new ApiVersionsResponseData().setApiKeys(versions.duplicate()).setFinalizedFeaturesEpoch(0);
+    // With this feature, producers use the protocol of KIP-890.
+    addFeature(response, "transaction.version", (short) 2);
+    // Consoles derive a release of Kafka from it. This level is that of 4.0.
+    addFeature(response, "metadata.version", (short) 25);
+    return new ApiVersionsResponse(response);
+  }
+
+  private static void addFeature(ApiVersionsResponseData response, String feature, short level) {
+    response
+        .supportedFeatures()
+        .add(new SupportedFeatureKey().setName(feature).setMinVersion(level).setMaxVersion(level));
+    response
+        .finalizedFeatures()
+        .add(
+            new FinalizedFeatureKey()
+                .setName(feature)
+                .setMinVersionLevel(level)
+                .setMaxVersionLevel(level));
+  }
+}

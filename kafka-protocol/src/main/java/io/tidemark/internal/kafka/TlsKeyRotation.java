@@ -1,0 +1,42 @@
+package io.tidemark.internal.kafka;
+
+import io.tidemark.internal.security.RateLimitedLogger;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Reconfigurable;
+import org.apache.kafka.common.network.ChannelBuilder;
+import org.slf4j.LoggerFactory;
+
+/** Gives new connections the port's current keystore and truststore. For the loop's thread. */
+final class TlsKeyRotation {
+  private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final RateLimitedLogger faults =
+      new RateLimitedLogger(LoggerFactory.getLogger(TlsKeyRotation.class));
+  private final ChannelBuilder channels;
+  private final Consumer<String> failed;
+  private long checkedAt = System.nanoTime();
+
+  TlsKeyRotation(ChannelBuilder channels, Consumer<String> failed) {
+    this.failed = failed;
+    this.channels = channels;
+  }
+
+  void check() {
+    long now = System.nanoTime();
+    if (now - checkedAt >= CHECK_NANOS && channels instanceof Reconfigurable tls) {
+      checkedAt = now;
+      try {
+        // Without new settings, it reads the files again if their time of modification has changed.
+        tls.reconfigure(Map.of());
+      } catch (RuntimeException e) {
+        failed.accept(e.toString());
+        faults.warn(
+            () ->
+                "Cannot read the changed files of tidemark.kafka.tls; the port keeps its keys, and tries again: "
+                    + e);
+      }
+    }
+  }
+}

@@ -1,0 +1,205 @@
+package io.tidemark.internal.kafka.admin;
+
+import io.tidemark.common.Acl;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.KafkaErrors;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterAcls;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.security.Caller;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.message.CreateAclsResponseData;
+import org.apache.kafka.common.message.CreateAclsResponseData.AclCreationResult;
+import org.apache.kafka.common.message.DeleteAclsResponseData;
+import org.apache.kafka.common.message.DeleteAclsResponseData.DeleteAclsFilterResult;
+import org.apache.kafka.common.message.DescribeAclsResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.CreateAclsRequest;
+import org.apache.kafka.common.requests.CreateAclsResponse;
+import org.apache.kafka.common.requests.DeleteAclsRequest;
+import org.apache.kafka.common.requests.DeleteAclsResponse;
+import org.apache.kafka.common.requests.DescribeAclsRequest;
+import org.apache.kafka.common.requests.DescribeAclsResponse;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
+
+/**
+ * Describes, creates and deletes ACLs, as {@code kafka-acls} does. The controller has the current
+ * ones.
+ */
+public final class AclRequests {
+  /** Of a filter with a rule, in one request. */
+  private static final int MAX_COMPARISONS = 1_000_000;
+
+  private final BrokerApi broker;
+
+  public AclRequests(BrokerApi broker) {
+    this.broker = broker;
+  }
+
+  public void describe(
+      DescribeAclsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    reply(
+        request,
+        answer,
+        list(caller, new ArrayList<>())
+            .thenApply(
+                all -> {
+                  List<AclBinding> found = matching(request.filter(), all);
+                  return new DescribeAclsResponse(
+                      new DescribeAclsResponseData()
+                          .setResources(DescribeAclsResponse.aclsResources(found)),
+                      request.version());
+                }));
+  }
+
+  public void create(CreateAclsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    CreateAclsResponseData created = new CreateAclsResponseData();
+    request.aclCreations().forEach(it -> created.results().add(new AclCreationResult()));
+    reply(
+        request,
+        answer,
+        CompletableFuture.completedFuture(request.aclCreations())
+            .thenApply(
+                all ->
+                    all.stream()
+                        .map(CreateAclsRequest::aclBinding)
+                        .map(AclRequests::aclOf)
+                        .toList())
+            .thenCompose(acls -> alter(caller, acls, part -> new AlterAcls(part, List.of())))
+            .thenApply(done -> new CreateAclsResponse(created)));
+  }
+
+  public void delete(DeleteAclsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    reply(
+        request,
+        answer,
+        list(caller, new ArrayList<>()).thenCompose(all -> delete(request, caller, all)));
+  }
+
+  private CompletionStage<AbstractResponse> delete(
+      DeleteAclsRequest request, Caller caller, List<Acl> all) {
+    if ((long) request.filters().size() * all.size() > MAX_COMPARISONS) {
+      throw Errors.INVALID_REQUEST.exception(
+          "too many filters for %s ACLs; send at most %s in one request"
+              .formatted(all.size(), MAX_COMPARISONS / all.size()));
+    }
+    DeleteAclsResponseData response = new DeleteAclsResponseData();
+    Set<Acl> left = new LinkedHashSet<>(all);
+    for (AclBindingFilter filter : request.filters()) {
+      DeleteAclsFilterResult result = new DeleteAclsFilterResult();
+      for (AclBinding binding : matching(filter, left)) {
+        left.remove(aclOf(binding));
+        result.matchingAcls().add(DeleteAclsResponse.matchingAcl(binding, ApiError.NONE));
+      }
+      response.filterResults().add(result);
+    }
+    List<Acl> deleted = all.stream().filter(it -> !left.contains(it)).toList();
+    return alter(caller, deleted, part -> new AlterAcls(List.of(), part))
+        .thenApply(done -> new DeleteAclsResponse(response, request.version()));
+  }
+
+  private static List<AclBinding> matching(AclBindingFilter filter, Collection<Acl> acls) {
+    return acls.stream().map(AclRequests::bindingOf).filter(filter::matches).toList();
+  }
+
+  private CompletionStage<List<Acl>> list(Caller caller, List<Acl> known) {
+    Acl last = known.isEmpty() ? null : known.get(known.size() - 1);
+    return control(caller, new ControllerRequest.ListAcls(last))
+        .thenApply(response -> ((ControllerResponse.AclsListed) response).acls())
+        .thenCompose(
+            page ->
+                known.addAll(page)
+                    ? list(caller, known)
+                    : CompletableFuture.completedFuture(known));
+  }
+
+  private CompletionStage<ControllerResponse> alter(
+      Caller caller, List<Acl> acls, Function<List<Acl>, AlterAcls> change) {
+    int count = Math.min(acls.size(), Acl.MAX_PER_MESSAGE);
+    CompletionStage<ControllerResponse> first =
+        control(caller, change.apply(acls.subList(0, count)));
+    return count == acls.size()
+        ? first
+        : first.thenCompose(done -> alter(caller, acls.subList(count, acls.size()), change));
+  }
+
+  private CompletionStage<ControllerResponse> control(Caller caller, ControllerRequest request) {
+    CompletableFuture<ControllerResponse> result = new CompletableFuture<>();
+    broker.control(
+        caller,
+        request,
+        response -> {
+          if (response instanceof ControllerResponse.Failed failed) {
+            result.completeExceptionally(
+                Errors.forCode(KafkaErrors.codeOf(failed.error())).exception(failed.message()));
+          } else {
+            result.complete(response);
+          }
+        });
+    return result;
+  }
+
+  private static void reply(
+      AbstractRequest request,
+      Consumer<AbstractResponse> answer,
+      CompletionStage<AbstractResponse> response) {
+    response.exceptionally(request::getErrorResponse).thenAccept(answer);
+  }
+
+  private static AclBinding bindingOf(Acl acl) {
+    return new AclBinding(
+        new ResourcePattern(
+            same(ResourceType.class, acl.resource()),
+            acl.name(),
+            same(PatternType.class, acl.patternType())),
+        new AccessControlEntry(
+            acl.principal(),
+            acl.host(),
+            same(AclOperation.class, acl.operation()),
+            same(AclPermissionType.class, acl.permission())));
+  }
+
+  private static Acl aclOf(AclBinding binding) {
+    AccessControlEntry entry = binding.entry();
+    ResourcePattern pattern = binding.pattern();
+    Acl acl =
+        new Acl(
+            same(Acl.Permission.class, entry.permissionType()),
+            entry.principal(),
+            entry.host(),
+            same(Acl.Operation.class, entry.operation()),
+            same(Acl.Resource.class, pattern.resourceType()),
+            same(Acl.PatternType.class, pattern.patternType()),
+            pattern.name());
+    if (acl.problem() != null) {
+      throw Errors.INVALID_REQUEST.exception(acl.problem());
+    }
+    return acl;
+  }
+
+  private static <E extends Enum<E>> E same(Class<E> type, Enum<?> value) {
+    try {
+      return Enum.valueOf(type, value.name());
+    } catch (IllegalArgumentException e) {
+      throw Errors.INVALID_REQUEST.exception("Tidemark has no ACLs for " + value);
+    }
+  }
+}

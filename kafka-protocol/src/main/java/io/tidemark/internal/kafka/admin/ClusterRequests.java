@@ -1,0 +1,195 @@
+package io.tidemark.internal.kafka.admin;
+
+import io.tidemark.common.QuorumDescription;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.AuthorizedOperations;
+import io.tidemark.internal.kafka.common.ControllerGateway;
+import io.tidemark.internal.kafka.common.KafkaErrors;
+import io.tidemark.internal.kafka.common.TopicResolver;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AddVoter;
+import io.tidemark.internal.protocol.controller.ControllerRequest.DescribeQuorum;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RemoveVoter;
+import io.tidemark.internal.protocol.controller.ControllerRequest.UnregisterBroker;
+import io.tidemark.internal.protocol.controller.ControllerResponse.QuorumDescribed;
+import io.tidemark.internal.security.Caller;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.AddRaftVoterResponseData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
+import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
+import org.apache.kafka.common.message.DescribeQuorumResponseData;
+import org.apache.kafka.common.message.DescribeQuorumResponseData.Listener;
+import org.apache.kafka.common.message.DescribeQuorumResponseData.Node;
+import org.apache.kafka.common.message.DescribeQuorumResponseData.PartitionData;
+import org.apache.kafka.common.message.DescribeQuorumResponseData.ReplicaState;
+import org.apache.kafka.common.message.DescribeQuorumResponseData.TopicData;
+import org.apache.kafka.common.message.RemoveRaftVoterResponseData;
+import org.apache.kafka.common.message.UnregisterBrokerResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.AddRaftVoterRequest;
+import org.apache.kafka.common.requests.AddRaftVoterResponse;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.DescribeClusterRequest;
+import org.apache.kafka.common.requests.DescribeClusterResponse;
+import org.apache.kafka.common.requests.DescribeQuorumRequest;
+import org.apache.kafka.common.requests.DescribeQuorumResponse;
+import org.apache.kafka.common.requests.RemoveRaftVoterRequest;
+import org.apache.kafka.common.requests.RemoveRaftVoterResponse;
+import org.apache.kafka.common.requests.UnregisterBrokerRequest;
+import org.apache.kafka.common.requests.UnregisterBrokerResponse;
+
+/** Describes and changes the brokers and the controller quorum. */
+public final class ClusterRequests {
+  private static final String METADATA_TOPIC = "__cluster_metadata";
+
+  private final int brokerId;
+  private final BrokerApi broker;
+  private final ControllerGateway controller;
+
+  public ClusterRequests(int brokerId, BrokerApi broker) {
+    this.brokerId = brokerId;
+    this.broker = broker;
+    this.controller = new ControllerGateway(broker);
+  }
+
+  public void describe(
+      DescribeClusterRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    MetadataImage image = broker.image();
+    // Any broker passes on what is meant for the controller.
+    var response =
+        new DescribeClusterResponseData()
+            .setClusterId(String.valueOf(image.clusterId()))
+            .setControllerId(brokerId);
+    if (request.data().includeClusterAuthorizedOperations()) {
+      response.setClusterAuthorizedOperations(AuthorizedOperations.ofCluster(broker, caller));
+    }
+    if (request.data().endpointType() != response.endpointType()) {
+      response
+          .setErrorCode(Errors.MISMATCHED_ENDPOINT_TYPE.code())
+          .setErrorMessage("controllers have no port of their own; use --bootstrap-server");
+    }
+    for (RegisteredBroker it : image.brokers().values()) {
+      if (!it.kafkaAddress().isEmpty() && (!it.fenced() || request.data().includeFencedBrokers())) {
+        response
+            .brokers()
+            .add(
+                new DescribeClusterBroker()
+                    .setBrokerId(it.id())
+                    .setHost(TopicResolver.hostOf(it))
+                    .setPort(TopicResolver.portOf(it))
+                    .setRack(TopicResolver.rackOf(it))
+                    .setIsFenced(it.fenced()));
+      }
+    }
+    answer.accept(new DescribeClusterResponse(response));
+  }
+
+  public void describeQuorum(
+      DescribeQuorumRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    broker.control(
+        caller,
+        new DescribeQuorum(),
+        found ->
+            answer.accept(
+                new DescribeQuorumResponse(
+                    found instanceof QuorumDescribed it
+                        ? describe(it.quorum(), request.version() >= 2)
+                        : new DescribeQuorumResponseData()
+                            .setErrorCode(KafkaErrors.codeOf(found.error()))
+                            .setErrorMessage(null))));
+  }
+
+  /**
+   * @param isDetailed whether the response has directories and addresses (KIP-853)
+   */
+  private DescribeQuorumResponseData describe(QuorumDescription quorum, boolean isDetailed) {
+    long now = System.currentTimeMillis();
+    Function<QuorumDescription.Replica, ReplicaState> state =
+        it ->
+            new ReplicaState()
+                .setReplicaId(it.brokerId())
+                .setReplicaDirectoryId(
+                    isDetailed ? TopicResolver.idOf(it.directoryId()) : Uuid.ZERO_UUID)
+                .setLogEndOffset(it.endOffset())
+                .setLastFetchTimestamp(it.sinceFetchMs() < 0 ? -1 : now - it.sinceFetchMs())
+                .setLastCaughtUpTimestamp(
+                    it.sinceCaughtUpMs() < 0 ? -1 : now - it.sinceCaughtUpMs());
+    var log =
+        new PartitionData()
+            .setLeaderId(quorum.leaderId())
+            .setLeaderEpoch(quorum.leaderEpoch())
+            .setHighWatermark(quorum.highWatermark())
+            .setCurrentVoters(quorum.voters().stream().map(state).toList())
+            .setObservers(quorum.observers().stream().map(state).toList());
+    var response =
+        new DescribeQuorumResponseData()
+            .setTopics(
+                List.of(new TopicData().setTopicName(METADATA_TOPIC).setPartitions(List.of(log))));
+    if (isDetailed) {
+      quorum.voters().stream()
+          .map(it -> broker.image().brokers().get(it.brokerId()))
+          .filter(Objects::nonNull)
+          .forEach(it -> response.nodes().add(nodeOf(it)));
+    }
+    return response;
+  }
+
+  private static Node nodeOf(RegisteredBroker voter) {
+    Node node = new Node().setNodeId(voter.id());
+    int port = Integer.parseInt(voter.address().substring(voter.host().length() + 1));
+    node.listeners().add(new Listener().setName("CONTROLLER").setHost(voter.host()).setPort(port));
+    return node;
+  }
+
+  /** The voter's directory and address come from its registration as a broker. */
+  public CompletableFuture<AbstractResponse> addVoter(AddRaftVoterRequest request, Caller caller) {
+    return changeVoters(request.data().clusterId(), new AddVoter(request.data().voterId()), caller)
+        .thenApply(
+            error ->
+                new AddRaftVoterResponse(
+                    new AddRaftVoterResponseData()
+                        .setErrorCode(error.error().code())
+                        .setErrorMessage(error.message())));
+  }
+
+  public CompletableFuture<AbstractResponse> removeVoter(
+      RemoveRaftVoterRequest request, Caller caller) {
+    return changeVoters(
+            request.data().clusterId(), new RemoveVoter(request.data().voterId()), caller)
+        .thenApply(
+            error ->
+                new RemoveRaftVoterResponse(
+                    new RemoveRaftVoterResponseData()
+                        .setErrorCode(error.error().code())
+                        .setErrorMessage(error.message())));
+  }
+
+  private CompletableFuture<ApiError> changeVoters(
+      String clusterId, ControllerRequest change, Caller caller) {
+    String own = String.valueOf(broker.image().clusterId());
+    return clusterId == null || clusterId.equals(own)
+        ? controller.ask(caller, change)
+        : ControllerGateway.refused(Errors.INCONSISTENT_CLUSTER_ID, "this is cluster " + own);
+  }
+
+  public CompletableFuture<AbstractResponse> unregister(
+      UnregisterBrokerRequest request, Caller caller) {
+    int id = request.data().brokerId();
+    return controller
+        .ask(caller, new UnregisterBroker(id), image -> !image.brokers().containsKey(id))
+        .thenApply(
+            error ->
+                new UnregisterBrokerResponse(
+                    new UnregisterBrokerResponseData()
+                        .setErrorCode(error.error().code())
+                        .setErrorMessage(error.message())));
+  }
+}

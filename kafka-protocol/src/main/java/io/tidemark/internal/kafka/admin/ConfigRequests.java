@@ -1,0 +1,247 @@
+package io.tidemark.internal.kafka.admin;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.ControllerGateway;
+import io.tidemark.internal.kafka.common.KafkaSettings;
+import io.tidemark.internal.kafka.common.SequentialRequests;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterSettings;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterTopicConfigs;
+import io.tidemark.internal.protocol.metadata.SettingsOwner;
+import io.tidemark.internal.security.Caller;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.AlterConfigsRequest;
+import org.apache.kafka.common.requests.AlterConfigsResponse;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.DescribeConfigsRequest;
+import org.apache.kafka.common.requests.DescribeConfigsResponse;
+import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
+import org.apache.kafka.common.requests.IncrementalAlterConfigsResponse;
+
+/** Describes and changes settings. Of a broker's, only the throttles can change. */
+public final class ConfigRequests {
+  private static final byte TOPIC = ConfigResource.Type.TOPIC.id();
+  private static final byte BROKER = ConfigResource.Type.BROKER.id();
+  private static final String NOT_CHANGEABLE =
+      "only the settings of topics and brokers can be changed at run time";
+
+  private final int brokerId;
+  private final BrokerApi broker;
+  private final KafkaSettings settings;
+  private final ControllerGateway controller;
+
+  public ConfigRequests(int brokerId, BrokerApi broker, KafkaSettings settings) {
+    this.brokerId = brokerId;
+    this.broker = broker;
+    this.settings = settings;
+    this.controller = new ControllerGateway(broker);
+  }
+
+  public void describe(
+      DescribeConfigsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    var response = new DescribeConfigsResponseData();
+    for (DescribeConfigsResource asked : request.data().resources()) {
+      DescribeConfigsResult result = describe(asked, caller);
+      if (asked.configurationKeys() != null && !asked.configurationKeys().isEmpty()) {
+        result.configs().removeIf(it -> !asked.configurationKeys().contains(it.name()));
+      }
+      if (!request.data().includeDocumentation()) {
+        result.configs().forEach(it -> it.setDocumentation(null));
+      }
+      if (!request.data().includeSynonyms()) {
+        result.configs().forEach(it -> it.setSynonyms(List.of()));
+      }
+      response.results().add(result);
+    }
+    answer.accept(new DescribeConfigsResponse(response));
+  }
+
+  private DescribeConfigsResult describe(DescribeConfigsResource asked, Caller caller) {
+    String name = asked.resourceName();
+    var result =
+        new DescribeConfigsResult()
+            .setResourceType(asked.resourceType())
+            .setResourceName(name)
+            .setErrorMessage(null);
+    RequiredPermission access =
+        asked.resourceType() == TOPIC
+            ? RequiredPermission.topic(Operation.DESCRIBE_CONFIGS, name)
+            : RequiredPermission.cluster(Operation.DESCRIBE_CONFIGS);
+    if (!broker.allows(caller, access)) {
+      return result.setErrorCode(access.denied().code());
+    }
+    if (asked.resourceType() == TOPIC) {
+      TopicImage topic = broker.image().topicsByName().get(name);
+      return topic == null
+          ? result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code())
+          : result.setConfigs(KafkaTopicConfigs.describe(topic));
+    }
+    if (asked.resourceType() == BROKER) {
+      if (!name.isEmpty()) {
+        result.configs().addAll(KafkaBrokerConfigs.describe(brokerId, settings, broker.image()));
+      }
+      result.configs().addAll(KafkaBrokerConfigs.describeChanged(name, broker.image().settings()));
+    }
+    return result;
+  }
+
+  /** Changes single settings (KIP-339). */
+  public CompletableFuture<AbstractResponse> alter(
+      IncrementalAlterConfigsRequest request, Caller caller) {
+    var response = new IncrementalAlterConfigsResponseData();
+    SequentialRequests steps = new SequentialRequests();
+    for (AlterConfigsResource asked : request.data().resources()) {
+      steps.add(
+          () -> alter(asked, request.data().validateOnly(), caller),
+          error ->
+              response
+                  .responses()
+                  .add(
+                      new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
+                          .setResourceType(asked.resourceType())
+                          .setResourceName(asked.resourceName())
+                          .setErrorCode(error.error().code())
+                          .setErrorMessage(error.message())));
+    }
+    return steps.then(() -> new IncrementalAlterConfigsResponse(response));
+  }
+
+  private CompletableFuture<ApiError> alter(
+      AlterConfigsResource asked, boolean validateOnly, Caller caller) {
+    Map<String, String> set = new HashMap<>();
+    List<String> reset = new ArrayList<>();
+    if (asked.resourceType() == BROKER) {
+      for (AlterableConfig change : asked.configs()) {
+        reset.add(change.name());
+        if (change.configOperation() == OpType.SET.id() && change.value() != null) {
+          set.put(change.name(), change.value());
+        } else if (change.configOperation() != OpType.DELETE.id()) {
+          return ControllerGateway.refused(
+              Errors.INVALID_REQUEST, "a broker's setting can only be set to a value, or deleted");
+        }
+      }
+      return controller.alter(
+          caller, new AlterSettings(ownerOf(asked.resourceName()), set, reset, validateOnly));
+    }
+    try {
+      for (AlterableConfig change : asked.configs()) {
+        reset.add(KafkaTopicConfigs.nameOf(change.name()));
+        KafkaTopicConfigs.put(change.name(), valueAfter(change, asked.resourceName()), set);
+      }
+    } catch (ConfigException e) {
+      return ControllerGateway.refused(Errors.INVALID_CONFIG, e.getMessage());
+    }
+    return ask(
+        asked.resourceType(),
+        new AlterTopicConfigs(asked.resourceName(), set, reset, validateOnly),
+        caller);
+  }
+
+  /** Null for the default. */
+  private String valueAfter(AlterableConfig change, String name) {
+    OpType operation = OpType.forId(change.configOperation());
+    if (operation == OpType.DELETE || change.value() == null) {
+      return null;
+    }
+    TopicImage topic = broker.image().topicsByName().get(name);
+    if (operation == OpType.SET || topic == null) {
+      return change.value();
+    }
+    KafkaTopicConfigs.requireList(change.name());
+    Set<String> items =
+        new LinkedHashSet<>(
+            List.of(KafkaTopicConfigs.valuesOf(topic).getOrDefault(change.name(), "").split(",")));
+    List.of(change.value().split(","))
+        .forEach(operation == OpType.APPEND ? items::add : items::remove);
+    items.remove("");
+    return String.join(",", items);
+  }
+
+  /** Replaces all settings, for clients before 2.3. */
+  public CompletableFuture<AbstractResponse> replace(AlterConfigsRequest request, Caller caller) {
+    var response = new AlterConfigsResponseData();
+    SequentialRequests steps = new SequentialRequests();
+    for (var asked : request.data().resources()) {
+      steps.add(
+          () -> replace(asked, request.validateOnly(), caller),
+          error ->
+              response
+                  .responses()
+                  .add(
+                      new AlterConfigsResponseData.AlterConfigsResourceResponse()
+                          .setResourceType(asked.resourceType())
+                          .setResourceName(asked.resourceName())
+                          .setErrorCode(error.error().code())
+                          .setErrorMessage(error.message())));
+    }
+    return steps.then(() -> new AlterConfigsResponse(response));
+  }
+
+  private CompletableFuture<ApiError> replace(
+      AlterConfigsRequestData.AlterConfigsResource asked, boolean validateOnly, Caller caller) {
+    Map<String, String> set = new HashMap<>();
+    if (asked.resourceType() == BROKER) {
+      SettingsOwner owner = ownerOf(asked.resourceName());
+      asked.configs().stream()
+          .filter(it -> it.value() != null)
+          .forEach(it -> set.put(it.name(), it.value()));
+      List<String> all = List.copyOf(broker.image().settings().of(owner).keySet());
+      return controller.alter(caller, new AlterSettings(owner, set, all, validateOnly));
+    }
+    try {
+      asked.configs().forEach(it -> KafkaTopicConfigs.put(it.name(), it.value(), set));
+    } catch (ConfigException e) {
+      return ControllerGateway.refused(Errors.INVALID_CONFIG, e.getMessage());
+    }
+    List<String> reset = List.copyOf(ownOf(asked.resourceName(), broker.image()).keySet());
+    return ask(
+        asked.resourceType(),
+        new AlterTopicConfigs(asked.resourceName(), set, reset, validateOnly),
+        caller);
+  }
+
+  private CompletableFuture<ApiError> ask(byte type, AlterTopicConfigs change, Caller caller) {
+    if (type != TOPIC) {
+      return change.set().isEmpty()
+          ? CompletableFuture.completedFuture(ApiError.NONE)
+          : ControllerGateway.refused(Errors.INVALID_REQUEST, NOT_CHANGEABLE);
+    }
+    return controller.ask(
+        caller,
+        change,
+        image ->
+            ControllerGateway.shows(ownOf(change.topic(), image), change.set(), change.reset()));
+  }
+
+  private static SettingsOwner ownerOf(String broker) {
+    return new SettingsOwner(SettingsOwner.Kind.BROKER, broker);
+  }
+
+  private static Map<String, String> ownOf(String name, MetadataImage image) {
+    TopicImage topic = image.topicsByName().get(name);
+    return topic == null ? Map.of() : topic.configs();
+  }
+}

@@ -1,0 +1,96 @@
+package io.tidemark.internal.kafka.admin;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.AuthorizedOperations;
+import io.tidemark.internal.kafka.common.TopicResolver;
+import io.tidemark.internal.kafka.partition.MetadataRequests;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.security.Caller;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
+import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData;
+import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponsePartition;
+import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.DescribeTopicPartitionsRequest;
+import org.apache.kafka.common.requests.DescribeTopicPartitionsResponse;
+
+/** Describes partitions in pages, with their eligible leader replicas (KIP-966). */
+public final class DescribeTopicPartitionsRequests {
+  private static final int MAX_PARTITIONS = 2_000;
+
+  private final BrokerApi broker;
+
+  public DescribeTopicPartitionsRequests(BrokerApi broker) {
+    this.broker = broker;
+  }
+
+  public void answer(
+      DescribeTopicPartitionsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    MetadataImage image = broker.image();
+    Predicate<String> isVisible =
+        name -> broker.allows(caller, RequiredPermission.topic(Operation.DESCRIBE, name));
+    TreeSet<String> names = new TreeSet<>();
+    request.data().topics().forEach(it -> names.add(it.name()));
+    if (names.isEmpty()) {
+      image.topicsByName().keySet().stream().filter(isVisible).forEach(names::add);
+    }
+    var cursor =
+        Objects.requireNonNullElseGet(
+            request.data().cursor(), DescribeTopicPartitionsRequestData.Cursor::new);
+    var response = new DescribeTopicPartitionsResponseData();
+    int left = Math.max(1, Math.min(MAX_PARTITIONS, request.data().responsePartitionLimit()));
+    for (String name : names.tailSet(cursor.topicName())) {
+      var described = new DescribeTopicPartitionsResponseTopic().setName(name);
+      response.topics().add(described);
+      TopicImage topic = image.topicsByName().get(name);
+      if (topic == null || !isVisible.test(name)) {
+        described.setErrorCode(
+            (isVisible.test(name)
+                    ? Errors.UNKNOWN_TOPIC_OR_PARTITION
+                    : Errors.TOPIC_AUTHORIZATION_FAILED)
+                .code());
+        continue;
+      }
+      described.setTopicId(TopicResolver.idOf(topic)).setIsInternal(TopicName.isInternal(name));
+      described.setTopicAuthorizedOperations(AuthorizedOperations.ofTopic(broker, caller, name));
+      int next = name.equals(cursor.topicName()) ? Math.max(0, cursor.partitionIndex()) : 0;
+      for (; next < topic.partitions() && left > 0; next++, left--) {
+        described.partitions().add(describe(new PartitionId(topic.id(), next), image));
+      }
+      if (next < topic.partitions()) {
+        response.setNextCursor(
+            new DescribeTopicPartitionsResponseData.Cursor()
+                .setTopicName(name)
+                .setPartitionIndex(next));
+        break;
+      }
+    }
+    answer.accept(new DescribeTopicPartitionsResponse(response));
+  }
+
+  private static DescribeTopicPartitionsResponsePartition describe(
+      PartitionId id, MetadataImage image) {
+    PartitionState state = image.partition(id);
+    return new DescribeTopicPartitionsResponsePartition()
+        .setPartitionIndex(id.partition())
+        .setLeaderId(state.leader())
+        .setLeaderEpoch(state.leaderEpoch())
+        .setReplicaNodes(state.replicas())
+        .setIsrNodes(state.isr())
+        .setEligibleLeaderReplicas(state.elr())
+        .setLastKnownElr(List.of())
+        .setOfflineReplicas(MetadataRequests.offline(state, image));
+  }
+}

@@ -1,0 +1,96 @@
+package io.tidemark.internal.kafka.admin;
+
+import io.tidemark.internal.kafka.common.KafkaSettings;
+import io.tidemark.internal.kafka.common.NewTopicDefaults;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RuntimeSettings;
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.protocol.metadata.SettingsOwner;
+import io.tidemark.internal.protocol.replica.TransactionRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
+import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
+
+/** A node's settings under Kafka's names: those that clients and consoles base decisions on. */
+final class KafkaBrokerConfigs {
+  private KafkaBrokerConfigs() {}
+
+  static List<DescribeConfigsResourceResult> describe(
+      int brokerId, KafkaSettings settings, MetadataImage image) {
+    NewTopicDefaults topics = settings.newTopics();
+    TopicConfig usual = TopicConfig.parse(topics.configs());
+    long retentionMs = usual.retentionMs();
+    Duration offsets = settings.node().getDuration("tidemark.groups.offsets-retention");
+    Map<String, Object> values = new TreeMap<>();
+    values.put("node.id", brokerId);
+    values.put("broker.id", brokerId);
+    values.put(
+        "advertised.listeners",
+        settings.security().protocol() + "://" + settings.advertisedAddress());
+    values.put("auto.create.topics.enable", topics.automatic());
+    values.put("delete.topic.enable", true);
+    values.put("num.partitions", topics.partitions());
+    values.put("default.replication.factor", topics.replicas(image));
+    values.put("log.dirs", settings.directory());
+    values.put(
+        "log.cleanup.policy", topics.configs().getOrDefault(TopicConfig.CLEANUP_POLICY, "delete"));
+    values.put(
+        "log.message.timestamp.type",
+        usual.timestamps().logAppendTime() ? "LogAppendTime" : "CreateTime");
+    values.put("log.retention.bytes", usual.retentionBytes());
+    values.put("log.retention.ms", retentionMs);
+    values.put(
+        "log.retention.hours",
+        retentionMs < 0
+            ? -1
+            : (int) Math.min(Integer.MAX_VALUE, Duration.ofMillis(retentionMs).toHours()));
+    values.put("message.max.bytes", Math.min(usual.maxMessageBytes(), image.maxBatchBytes()));
+    values.put("min.insync.replicas", usual.minInsyncReplicas());
+    values.put("unclean.leader.election.enable", usual.uncleanLeaderElection());
+    values.put("offsets.retention.minutes", (int) offsets.toMinutes());
+    values.put("transaction.max.timeout.ms", TransactionRequest.InitProducer.MAX_TIMEOUT_MS);
+    List<DescribeConfigsResourceResult> all = new ArrayList<>();
+    values.forEach(
+        (name, value) ->
+            all.add(
+                KafkaTopicConfigs.entry(
+                        name, value.toString(), typeOf(value), ConfigSource.STATIC_BROKER_CONFIG)
+                    .setReadOnly(true)));
+    return all;
+  }
+
+  /**
+   * The settings that were changed at run time.
+   *
+   * @param broker its id; empty for the defaults of all brokers
+   */
+  static List<DescribeConfigsResourceResult> describeChanged(String broker, RuntimeSettings all) {
+    Map<String, DescribeConfigsResourceResult> entries = new TreeMap<>();
+    for (String owner : List.of("", broker)) {
+      ConfigSource source =
+          owner.isEmpty()
+              ? ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG
+              : ConfigSource.DYNAMIC_BROKER_CONFIG;
+      all.of(new SettingsOwner(SettingsOwner.Kind.BROKER, owner))
+          .forEach(
+              (name, value) -> {
+                ConfigDef.Type type =
+                    name.endsWith(".rate") ? ConfigDef.Type.LONG : ConfigDef.Type.BOOLEAN;
+                entries.put(name, KafkaTopicConfigs.entry(name, value, type, source));
+              });
+    }
+    return List.copyOf(entries.values());
+  }
+
+  private static ConfigDef.Type typeOf(Object value) {
+    if (value instanceof Number) {
+      return value instanceof Long ? ConfigDef.Type.LONG : ConfigDef.Type.INT;
+    }
+    return value instanceof Boolean ? ConfigDef.Type.BOOLEAN : ConfigDef.Type.STRING;
+  }
+}

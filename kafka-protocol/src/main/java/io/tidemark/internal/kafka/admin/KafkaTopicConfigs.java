@@ -1,0 +1,243 @@
+package io.tidemark.internal.kafka.admin;
+
+import static org.apache.kafka.common.config.ConfigDef.Range.atLeast;
+import static org.apache.kafka.common.config.ConfigDef.Range.between;
+import static org.apache.kafka.common.config.ConfigDef.ValidString.in;
+
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.metadata.TopicImage;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigDef.ValidList;
+import org.apache.kafka.common.config.ConfigDef.Validator;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsSynonym;
+import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
+import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
+
+/**
+ * Kafka's settings of topics with their types and ranges, and their translation into Tidemark's
+ * names and units.
+ */
+final class KafkaTopicConfigs {
+  /** Not a setting, but a notice that lists the topic's own settings that change nothing. */
+  private static final String WITHOUT_EFFECT = "tidemark.without.effect";
+
+  private static final String UNLIMITED = "unlimited";
+  private static final Pattern REPLICA = Pattern.compile("\\*|\\d+:\\d+|");
+
+  /** All other settings keep their names. */
+  private static final Map<String, String> NAMES =
+      Map.of(
+          "cleanup.policy", TopicConfig.CLEANUP_POLICY,
+          "max.message.bytes", TopicConfig.MAX_MESSAGE_BYTES,
+          "message.timestamp.after.max.ms", TopicConfig.TIMESTAMP_AFTER_MAX,
+          "message.timestamp.before.max.ms", TopicConfig.TIMESTAMP_BEFORE_MAX,
+          "message.timestamp.type", TopicConfig.TIMESTAMP_TYPE,
+          "min.insync.replicas", TopicConfig.MIN_INSYNC_REPLICAS,
+          "retention.bytes", TopicConfig.RETENTION_BYTES,
+          "retention.ms", TopicConfig.RETENTION_TIME,
+          "unclean.leader.election.enable", TopicConfig.UNCLEAN_LEADER_ELECTION);
+
+  /**
+   * @param range null for any value of the type
+   */
+  private record Definition(ConfigDef.Type type, Object usual, Validator range) {}
+
+  private static final Map<String, Definition> DEFINITIONS = new TreeMap<>();
+
+  static {
+    define("cleanup.policy", ConfigDef.Type.LIST, "delete", ValidList.in("compact", "delete"));
+    define("compression.gzip.level", ConfigDef.Type.INT, -1, between(-1, 9));
+    define("compression.lz4.level", ConfigDef.Type.INT, 9, between(1, 17));
+    define(
+        "compression.type",
+        ConfigDef.Type.STRING,
+        "producer",
+        in("uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"));
+    define("compression.zstd.level", ConfigDef.Type.INT, 3, between(-131_072, 22));
+    define("delete.retention.ms", ConfigDef.Type.LONG, 86_400_000L, atLeast(0));
+    define("errors.deadletterqueue.group.enable", ConfigDef.Type.BOOLEAN, false, null);
+    define("file.delete.delay.ms", ConfigDef.Type.LONG, 60_000L, atLeast(0));
+    define("flush.messages", ConfigDef.Type.LONG, Long.MAX_VALUE, atLeast(1));
+    define("flush.ms", ConfigDef.Type.LONG, Long.MAX_VALUE, atLeast(0));
+    define(
+        "follower.replication.throttled.replicas",
+        ConfigDef.Type.LIST,
+        "",
+        KafkaTopicConfigs::checkReplicas);
+    define("index.interval.bytes", ConfigDef.Type.INT, 4_096, atLeast(0));
+    define(
+        "leader.replication.throttled.replicas",
+        ConfigDef.Type.LIST,
+        "",
+        KafkaTopicConfigs::checkReplicas);
+    define("local.retention.bytes", ConfigDef.Type.LONG, -2L, atLeast(-2));
+    define("local.retention.ms", ConfigDef.Type.LONG, -2L, atLeast(-2));
+    define("max.compaction.lag.ms", ConfigDef.Type.LONG, Long.MAX_VALUE, atLeast(1));
+    define(
+        "max.decompressed.message.bytes",
+        ConfigDef.Type.INT,
+        2_147_483_639,
+        between(1, 2_147_483_639));
+    define("max.message.bytes", ConfigDef.Type.INT, 1_048_588, atLeast(0));
+    define("message.timestamp.after.max.ms", ConfigDef.Type.LONG, 3_600_000L, atLeast(0));
+    define("message.timestamp.before.max.ms", ConfigDef.Type.LONG, Long.MAX_VALUE, atLeast(0));
+    define(
+        "message.timestamp.type",
+        ConfigDef.Type.STRING,
+        "CreateTime",
+        in("CreateTime", "LogAppendTime"));
+    define("min.cleanable.dirty.ratio", ConfigDef.Type.DOUBLE, 0.5, between(0, 1));
+    define("min.compaction.lag.ms", ConfigDef.Type.LONG, 0L, atLeast(0));
+    define("min.insync.replicas", ConfigDef.Type.INT, 1, atLeast(1));
+    define("preallocate", ConfigDef.Type.BOOLEAN, false, null);
+    define("remote.copy.lag.bytes", ConfigDef.Type.LONG, -1L, atLeast(-1));
+    define("remote.copy.lag.ms", ConfigDef.Type.LONG, 0L, atLeast(-1));
+    define("remote.log.copy.disable", ConfigDef.Type.BOOLEAN, false, null);
+    define("remote.log.delete.on.disable", ConfigDef.Type.BOOLEAN, false, null);
+    define("remote.storage.enable", ConfigDef.Type.BOOLEAN, false, null);
+    define("retention.bytes", ConfigDef.Type.LONG, -1L, null);
+    define("retention.ms", ConfigDef.Type.LONG, -1L, atLeast(-1));
+    define("segment.bytes", ConfigDef.Type.INT, 1_073_741_824, atLeast(1_048_576));
+    define("segment.index.bytes", ConfigDef.Type.INT, 10_485_760, atLeast(4));
+    define("segment.jitter.ms", ConfigDef.Type.LONG, 0L, atLeast(0));
+    define("segment.ms", ConfigDef.Type.LONG, 604_800_000L, atLeast(1));
+    define("unclean.leader.election.enable", ConfigDef.Type.BOOLEAN, false, null);
+  }
+
+  private KafkaTopicConfigs() {}
+
+  private static void define(String name, ConfigDef.Type type, Object usual, Validator range) {
+    DEFINITIONS.put(name, new Definition(type, usual, range));
+  }
+
+  private static void checkReplicas(String name, Object replicas) {
+    if (!((List<?>) replicas).stream().allMatch(it -> REPLICA.matcher((String) it).matches())) {
+      throw new ConfigException(name, replicas, "allowed: *, or a list of partition:broker");
+    }
+  }
+
+  /** Tidemark's name. An unknown one stays as it is, for the controller to reject. */
+  static String nameOf(String kafkaName) {
+    return NAMES.getOrDefault(kafkaName, kafkaName);
+  }
+
+  /**
+   * @throws ConfigException unless items can be appended to this setting
+   */
+  static void requireList(String name) {
+    if (DEFINITIONS.containsKey(name) && DEFINITIONS.get(name).type() != ConfigDef.Type.LIST) {
+      throw new ConfigException("%s is not a list; set its whole value".formatted(name));
+    }
+  }
+
+  /**
+   * Adds one of Kafka's settings to Tidemark's. A null value means the default.
+   *
+   * @throws ConfigException when Kafka would reject the value
+   */
+  static void put(String name, String value, Map<String, String> configs) {
+    if (value == null || name.equals(WITHOUT_EFFECT)) {
+      return;
+    }
+    Definition definition = DEFINITIONS.get(name);
+    if (definition == null) {
+      configs.put(name, value);
+      return;
+    }
+    Object parsed = ConfigDef.parseType(name, value, definition.type());
+    if (parsed instanceof List<?> items) {
+      parsed = List.copyOf(new LinkedHashSet<>(items));
+    }
+    if (definition.range() != null) {
+      definition.range().ensureValid(name, parsed);
+    }
+    configs.put(nameOf(name), valueOf(name, ConfigDef.convertToString(parsed, definition.type())));
+  }
+
+  private static String valueOf(String name, String value) {
+    return switch (name) {
+      case "retention.bytes" -> value.startsWith("-") ? UNLIMITED : value;
+      case "retention.ms" -> value.equals("-1") ? UNLIMITED : value + " ms";
+      case "message.timestamp.after.max.ms", "message.timestamp.before.max.ms" ->
+          Long.parseLong(value) == Long.MAX_VALUE ? UNLIMITED : value + " ms";
+      // The node's throttle applies to all replicas, whichever are listed.
+      case "follower.replication.throttled.replicas", "leader.replication.throttled.replicas" ->
+          value.length() > TopicConfig.MAX_VALUE_LENGTH ? "*" : value;
+      default -> value;
+    };
+  }
+
+  /** All settings of the topic, under Kafka's names. */
+  static Map<String, String> valuesOf(TopicImage topic) {
+    TopicConfig config = topic.config();
+    Map<String, String> given = topic.allConfigs();
+    Map<String, String> values = new TreeMap<>();
+    DEFINITIONS.forEach(
+        (name, it) -> values.put(name, given.getOrDefault(nameOf(name), it.usual().toString())));
+    values.put("max.message.bytes", String.valueOf(config.maxMessageBytes()));
+    values.put("message.timestamp.after.max.ms", limit(config.timestamps().afterMaxMs()));
+    values.put("message.timestamp.before.max.ms", limit(config.timestamps().beforeMaxMs()));
+    values.put("min.insync.replicas", String.valueOf(config.minInsyncReplicas()));
+    values.put("retention.bytes", String.valueOf(config.retentionBytes()));
+    values.put("retention.ms", String.valueOf(config.retentionMs()));
+    return values;
+  }
+
+  private static String limit(long ms) {
+    return String.valueOf(ms == TopicConfig.UNLIMITED ? Long.MAX_VALUE : ms);
+  }
+
+  static List<DescribeConfigsResourceResult> describe(TopicImage topic) {
+    List<DescribeConfigsResourceResult> all = new ArrayList<>();
+    valuesOf(topic).forEach((name, value) -> all.add(describe(topic, name, value)));
+    List<String> ignored =
+        topic.configs().keySet().stream()
+            .filter(TopicConfig.WITHOUT_EFFECT::contains)
+            .sorted()
+            .toList();
+    if (!ignored.isEmpty()) {
+      // As a default, so that tools do not copy it or try to remove it.
+      all.add(
+          entry(
+                  WITHOUT_EFFECT,
+                  String.join(",", ignored),
+                  ConfigDef.Type.LIST,
+                  ConfigSource.DEFAULT_CONFIG)
+              .setReadOnly(true));
+    }
+    return all;
+  }
+
+  private static DescribeConfigsResourceResult describe(
+      TopicImage topic, String name, String value) {
+    boolean own = topic.configs().containsKey(nameOf(name));
+    return entry(
+            name,
+            value,
+            DEFINITIONS.get(name).type(),
+            own ? ConfigSource.TOPIC_CONFIG : ConfigSource.DEFAULT_CONFIG)
+        .setDocumentation(
+            TopicConfig.WITHOUT_EFFECT.contains(name) ? "Has no effect in Tidemark." : null);
+  }
+
+  static DescribeConfigsResourceResult entry(
+      String name, String value, ConfigDef.Type type, ConfigSource source) {
+    return new DescribeConfigsResourceResult()
+        .setName(name)
+        .setValue(value)
+        .setConfigType(ConfigType.valueOf(type.name()).id())
+        .setConfigSource(source.id())
+        .setDocumentation(null)
+        .setSynonyms(
+            List.of(
+                new DescribeConfigsSynonym().setName(name).setValue(value).setSource(source.id())));
+  }
+}

@@ -1,0 +1,102 @@
+package io.tidemark.internal.kafka.admin;
+
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.SequentialRequests;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.security.Caller;
+import java.io.File;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsPartition;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsResult;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsTopic;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.DescribeLogDirsRequest;
+import org.apache.kafka.common.requests.DescribeLogDirsResponse;
+
+/** The sizes of this broker's replicas. A broker has one directory. */
+public final class LogDirRequests {
+  /** In bytes. */
+  private record Space(long total, long usable) {
+    static final Space UNKNOWN = new Space(-1, -1);
+  }
+
+  private static final long MAX_WAIT_SECONDS = 5;
+
+  private final int brokerId;
+  private final BrokerApi broker;
+  private final String directory;
+  private CompletableFuture<Space> measuring = CompletableFuture.completedFuture(Space.UNKNOWN);
+
+  public LogDirRequests(int brokerId, BrokerApi broker, String directory) {
+    this.brokerId = brokerId;
+    this.broker = broker;
+    this.directory = directory;
+  }
+
+  public CompletableFuture<AbstractResponse> answer(DescribeLogDirsRequest request, Caller caller) {
+    MetadataImage image = broker.image();
+    Map<String, DescribeLogDirsTopic> topics = new TreeMap<>();
+    Map<String, Set<Integer>> asked = new HashMap<>();
+    if (!request.isAllTopicPartitions()) {
+      for (var topic : request.data().topics()) {
+        asked.computeIfAbsent(topic.topic(), it -> new HashSet<>()).addAll(topic.partitions());
+      }
+    }
+    SequentialRequests steps = new SequentialRequests();
+    for (PartitionId id : image.partitionsOn(brokerId)) {
+      String name = image.topicsById().get(id.topicId()).name();
+      if (request.isAllTopicPartitions()
+          || asked.getOrDefault(name, Set.of()).contains(id.partition())) {
+        var topic = topics.computeIfAbsent(name, it -> new DescribeLogDirsTopic().setName(it));
+        steps.add(
+            () -> sizeOf(id, caller),
+            size ->
+                topic
+                    .partitions()
+                    .add(
+                        new DescribeLogDirsPartition()
+                            .setPartitionIndex(id.partition())
+                            .setPartitionSize(size)));
+      }
+    }
+    var result =
+        new DescribeLogDirsResult().setLogDir(directory).setTopics(List.copyOf(topics.values()));
+    steps.add(this::space, it -> result.setTotalBytes(it.total()).setUsableBytes(it.usable()));
+    return steps.then(
+        () ->
+            new DescribeLogDirsResponse(
+                new DescribeLogDirsResponseData().setResults(List.of(result))));
+  }
+
+  /** A disk that hangs blocks one thread, and not the one that serves the clients. */
+  private synchronized CompletableFuture<Space> space() {
+    if (measuring.isDone()) {
+      measuring =
+          CompletableFuture.supplyAsync(
+              () ->
+                  new Space(
+                      new File(directory).getTotalSpace(), new File(directory).getUsableSpace()),
+              task -> {
+                Thread thread = new Thread(task, "tidemark-kafka-disk-space");
+                thread.setDaemon(true);
+                thread.start();
+              });
+    }
+    return measuring.copy().completeOnTimeout(Space.UNKNOWN, MAX_WAIT_SECONDS, TimeUnit.SECONDS);
+  }
+
+  private CompletableFuture<Long> sizeOf(PartitionId id, Caller caller) {
+    CompletableFuture<Long> size = new CompletableFuture<>();
+    broker.replicaBytes(caller, id, size::complete);
+    return size;
+  }
+}

@@ -1,0 +1,168 @@
+package io.tidemark.internal.kafka.admin;
+
+import com.typesafe.config.Config;
+import io.tidemark.common.Acl;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.ControllerGateway;
+import io.tidemark.internal.kafka.common.KafkaSettings;
+import io.tidemark.internal.kafka.common.SequentialRequests;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.metadata.SettingsOwner;
+import io.tidemark.internal.security.Caller;
+import io.tidemark.internal.security.ClientQuotas;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.AlterClientQuotasRequestData;
+import org.apache.kafka.common.message.AlterClientQuotasResponseData;
+import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
+import org.apache.kafka.common.message.DescribeClientQuotasRequestData.ComponentData;
+import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
+import org.apache.kafka.common.message.DescribeClientQuotasResponseData.EntityData;
+import org.apache.kafka.common.message.DescribeClientQuotasResponseData.EntryData;
+import org.apache.kafka.common.message.DescribeClientQuotasResponseData.ValueData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.AlterClientQuotasRequest;
+import org.apache.kafka.common.requests.AlterClientQuotasResponse;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.DescribeClientQuotasRequest;
+import org.apache.kafka.common.requests.DescribeClientQuotasResponse;
+
+/** Describes and changes the quotas of users (KIP-546). */
+public record QuotaRequests(BrokerApi broker, KafkaSettings settings) {
+  private static final String QUOTAS = "tidemark.security.quotas";
+
+  /** Kafka has no quota of requests per second. */
+  private static final Map<String, String> RATES =
+      Map.of("bytes-in", ClientQuotas.BYTES_IN, "bytes-out", ClientQuotas.BYTES_OUT);
+
+  public void describe(
+      DescribeClientQuotasRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    Config usual = settings.node().getConfig(QUOTAS);
+    Map<String, Map<String, Double>> users = new TreeMap<>(Map.of("", ratesIn(usual)));
+    for (Config own : usual.getConfigList("overrides")) {
+      users.put(
+          own.getString("principal").substring(Acl.USER.length()),
+          ratesIn(own.withFallback(usual)));
+    }
+    broker
+        .image()
+        .settings()
+        .of(SettingsOwner.Kind.QUOTA)
+        .forEach(
+            (user, changed) ->
+                changed.forEach(
+                    (name, rate) ->
+                        users
+                            .computeIfAbsent(user, it -> new TreeMap<>())
+                            .put(name, Double.valueOf(rate))));
+    List<EntryData> entries = new ArrayList<>();
+    users.forEach((user, rates) -> entries.add(entry(user, rates)));
+    entries.removeIf(it -> it.values().isEmpty() || !matches(request.data(), it.entity().get(0)));
+    answer.accept(
+        new DescribeClientQuotasResponse(
+            new DescribeClientQuotasResponseData().setErrorMessage(null).setEntries(entries)));
+  }
+
+  private static Map<String, Double> ratesIn(Config config) {
+    Map<String, Double> rates = new TreeMap<>();
+    RATES.forEach((own, kafka) -> rates.put(kafka, config.getBytes(own).doubleValue()));
+    rates.values().removeIf(rate -> rate == 0);
+    return rates;
+  }
+
+  /**
+   * @param user empty for all users without quotas of their own
+   */
+  private static EntryData entry(String user, Map<String, Double> rates) {
+    var entry = new EntryData();
+    entry
+        .entity()
+        .add(
+            new EntityData()
+                .setEntityType(ClientQuotaEntity.USER)
+                .setEntityName(user.isEmpty() ? null : user));
+    rates.forEach((name, rate) -> entry.values().add(new ValueData().setKey(name).setValue(rate)));
+    return entry;
+  }
+
+  private static boolean matches(DescribeClientQuotasRequestData filter, EntityData user) {
+    return filter.components().isEmpty()
+        ? !filter.strict()
+        : filter.components().stream().allMatch(it -> matches(it, user));
+  }
+
+  private static boolean matches(ComponentData filter, EntityData user) {
+    return filter.entityType().equals(user.entityType())
+        && switch (filter.matchType()) {
+          case DescribeClientQuotasRequest.MATCH_TYPE_EXACT ->
+              user.entityName() != null && user.entityName().equals(filter.match());
+          case DescribeClientQuotasRequest.MATCH_TYPE_DEFAULT -> user.entityName() == null;
+          default -> filter.matchType() == DescribeClientQuotasRequest.MATCH_TYPE_SPECIFIED;
+        };
+  }
+
+  public CompletableFuture<AbstractResponse> alter(
+      AlterClientQuotasRequest request, Caller caller) {
+    var response = new AlterClientQuotasResponseData();
+    SequentialRequests steps = new SequentialRequests();
+    for (var asked : request.data().entries()) {
+      var result = new AlterClientQuotasResponseData.EntryData();
+      asked
+          .entity()
+          .forEach(
+              it ->
+                  result
+                      .entity()
+                      .add(
+                          new AlterClientQuotasResponseData.EntityData()
+                              .setEntityType(it.entityType())
+                              .setEntityName(it.entityName())));
+      steps.add(
+          () -> alter(asked, request.data().validateOnly(), caller),
+          error ->
+              response
+                  .entries()
+                  .add(result.setErrorCode(error.error().code()).setErrorMessage(error.message())));
+    }
+    return steps.then(() -> new AlterClientQuotasResponse(response));
+  }
+
+  private CompletableFuture<ApiError> alter(
+      AlterClientQuotasRequestData.EntryData asked, boolean validateOnly, Caller caller) {
+    var entity = asked.entity().size() == 1 ? asked.entity().get(0) : null;
+    if (entity == null
+        || !entity.entityType().equals(ClientQuotaEntity.USER)
+        || "".equals(entity.entityName())) {
+      return ControllerGateway.refused(
+          Errors.INVALID_REQUEST,
+          "a quota applies to one user or to the default user, not to client ids or addresses");
+    }
+    Map<String, String> set = new HashMap<>();
+    List<String> reset = new ArrayList<>();
+    for (var change : asked.ops()) {
+      long whole = (long) change.value();
+      if (change.remove()) {
+        reset.add(change.key());
+      } else {
+        set.put(
+            change.key(),
+            (double) whole == change.value()
+                ? String.valueOf(whole)
+                : String.valueOf(change.value()));
+      }
+    }
+    var owner =
+        new SettingsOwner(
+            SettingsOwner.Kind.QUOTA, Objects.requireNonNullElse(entity.entityName(), ""));
+    return new ControllerGateway(broker)
+        .alter(caller, new ControllerRequest.AlterSettings(owner, set, reset, validateOnly));
+  }
+}

@@ -1,0 +1,199 @@
+package io.tidemark.internal.kafka.admin;
+
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.ControllerGateway;
+import io.tidemark.internal.kafka.common.KafkaSettings;
+import io.tidemark.internal.kafka.common.SequentialRequests;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.metadata.SettingsOwner;
+import io.tidemark.internal.security.Caller;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData.ScramCredentialDeletion;
+import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData.ScramCredentialUpsertion;
+import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData.CredentialInfo;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData.DescribeUserScramCredentialsResult;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.AlterUserScramCredentialsRequest;
+import org.apache.kafka.common.requests.AlterUserScramCredentialsResponse;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.DescribeUserScramCredentialsRequest;
+import org.apache.kafka.common.requests.DescribeUserScramCredentialsResponse;
+import org.apache.kafka.common.security.scram.ScramCredential;
+import org.apache.kafka.common.security.scram.internals.ScramCredentialUtils;
+import org.apache.kafka.common.security.scram.internals.ScramFormatter;
+import org.apache.kafka.common.security.scram.internals.ScramMechanism;
+
+/**
+ * Describes and changes the SCRAM credentials of users (KIP-554). Users in the node's settings
+ * cannot be changed at run time.
+ */
+public record ScramCredentialRequests(BrokerApi broker, KafkaSettings settings) {
+
+  public void describe(
+      DescribeUserScramCredentialsRequest request,
+      Caller caller,
+      Consumer<AbstractResponse> answer) {
+    Set<String> users = new TreeSet<>();
+    if (request.data().users() != null) {
+      request.data().users().forEach(it -> users.add(it.name()));
+    }
+    if (users.isEmpty()) {
+      users.addAll(settings.security().users().keySet());
+      users.addAll(broker.image().settings().of(SettingsOwner.Kind.SCRAM).keySet());
+    }
+    var response = new DescribeUserScramCredentialsResponseData().setErrorMessage(null);
+    users.forEach(user -> response.results().add(describe(user)));
+    answer.accept(new DescribeUserScramCredentialsResponse(response));
+  }
+
+  private DescribeUserScramCredentialsResult describe(String user) {
+    var result = new DescribeUserScramCredentialsResult().setUser(user).setErrorMessage(null);
+    for (ScramMechanism mechanism : ScramMechanism.values()) {
+      String stored = storedOf(user).get(mechanism.mechanismName());
+      if (isConfigured(user) || stored != null) {
+        int iterations =
+            isConfigured(user)
+                ? mechanism.minIterations()
+                : ScramCredentialUtils.credentialFromString(stored).iterations();
+        result
+            .credentialInfos()
+            .add(new CredentialInfo().setMechanism(mechanism.type()).setIterations(iterations));
+      }
+    }
+    return result.credentialInfos().isEmpty()
+        ? result.setErrorCode(Errors.RESOURCE_NOT_FOUND.code())
+        : result;
+  }
+
+  private boolean isConfigured(String user) {
+    return settings.security().users().containsKey(user);
+  }
+
+  private Map<String, String> storedOf(String user) {
+    return broker.image().settings().of(new SettingsOwner(SettingsOwner.Kind.SCRAM, user));
+  }
+
+  /** The changes of one user are applied together, or not at all. */
+  private static final class Change {
+    private final Map<String, String> set = new HashMap<>();
+    private final List<String> reset = new ArrayList<>();
+    private ApiError error = ApiError.NONE;
+
+    /** Returns null, and notes the error, for an unknown or a repeated mechanism. */
+    ScramMechanism mechanismOf(byte type) {
+      for (ScramMechanism it : ScramMechanism.values()) {
+        if (it.type() == type
+            && (set.containsKey(it.mechanismName()) || reset.contains(it.mechanismName()))) {
+          error =
+              new ApiError(
+                  Errors.DUPLICATE_RESOURCE, "a request may change a credential only once");
+          return null;
+        } else if (it.type() == type) {
+          return it;
+        }
+      }
+      error = new ApiError(Errors.UNSUPPORTED_SASL_MECHANISM, "unknown SCRAM mechanism " + type);
+      return null;
+    }
+
+    void delete(ScramCredentialDeletion asked) {
+      ScramMechanism mechanism = mechanismOf(asked.mechanism());
+      if (mechanism != null) {
+        reset.add(mechanism.mechanismName());
+      }
+    }
+
+    void upsert(ScramCredentialUpsertion asked) {
+      ScramMechanism mechanism = mechanismOf(asked.mechanism());
+      if (mechanism == null) {
+        return;
+      }
+      if (asked.iterations() < mechanism.minIterations()
+          || asked.iterations() > mechanism.maxIterations()) {
+        error =
+            new ApiError(
+                Errors.UNACCEPTABLE_CREDENTIAL,
+                "%s iterations; allowed: %s to %s"
+                    .formatted(
+                        asked.iterations(), mechanism.minIterations(), mechanism.maxIterations()));
+      } else if (asked.salt().length == 0 || asked.saltedPassword().length == 0) {
+        error = new ApiError(Errors.UNACCEPTABLE_CREDENTIAL, "the salt or the password is empty");
+      } else {
+        set.put(
+            mechanism.mechanismName(),
+            ScramCredentialUtils.credentialToString(credentialOf(mechanism, asked)));
+      }
+    }
+  }
+
+  /** Keeps only the keys that verify a login. They are not enough to log in. */
+  private static ScramCredential credentialOf(
+      ScramMechanism mechanism, ScramCredentialUpsertion asked) {
+    try {
+      return new ScramFormatter(mechanism)
+          .generateCredential(asked.salt(), asked.saltedPassword(), asked.iterations());
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java has it", e);
+    }
+  }
+
+  public CompletableFuture<AbstractResponse> alter(
+      AlterUserScramCredentialsRequest request, Caller caller) {
+    Map<String, Change> changes = new TreeMap<>();
+    request
+        .data()
+        .deletions()
+        .forEach(it -> changes.computeIfAbsent(it.name(), user -> new Change()).delete(it));
+    request
+        .data()
+        .upsertions()
+        .forEach(it -> changes.computeIfAbsent(it.name(), user -> new Change()).upsert(it));
+    var response = new AlterUserScramCredentialsResponseData();
+    SequentialRequests steps = new SequentialRequests();
+    changes.forEach(
+        (user, change) ->
+            steps.add(
+                () -> alter(user, change, caller),
+                error ->
+                    response
+                        .results()
+                        .add(
+                            new AlterUserScramCredentialsResponseData
+                                    .AlterUserScramCredentialsResult()
+                                .setUser(user)
+                                .setErrorCode(error.error().code())
+                                .setErrorMessage(error.message()))));
+    return steps.then(() -> new AlterUserScramCredentialsResponse(response));
+  }
+
+  private CompletableFuture<ApiError> alter(String user, Change change, Caller caller) {
+    if (change.error.isFailure()) {
+      return CompletableFuture.completedFuture(change.error);
+    } else if (user.isEmpty()) {
+      return ControllerGateway.refused(
+          Errors.UNACCEPTABLE_CREDENTIAL, "a user's name must not be empty");
+    } else if (isConfigured(user)) {
+      return ControllerGateway.refused(
+          Errors.UNACCEPTABLE_CREDENTIAL,
+          "this user is in tidemark.kafka.users; change it there, or remove it there first");
+    } else if (!storedOf(user).keySet().containsAll(change.reset)) {
+      return ControllerGateway.refused(
+          Errors.RESOURCE_NOT_FOUND, "this user has no such credential");
+    }
+    var owner = new SettingsOwner(SettingsOwner.Kind.SCRAM, user);
+    return new ControllerGateway(broker)
+        .alter(caller, new ControllerRequest.AlterSettings(owner, change.set, change.reset, false));
+  }
+}

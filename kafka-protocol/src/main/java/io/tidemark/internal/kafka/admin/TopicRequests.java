@@ -1,0 +1,310 @@
+package io.tidemark.internal.kafka.admin;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.ControllerGateway;
+import io.tidemark.internal.kafka.common.KafkaErrors;
+import io.tidemark.internal.kafka.common.NewTopicDefaults;
+import io.tidemark.internal.kafka.common.SequentialRequests;
+import io.tidemark.internal.kafka.common.TopicResolver;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreatePartitions;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.DeleteTopic;
+import io.tidemark.internal.protocol.metadata.ReplicaCount;
+import io.tidemark.internal.security.Caller;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsAssignment;
+import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
+import org.apache.kafka.common.message.CreatePartitionsResponseData;
+import org.apache.kafka.common.message.CreatePartitionsResponseData.CreatePartitionsTopicResult;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicConfigs;
+import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
+import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
+import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTopic;
+import org.apache.kafka.common.message.DeleteRecordsResponseData;
+import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsPartitionResult;
+import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsTopicResult;
+import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
+import org.apache.kafka.common.message.DeleteTopicsResponseData;
+import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResult;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.CreatePartitionsRequest;
+import org.apache.kafka.common.requests.CreatePartitionsResponse;
+import org.apache.kafka.common.requests.CreateTopicsRequest;
+import org.apache.kafka.common.requests.CreateTopicsResponse;
+import org.apache.kafka.common.requests.DeleteRecordsRequest;
+import org.apache.kafka.common.requests.DeleteRecordsResponse;
+import org.apache.kafka.common.requests.DeleteTopicsRequest;
+import org.apache.kafka.common.requests.DeleteTopicsResponse;
+
+/** Creates, extends and deletes topics, and deletes their records. */
+public final class TopicRequests {
+  private static final int DEFAULT = -1;
+
+  private final BrokerApi broker;
+  private final NewTopicDefaults defaults;
+  private final ControllerGateway controller;
+
+  public TopicRequests(BrokerApi broker, NewTopicDefaults defaults) {
+    this.broker = broker;
+    this.defaults = defaults;
+    this.controller = new ControllerGateway(broker);
+  }
+
+  public CompletableFuture<AbstractResponse> create(CreateTopicsRequest request, Caller caller) {
+    var response = new CreateTopicsResponseData();
+    SequentialRequests steps = new SequentialRequests();
+    for (CreatableTopic topic : request.data().topics()) {
+      steps.add(
+          () -> create(topic, request.data().validateOnly(), caller),
+          error ->
+              response.topics().add(created(topic, request.data().validateOnly(), error, caller)));
+    }
+    return steps.then(() -> new CreateTopicsResponse(response));
+  }
+
+  private CompletableFuture<ApiError> create(
+      CreatableTopic topic, boolean validateOnly, Caller caller) {
+    List<List<Integer>> assignment = new ArrayList<>();
+    for (int i = 0; i < topic.assignments().size(); i++) {
+      if (topic.assignments().find(i) == null) {
+        return ControllerGateway.refused(
+            Errors.INVALID_REPLICA_ASSIGNMENT, "the assignment lacks partition " + i);
+      }
+      assignment.add(topic.assignments().find(i).brokerIds());
+    }
+    Map<String, String> configs;
+    try {
+      configs = configsOf(topic);
+    } catch (ConfigException e) {
+      return ControllerGateway.refused(Errors.INVALID_CONFIG, e.getMessage());
+    }
+    UUID id = UUID.randomUUID();
+    return controller.ask(
+        caller,
+        new CreateTopic(
+            id,
+            topic.name(),
+            partitionsOf(topic),
+            replicasOf(topic),
+            configs,
+            assignment,
+            validateOnly,
+            topic.replicationFactor() == DEFAULT && assignment.isEmpty()
+                ? defaults.replicationFactor()
+                : 0),
+        image -> image.topicsById().containsKey(id));
+  }
+
+  private static Map<String, String> configsOf(CreatableTopic topic) {
+    Map<String, String> configs = new HashMap<>();
+    topic.configs().forEach(it -> KafkaTopicConfigs.put(it.name(), it.value(), configs));
+    return configs;
+  }
+
+  private int partitionsOf(CreatableTopic topic) {
+    if (topic.numPartitions() != DEFAULT) {
+      return topic.numPartitions();
+    }
+    return topic.assignments().isEmpty() ? defaults.partitions() : topic.assignments().size();
+  }
+
+  private int replicasOf(CreatableTopic topic) {
+    if (topic.replicationFactor() != DEFAULT) {
+      return topic.replicationFactor();
+    }
+    return topic.assignments().isEmpty()
+        ? defaults.replicas(broker.image())
+        : topic.assignments().find(0).brokerIds().size();
+  }
+
+  /** The topic as it would be, with this node's defaults. */
+  private TopicImage validated(CreatableTopic asked) {
+    return new TopicImage(
+            asked.name(),
+            new UUID(0, 0),
+            partitionsOf(asked),
+            ReplicaCount.FIXED,
+            Map.of(),
+            defaults.configs(),
+            TopicConfig.DEFAULT)
+        .withConfigs(configsOf(asked));
+  }
+
+  private CreatableTopicResult created(
+      CreatableTopic asked, boolean validateOnly, ApiError error, Caller caller) {
+    String name = asked.name();
+    var result =
+        new CreatableTopicResult()
+            .setName(name)
+            .setErrorCode(error.error().code())
+            .setErrorMessage(error.message());
+    if (error.is(Errors.TOPIC_ALREADY_EXISTS)) {
+      // Scripts look for Kafka's text.
+      return result.setErrorMessage("Topic '%s' already exists.".formatted(name));
+    }
+    if (error.isFailure()) {
+      return result;
+    }
+    // This node may not have the new metadata yet.
+    TopicImage known = validateOnly ? null : broker.image().topicsByName().get(name);
+    TopicImage topic = known == null ? validated(asked) : known;
+    result.setTopicId(TopicResolver.idOf(topic));
+    if (!broker.allows(caller, RequiredPermission.topic(Operation.DESCRIBE_CONFIGS, name))) {
+      return result.setTopicConfigErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+    }
+    for (var it : KafkaTopicConfigs.describe(topic)) {
+      result
+          .configs()
+          .add(
+              new CreatableTopicConfigs()
+                  .setName(it.name())
+                  .setValue(it.value())
+                  .setReadOnly(it.readOnly())
+                  .setConfigSource(it.configSource()));
+    }
+    return result
+        .setNumPartitions(topic.partitions())
+        .setReplicationFactor((short) replicasOf(asked));
+  }
+
+  public CompletableFuture<AbstractResponse> delete(DeleteTopicsRequest request, Caller caller) {
+    var response = new DeleteTopicsResponseData();
+    SequentialRequests steps = new SequentialRequests();
+    for (DeleteTopicState topic : request.topics()) {
+      steps.add(
+          () -> delete(topic, caller),
+          error ->
+              response
+                  .responses()
+                  .add(
+                      new DeletableTopicResult()
+                          .setName(topic.name())
+                          .setTopicId(topic.topicId())
+                          .setErrorCode(error.error().code())
+                          .setErrorMessage(error.message())));
+    }
+    return steps.then(() -> new DeleteTopicsResponse(response));
+  }
+
+  private CompletableFuture<ApiError> delete(DeleteTopicState asked, Caller caller) {
+    TopicImage topic = new TopicResolver(broker.image()).find(asked.name(), asked.topicId());
+    String name = topic == null ? asked.name() : topic.name();
+    if (name != null
+        && !broker.allows(caller, RequiredPermission.topic(Operation.DESCRIBE, name))) {
+      return ControllerGateway.refused(Errors.TOPIC_AUTHORIZATION_FAILED, null);
+    }
+    return topic == null
+        ? ControllerGateway.refused(TopicResolver.unknown(name), null)
+        : controller.ask(
+            caller,
+            new DeleteTopic(name, topic.id()),
+            image -> !image.topicsById().containsKey(topic.id()));
+  }
+
+  public CompletableFuture<AbstractResponse> extend(
+      CreatePartitionsRequest request, Caller caller) {
+    var response = new CreatePartitionsResponseData();
+    SequentialRequests steps = new SequentialRequests();
+    for (CreatePartitionsTopic topic : request.data().topics()) {
+      steps.add(
+          () -> extend(topic, request.data().validateOnly(), caller),
+          error ->
+              response
+                  .results()
+                  .add(
+                      new CreatePartitionsTopicResult()
+                          .setName(topic.name())
+                          .setErrorCode(error.error().code())
+                          .setErrorMessage(error.message())));
+    }
+    return steps.then(() -> new CreatePartitionsResponse(response));
+  }
+
+  private CompletableFuture<ApiError> extend(
+      CreatePartitionsTopic topic, boolean validateOnly, Caller caller) {
+    List<List<Integer>> assignment =
+        topic.assignments() == null
+            ? List.of()
+            : topic.assignments().stream().map(CreatePartitionsAssignment::brokerIds).toList();
+    Predicate<MetadataImage> isExtended =
+        image -> image.partitionsOf(topic.name()).size() >= topic.count();
+    // The controller takes the present number for a retry, but Kafka's clients expect an error.
+    boolean wasExtended = isExtended.test(broker.image());
+    return controller
+        .ask(
+            caller,
+            new CreatePartitions(topic.name(), topic.count(), assignment, validateOnly),
+            isExtended)
+        .thenApply(
+            error ->
+                error.isSuccess() && wasExtended
+                    ? new ApiError(
+                        Errors.INVALID_PARTITIONS,
+                        "topic '%s' already has %s partitions"
+                            .formatted(topic.name(), topic.count()))
+                    : error);
+  }
+
+  public CompletableFuture<AbstractResponse> deleteRecords(
+      DeleteRecordsRequest request, Caller caller) {
+    var response = new DeleteRecordsResponseData();
+    SequentialRequests steps = new SequentialRequests();
+    for (DeleteRecordsTopic topic : request.data().topics()) {
+      var answered = new DeleteRecordsTopicResult().setName(topic.name());
+      response.topics().add(answered);
+      topic
+          .partitions()
+          .forEach(
+              it ->
+                  steps.add(
+                      () -> deleteRecords(topic.name(), it, caller), answered.partitions()::add));
+    }
+    return steps.then(() -> new DeleteRecordsResponse(response));
+  }
+
+  private CompletableFuture<DeleteRecordsPartitionResult> deleteRecords(
+      String topic, DeleteRecordsPartition asked, Caller caller) {
+    var result =
+        new DeleteRecordsPartitionResult()
+            .setPartitionIndex(asked.partitionIndex())
+            .setLowWatermark(-1);
+    PartitionId id =
+        new TopicResolver(broker.image()).partition(topic, Uuid.ZERO_UUID, asked.partitionIndex());
+    if (id == null) {
+      return CompletableFuture.completedFuture(
+          result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code()));
+    }
+    TopicImage known = broker.image().topicsById().get(id.topicId());
+    if (known != null && TopicConfig.isOnlyCompacted(known.allConfigs())) {
+      return CompletableFuture.completedFuture(result.setErrorCode(Errors.POLICY_VIOLATION.code()));
+    }
+    var done = new CompletableFuture<DeleteRecordsPartitionResult>();
+    broker.ask(
+        caller,
+        new io.tidemark.internal.protocol.replica.DeleteRecordsRequest(id, -1, asked.offset()),
+        it ->
+            done.complete(
+                result
+                    .setErrorCode(KafkaErrors.codeOf(it.error()))
+                    .setLowWatermark(it.logStartOffset())));
+    return done;
+  }
+}

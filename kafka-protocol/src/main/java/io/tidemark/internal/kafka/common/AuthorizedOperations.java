@@ -1,0 +1,83 @@
+package io.tidemark.internal.kafka.common;
+
+import static io.tidemark.common.Acl.Operation.ALTER;
+import static io.tidemark.common.Acl.Operation.ALTER_CONFIGS;
+import static io.tidemark.common.Acl.Operation.CLUSTER_ACTION;
+import static io.tidemark.common.Acl.Operation.CREATE;
+import static io.tidemark.common.Acl.Operation.DELETE;
+import static io.tidemark.common.Acl.Operation.DESCRIBE;
+import static io.tidemark.common.Acl.Operation.DESCRIBE_CONFIGS;
+import static io.tidemark.common.Acl.Operation.IDEMPOTENT_WRITE;
+import static io.tidemark.common.Acl.Operation.READ;
+import static io.tidemark.common.Acl.Operation.WRITE;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.security.Caller;
+import java.util.function.Function;
+import org.apache.kafka.common.acl.AclOperation;
+
+/** The operations that a client may do on a resource, as one bit for each (KIP-430). */
+public final class AuthorizedOperations {
+  private AuthorizedOperations() {}
+
+  public static int ofTopic(BrokerApi broker, Caller caller, String topic) {
+    return bits(
+        broker,
+        caller,
+        it -> RequiredPermission.topic(it, topic),
+        READ,
+        WRITE,
+        CREATE,
+        DELETE,
+        ALTER,
+        DESCRIBE,
+        DESCRIBE_CONFIGS,
+        ALTER_CONFIGS);
+  }
+
+  public static int ofGroup(BrokerApi broker, Caller caller, String group) {
+    return bits(
+        broker,
+        caller,
+        it -> RequiredPermission.group(it, group),
+        READ,
+        DELETE,
+        DESCRIBE,
+        DESCRIBE_CONFIGS,
+        ALTER_CONFIGS);
+  }
+
+  /** None for a client that may not describe the cluster. */
+  public static int ofCluster(BrokerApi broker, Caller caller) {
+    return broker.allows(caller, RequiredPermission.cluster(DESCRIBE))
+        ? bits(
+            broker,
+            caller,
+            RequiredPermission::cluster,
+            CREATE,
+            ALTER,
+            DESCRIBE,
+            CLUSTER_ACTION,
+            DESCRIBE_CONFIGS,
+            ALTER_CONFIGS,
+            IDEMPOTENT_WRITE)
+        : 0;
+  }
+
+  private static int bits(
+      BrokerApi broker,
+      Caller caller,
+      Function<Operation, RequiredPermission> access,
+      Operation... possible) {
+    int bits = 0;
+    for (Operation operation : possible) {
+      // At this port, CLUSTER_ACTION would only allow to abort transactions. ALTER does that here.
+      if (broker.allows(caller, access.apply(operation == CLUSTER_ACTION ? ALTER : operation))) {
+        bits |= 1 << AclOperation.valueOf(operation.name()).code();
+      }
+    }
+    return bits;
+  }
+}

@@ -1,0 +1,83 @@
+package io.tidemark.internal.kafka.common;
+
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse.Failed;
+import io.tidemark.internal.security.Caller;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
+
+/** Asks the controller for a change. */
+public final class ControllerGateway {
+  private static final Duration PAUSE = Duration.ofMillis(10);
+  private static final int MAX_PAUSES = 200;
+
+  private final BrokerApi broker;
+
+  public ControllerGateway(BrokerApi broker) {
+    this.broker = broker;
+  }
+
+  public CompletableFuture<ApiError> ask(Caller caller, ControllerRequest request) {
+    return ask(caller, request, image -> true);
+  }
+
+  /**
+   * @param isVisible a success waits a moment until this broker's metadata shows it, because
+   *     clients look at once
+   */
+  public CompletableFuture<ApiError> ask(
+      Caller caller, ControllerRequest request, Predicate<MetadataImage> isVisible) {
+    CompletableFuture<ApiError> result = new CompletableFuture<>();
+    broker.control(
+        caller,
+        request,
+        response -> {
+          if (response instanceof Failed failed) {
+            result.complete(new ApiError(KafkaErrors.codeOf(failed.error()), failed.message()));
+          } else {
+            await(isVisible, request.validateOnly() ? 0 : MAX_PAUSES, result);
+          }
+        });
+    return result;
+  }
+
+  /** Changes settings of brokers or users, and waits a moment until this broker has them. */
+  public CompletableFuture<ApiError> alter(Caller caller, ControllerRequest.AlterSettings change) {
+    return ask(
+        caller,
+        change,
+        image -> shows(image.settings().of(change.owner()), change.set(), change.reset()));
+  }
+
+  /** Returns whether these settings are the result of a change. */
+  public static boolean shows(
+      Map<String, String> settings, Map<String, String> set, List<String> reset) {
+    return settings.entrySet().containsAll(set.entrySet())
+        && reset.stream().filter(settings::containsKey).allMatch(set::containsKey);
+  }
+
+  private void await(
+      Predicate<MetadataImage> isVisible, int pauses, CompletableFuture<ApiError> result) {
+    if (pauses == 0 || isVisible.test(broker.image())) {
+      result.complete(ApiError.NONE);
+    } else {
+      broker.await(
+          Map.of(),
+          IsolationLevel.READ_UNCOMMITTED,
+          PAUSE,
+          nothing -> await(isVisible, pauses - 1, result));
+    }
+  }
+
+  public static CompletableFuture<ApiError> refused(Errors error, String message) {
+    return CompletableFuture.completedFuture(new ApiError(error, message));
+  }
+}

@@ -1,0 +1,157 @@
+package io.tidemark.internal.kafka.common;
+
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.security.ConnectionLimits;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.SslConfigs;
+import org.apache.kafka.common.config.internals.BrokerSecurityConfigs;
+import org.apache.kafka.common.network.ChannelBuilder;
+import org.apache.kafka.common.network.ChannelBuilders;
+import org.apache.kafka.common.network.ListenerName;
+import org.apache.kafka.common.requests.ApiVersionsResponse;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+import org.apache.kafka.common.security.plain.PlainLoginModule;
+import org.apache.kafka.common.security.scram.ScramLoginModule;
+import org.apache.kafka.common.security.scram.internals.ScramMechanism;
+import org.apache.kafka.common.utils.Time;
+
+/**
+ * Authentication and encryption of clients' connections.
+ *
+ * @param keystore a PKCS#12 or PEM file with the node's key and certificate; empty: without TLS
+ * @param truststore certificates of those who may connect; empty: clients need none
+ * @param users passwords by name; empty: clients need none
+ */
+public record KafkaSecurity(
+    String keystore,
+    String keystorePassword,
+    String truststore,
+    String truststorePassword,
+    Map<String, String> users,
+    OAuthSettings oauth) {
+
+  private static final String PLAIN = "PLAIN";
+
+  /** True when clients have to authenticate. */
+  boolean authenticates() {
+    return hasLogin() || !truststore.isEmpty();
+  }
+
+  public boolean hasLogin() {
+    return !users.isEmpty() || oauth.isOn();
+  }
+
+  public SecurityProtocol protocol() {
+    if (!hasLogin()) {
+      return keystore.isEmpty() ? SecurityProtocol.PLAINTEXT : SecurityProtocol.SSL;
+    }
+    return keystore.isEmpty() ? SecurityProtocol.SASL_PLAINTEXT : SecurityProtocol.SASL_SSL;
+  }
+
+  /** PLAIN sends the password itself, so it needs TLS. */
+  private List<String> mechanisms() {
+    return keystore.isEmpty()
+        ? List.copyOf(ScramMechanism.mechanismNames())
+        : List.of(
+            PLAIN,
+            ScramMechanism.SCRAM_SHA_256.mechanismName(),
+            ScramMechanism.SCRAM_SHA_512.mechanismName());
+  }
+
+  /**
+   * @param versions what clients may ask for before they have authenticated
+   * @param metadata has the users that were added at run time
+   * @throws org.apache.kafka.common.KafkaException when a file cannot be read
+   */
+  public ChannelBuilder channels(
+      Function<Short, ApiVersionsResponse> versions, Supplier<MetadataImage> metadata) {
+    ListenerName listener = ListenerName.forSecurityProtocol(protocol());
+    return ChannelBuilders.serverChannelBuilder(
+        listener,
+        false,
+        protocol(),
+        new AbstractConfig(BrokerSecurityConfigs.CONFIG_DEF, config(listener), false),
+        new ScramUsers(users, metadata),
+        null,
+        Time.SYSTEM,
+        new SilentLogContext(),
+        versions);
+  }
+
+  private Map<String, Object> config(ListenerName listener) {
+    Map<String, Object> config = new HashMap<>();
+    if (!keystore.isEmpty()) {
+      config.put(SslConfigs.SSL_KEYSTORE_LOCATION_CONFIG, keystore);
+      config.put(SslConfigs.SSL_KEYSTORE_TYPE_CONFIG, typeOf(keystore));
+      putPassword(config, SslConfigs.SSL_KEYSTORE_PASSWORD_CONFIG, keystorePassword);
+      // A rotated certificate may have other names, as it may after a restart.
+      config.put(BrokerSecurityConfigs.SSL_ALLOW_DN_CHANGES_CONFIG, true);
+      config.put(BrokerSecurityConfigs.SSL_ALLOW_SAN_CHANGES_CONFIG, true);
+    }
+    if (!truststore.isEmpty()) {
+      config.put(SslConfigs.SSL_TRUSTSTORE_LOCATION_CONFIG, truststore);
+      config.put(SslConfigs.SSL_TRUSTSTORE_TYPE_CONFIG, typeOf(truststore));
+      putPassword(config, SslConfigs.SSL_TRUSTSTORE_PASSWORD_CONFIG, truststorePassword);
+      config.put(
+          listener.configPrefix() + BrokerSecurityConfigs.SSL_CLIENT_AUTH_CONFIG, "required");
+    }
+    if (!users.isEmpty()) {
+      config.put(
+          BrokerSecurityConfigs.SASL_SERVER_MAX_RECEIVE_SIZE_CONFIG,
+          ConnectionLimits.GREETING_BYTES);
+      config.put(BrokerSecurityConfigs.SASL_ENABLED_MECHANISMS_CONFIG, mechanisms());
+      for (String mechanism : mechanisms()) {
+        String prefix =
+            listener.configPrefix() + mechanism.toLowerCase(Locale.ROOT) + ".sasl.jaas.config";
+        config.put(prefix, mechanism.equals(PLAIN) ? plainLogin() : scramLogin());
+      }
+    }
+    if (oauth.isOn()) {
+      List<String> all = new ArrayList<>(users.isEmpty() ? List.of() : mechanisms());
+      all.add(OAuthSettings.MECHANISM);
+      config.put(BrokerSecurityConfigs.SASL_ENABLED_MECHANISMS_CONFIG, all);
+      oauth.configure(listener.saslMechanismConfigPrefix(OAuthSettings.MECHANISM), config);
+    }
+    return config;
+  }
+
+  private static void putPassword(Map<String, Object> config, String name, String password) {
+    if (!password.isEmpty()) {
+      config.put(name, password);
+    }
+  }
+
+  private static String typeOf(String file) {
+    return file.endsWith(".pem") ? "PEM" : "PKCS12";
+  }
+
+  private static String scramLogin() {
+    return ScramLoginModule.class.getName() + " required;";
+  }
+
+  private String plainLogin() {
+    StringBuilder login = new StringBuilder(PlainLoginModule.class.getName()).append(" required");
+    users.forEach(
+        (name, password) ->
+            login
+                .append(" user_")
+                .append(name)
+                .append("=\"")
+                .append(password.replace("\\", "\\\\").replace("\"", "\\\""))
+                .append('"'));
+    return login.append(';').toString();
+  }
+
+  /** Without passwords. */
+  @Override
+  public String toString() {
+    return protocol() + " with users " + users.keySet();
+  }
+}

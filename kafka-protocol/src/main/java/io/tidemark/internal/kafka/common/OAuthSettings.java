@@ -1,0 +1,73 @@
+package io.tidemark.internal.kafka.common;
+
+import io.tidemark.internal.settings.SettingsReader;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.config.SaslConfigs;
+import org.apache.kafka.common.config.internals.BrokerSecurityConfigs;
+import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
+import org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler;
+
+/**
+ * Login with signed tokens (SASL OAUTHBEARER, KIP-768). A token's subject is the user's name.
+ *
+ * @param jwksUrl where the issuer's public keys are; empty when tokens are not accepted
+ */
+record OAuthSettings(String jwksUrl, String issuer, String audience) {
+  static final String MECHANISM = OAuthBearerLoginModule.OAUTHBEARER_MECHANISM;
+
+  /** Tokens are longer than other greetings. */
+  static final int MAX_TOKEN_BYTES = 16 << 10;
+
+  private static final String PATH = "tidemark.kafka.oauth.";
+
+  static OAuthSettings from(SettingsReader read) {
+    OAuthSettings oauth =
+        new OAuthSettings(
+            read.text(PATH + "jwks-url"), read.text(PATH + "issuer"), read.text(PATH + "audience"));
+    if (!oauth.isOn()) {
+      return oauth;
+    }
+    if (!oauth.jwksUrl.matches("(https|file):.+")) {
+      read.fail(PATH + "jwks-url", oauth.jwksUrl, "a URL that begins with https: or file:");
+    }
+    for (String needed :
+        List.of(PATH + "issuer", PATH + "audience", "tidemark.kafka.tls.keystore")) {
+      if (read.text(needed).isEmpty()) {
+        read.fail(needed, "empty", "a value, when there is a " + PATH + "jwks-url");
+      }
+    }
+    return oauth;
+  }
+
+  boolean isOn() {
+    return !jwksUrl.isEmpty();
+  }
+
+  /**
+   * @param prefix of the settings of this mechanism
+   */
+  void configure(String prefix, Map<String, Object> config) {
+    // The build renames this property with Kafka's classes, so the application's clients ignore it.
+    System.getProperties()
+        .merge(
+            BrokerSecurityConfigs.ALLOWED_SASL_OAUTHBEARER_URLS_CONFIG,
+            jwksUrl,
+            (others, own) -> others + "," + own);
+    config.put(
+        prefix + SaslConfigs.SASL_JAAS_CONFIG,
+        OAuthBearerLoginModule.class.getName() + " required;");
+    // Kafka's default handler accepts tokens without a signature.
+    config.put(
+        prefix + BrokerSecurityConfigs.SASL_SERVER_CALLBACK_HANDLER_CLASS_CONFIG,
+        OAuthBearerValidatorCallbackHandler.class);
+    // A connection ends with its token, unless the client logs in again (KIP-368).
+    config.put(
+        prefix + BrokerSecurityConfigs.CONNECTIONS_MAX_REAUTH_MS_CONFIG, TimeUnit.DAYS.toMillis(1));
+    config.put(SaslConfigs.SASL_OAUTHBEARER_JWKS_ENDPOINT_URL, jwksUrl);
+    config.put(SaslConfigs.SASL_OAUTHBEARER_EXPECTED_ISSUER, issuer);
+    config.put(SaslConfigs.SASL_OAUTHBEARER_EXPECTED_AUDIENCE, audience);
+    config.put(BrokerSecurityConfigs.SASL_SERVER_MAX_RECEIVE_SIZE_CONFIG, MAX_TOKEN_BYTES);
+  }
+}

@@ -1,0 +1,93 @@
+package io.tidemark.internal.kafka.common;
+
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Finds what clients name, by the topic's name or, in newer versions, by its id. */
+public final class TopicResolver {
+
+  private final MetadataImage image;
+
+  public TopicResolver(MetadataImage image) {
+    this.image = image;
+  }
+
+  /**
+   * @param name null or empty in versions that have ids
+   * @param id null in requests that have none
+   * @return null when there is no such topic
+   */
+  public TopicImage find(String name, Uuid id) {
+    return id != null && (name == null || name.isEmpty())
+        ? image
+            .topicsById()
+            .get(new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits()))
+        : image.topicsByName().get(name);
+  }
+
+  /** Null when there is no such partition. */
+  public PartitionId partition(String name, Uuid id, int partition) {
+    TopicImage topic = find(name, id);
+    return topic == null || partition < 0 || partition >= topic.partitions()
+        ? null
+        : new PartitionId(topic.id(), partition);
+  }
+
+  /** The error for a partition that does not exist. */
+  public static Errors unknown(String name) {
+    return name == null || name.isEmpty()
+        ? Errors.UNKNOWN_TOPIC_ID
+        : Errors.UNKNOWN_TOPIC_OR_PARTITION;
+  }
+
+  /** The sorted numbers of these partitions, by topic ID. */
+  public static Map<UUID, List<Integer>> numbersByTopic(List<PartitionId> partitions) {
+    Map<UUID, List<Integer>> all = new TreeMap<>();
+    partitions.stream()
+        .sorted(Comparator.comparingInt(PartitionId::partition))
+        .forEach(
+            it -> all.computeIfAbsent(it.topicId(), id -> new ArrayList<>()).add(it.partition()));
+    return all;
+  }
+
+  public static Uuid idOf(TopicImage topic) {
+    return idOf(topic.id());
+  }
+
+  public static Uuid idOf(UUID id) {
+    return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
+  }
+
+  /** Those of these brokers to which clients can connect, each once. */
+  public static List<RegisteredBroker> reachable(MetadataImage image, Stream<Integer> ids) {
+    return ids.distinct()
+        .map(image.brokers()::get)
+        .filter(it -> it != null && !it.fenced() && !it.kafkaAddress().isEmpty())
+        .toList();
+  }
+
+  /** Null for none. */
+  public static String rackOf(RegisteredBroker broker) {
+    return broker.rack().isEmpty() ? null : broker.rack();
+  }
+
+  public static String hostOf(RegisteredBroker broker) {
+    return broker.kafkaAddress().substring(0, broker.kafkaAddress().lastIndexOf(':'));
+  }
+
+  public static int portOf(RegisteredBroker broker) {
+    return Integer.parseInt(
+        broker.kafkaAddress().substring(broker.kafkaAddress().lastIndexOf(':') + 1));
+  }
+}

@@ -1,0 +1,60 @@
+package io.tidemark.internal.kafka.common;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.replica.CoordinatorRequest;
+import io.tidemark.internal.protocol.replica.TransactionRequest;
+import io.tidemark.internal.protocol.replica.TransactionResponse;
+import io.tidemark.internal.security.Caller;
+import java.util.function.Consumer;
+
+/** Asks the transaction coordinators on this broker. Each question gets exactly one answer. */
+public final class TransactionCoordinatorGateway {
+  private final BrokerApi broker;
+
+  public TransactionCoordinatorGateway(BrokerApi broker) {
+    this.broker = broker;
+  }
+
+  public static boolean isValid(String transactionalId) {
+    return !transactionalId.isEmpty()
+        && transactionalId.length() <= TransactionalProducer.MAX_ID_LENGTH;
+  }
+
+  public void ask(Caller caller, TransactionRequest request, Consumer<TransactionResponse> answer) {
+    TopicImage topic = broker.image().topicsByName().get(TopicName.TRANSACTIONS);
+    if (topic == null) {
+      answer.accept(request.refused(ErrorCode.NOT_COORDINATOR, "there is no coordinator yet"));
+    } else {
+      PartitionId partition = new PartitionId(topic.id(), request.partitionOf(topic.partitions()));
+      broker.ask(caller, new CoordinatorRequest(partition, request), answer);
+    }
+  }
+
+  /**
+   * @param knowsFenced whether the request's version has PRODUCER_FENCED (KIP-588)
+   */
+  public static short codeOf(ErrorCode error, boolean knowsFenced) {
+    return KafkaErrors.codeOf(
+        error == ErrorCode.PRODUCER_FENCED && !knowsFenced
+            ? ErrorCode.INVALID_PRODUCER_EPOCH
+            : error);
+  }
+
+  /**
+   * The error for records or offsets that a transaction cannot take.
+   *
+   * @param knowsAbortable whether the request's version has TRANSACTION_ABORTABLE (KIP-890)
+   */
+  public static short codeOfWrite(ErrorCode error, boolean knowsAbortable) {
+    if (error == ErrorCode.INVALID_TXN_STATE || error == ErrorCode.TRANSACTION_ABORTABLE) {
+      return (knowsAbortable ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.INVALID_TXN_STATE)
+          .code();
+    }
+    return codeOf(error, false);
+  }
+}

@@ -1,0 +1,59 @@
+package io.tidemark.internal.kafka.common;
+
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
+import com.google.re2j.PatternSyntaxException;
+import java.util.function.Predicate;
+import org.apache.kafka.common.errors.InvalidRegularExpression;
+
+/**
+ * A regular expression from a client. RE2 matches in time that is linear in the name and in the
+ * expression, after it has written out all counted repetitions.
+ */
+public final class UntrustedRegex {
+  private static final int MAX_LENGTH = 1_000;
+  private static final int MAX_EXPANDED_LENGTH = 2_000;
+  private static final Pattern REPETITION = Pattern.compile("\\{([0-9]{1,9})(?:,([0-9]{0,9}))?}");
+  private static final Pattern IGNORES_CASE = Pattern.compile("\\(\\?[a-zA-Z-]*i");
+
+  /** RE2 looks up the other case of each character in a range, and never ends for some of them. */
+  private static final Pattern BEYOND_ASCII = Pattern.compile("[^\\x00-\\x7f]|\\\\[pPx]");
+
+  private UntrustedRegex() {}
+
+  /**
+   * @throws InvalidRegularExpression when it is invalid or too large
+   */
+  public static Predicate<String> compile(String expression) {
+    if (expression.length() > MAX_LENGTH || expandedLength(expression) > MAX_EXPANDED_LENGTH) {
+      throw new InvalidRegularExpression(
+          "the regular expression is too large; allowed: %s characters, and %s with all {n} written out"
+              .formatted(MAX_LENGTH, MAX_EXPANDED_LENGTH));
+    }
+    if (IGNORES_CASE.matcher(expression).find() && BEYOND_ASCII.matcher(expression).find()) {
+      throw new InvalidRegularExpression(
+          "a regular expression that ignores case may have only ASCII, and no \\p or \\x");
+    }
+    try {
+      return Pattern.compile(expression)::matches;
+    } catch (PatternSyntaxException e) {
+      throw new InvalidRegularExpression(e.getMessage());
+    }
+  }
+
+  /** An upper bound: a repeated group counts as if it began with the expression. */
+  private static double expandedLength(String expression) {
+    double length = 0;
+    int end = 0;
+    for (Matcher counts = REPETITION.matcher(expression); counts.find(); end = counts.end()) {
+      String most = counts.group(2);
+      int times = Integer.parseInt(most == null || most.isEmpty() ? counts.group(1) : most);
+      length += counts.start() - end;
+      // After an empty quotation, \Q\E, it repeats what came before.
+      boolean repeatsGroup =
+          counts.start() > 0 && ")E".indexOf(expression.charAt(counts.start() - 1)) >= 0;
+      length = repeatsGroup ? length * Math.max(1, times) : length + times;
+    }
+    return length + expression.length() - end;
+  }
+}

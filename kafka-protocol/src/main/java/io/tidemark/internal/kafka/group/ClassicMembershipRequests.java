@@ -1,0 +1,189 @@
+package io.tidemark.internal.kafka.group;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.GroupCoordinatorGateway;
+import io.tidemark.internal.kafka.common.KafkaClientIdentity;
+import io.tidemark.internal.kafka.common.SequentialRequests;
+import io.tidemark.internal.protocol.group.ClassicMemberIds;
+import io.tidemark.internal.protocol.group.ClassicMembership;
+import io.tidemark.internal.protocol.group.GroupRequest.ClassicHeartbeat;
+import io.tidemark.internal.protocol.group.GroupRequest.JoinGroup;
+import io.tidemark.internal.protocol.group.GroupRequest.RemoveMember;
+import io.tidemark.internal.protocol.group.GroupRequest.ReserveMemberId;
+import io.tidemark.internal.protocol.group.GroupRequest.SyncGroup;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.group.GroupResponse.Joined;
+import io.tidemark.internal.protocol.group.GroupResponse.Synced;
+import io.tidemark.internal.security.Caller;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.HeartbeatRequestData;
+import org.apache.kafka.common.message.HeartbeatResponseData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupResponseData;
+import org.apache.kafka.common.message.JoinGroupResponseData.JoinGroupResponseMember;
+import org.apache.kafka.common.message.LeaveGroupRequestData.MemberIdentity;
+import org.apache.kafka.common.message.LeaveGroupResponseData.MemberResponse;
+import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.SyncGroupResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.HeartbeatRequest;
+import org.apache.kafka.common.requests.HeartbeatResponse;
+import org.apache.kafka.common.requests.JoinGroupRequest;
+import org.apache.kafka.common.requests.JoinGroupResponse;
+import org.apache.kafka.common.requests.LeaveGroupRequest;
+import org.apache.kafka.common.requests.LeaveGroupResponse;
+import org.apache.kafka.common.requests.SyncGroupRequest;
+import org.apache.kafka.common.requests.SyncGroupResponse;
+
+/** Translates Kafka's classic protocol: consumers, Kafka Connect and Kafka Streams use it. */
+public final class ClassicMembershipRequests {
+  /** A member that has waited so long for the others is asked to send its request again. */
+  private static final Duration REBALANCE = Duration.ofMinutes(30);
+
+  private final GroupCoordinatorGateway groups;
+
+  public ClassicMembershipRequests(BrokerApi broker) {
+    this.groups = new GroupCoordinatorGateway(broker);
+  }
+
+  public void join(
+      JoinGroupRequest request, KafkaClientIdentity client, Consumer<AbstractResponse> answer) {
+    JoinGroupRequestData data = request.data();
+    boolean isNew = data.memberId().isEmpty();
+    String id =
+        isNew
+            ? ClassicMemberIds.classic(client.id(), UUID.randomUUID(), data.groupInstanceId())
+            : data.memberId();
+    Consumer<GroupResponse> reply =
+        result -> {
+          var response =
+              result.error() == ErrorCode.NONE
+                  ? encode(result, request).setMemberId(id)
+                  : new JoinGroupResponseData()
+                      .setErrorCode(GroupCoordinatorGateway.codeOf(result))
+                      .setMemberId(data.memberId());
+          answer.accept(new JoinGroupResponse(response, request.version()));
+        };
+    if (isNew && JoinGroupRequest.requiresKnownMemberId(data, request.version())) {
+      groups.ask(client.caller(), new ReserveMemberId(data.groupId(), id), reply);
+      return;
+    }
+    var member =
+        new ClassicMembership(
+            id,
+            client.id(),
+            client.caller().host(),
+            data.sessionTimeoutMs(),
+            // The first version has only the session timeout.
+            data.rebalanceTimeoutMs() < 0 ? data.sessionTimeoutMs() : data.rebalanceTimeoutMs(),
+            data.protocols().stream()
+                .map(
+                    it -> new ClassicMembership.Protocol(it.name(), ByteBuffer.wrap(it.metadata())))
+                .toList());
+    groups.ask(
+        client.caller(),
+        new JoinGroup(data.groupId(), isNew, data.protocolType(), member),
+        REBALANCE,
+        reply);
+  }
+
+  @SuppressWarnings("ByteBufferBackingArray") // The buffer wraps a whole array.
+  private static JoinGroupResponseData encode(GroupResponse result, JoinGroupRequest request) {
+    if (!(result instanceof Joined joined)) {
+      return new JoinGroupResponseData().setErrorCode(Errors.MEMBER_ID_REQUIRED.code());
+    }
+    var response =
+        new JoinGroupResponseData()
+            .setGenerationId(joined.generation())
+            .setProtocolType(request.data().protocolType())
+            .setProtocolName(joined.protocol());
+    if (joined.skipAssignment()
+        && !JoinGroupRequest.supportsSkippingAssignment(request.version())) {
+      return response.setLeader(Joined.NO_LEADER);
+    }
+    for (var member : joined.members().entrySet()) {
+      response
+          .members()
+          .add(
+              new JoinGroupResponseMember()
+                  .setMemberId(member.getKey())
+                  .setGroupInstanceId(ClassicMemberIds.instanceOf(member.getKey()))
+                  .setMetadata(member.getValue().array()));
+    }
+    return response.setLeader(joined.leaderId()).setSkipAssignment(joined.skipAssignment());
+  }
+
+  public void sync(SyncGroupRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    SyncGroupRequestData data = request.data();
+    Map<String, ByteBuffer> assignments = new HashMap<>();
+    data.assignments()
+        .forEach(it -> assignments.put(it.memberId(), ByteBuffer.wrap(it.assignment())));
+    groups.ask(
+        caller,
+        new SyncGroup(data.groupId(), data.memberId(), data.generationId(), assignments),
+        REBALANCE,
+        result -> {
+          var response =
+              new SyncGroupResponseData()
+                  .setErrorCode(whileLoading(result, Errors.REBALANCE_IN_PROGRESS));
+          if (result instanceof Synced synced) {
+            response
+                .setProtocolType(data.protocolType())
+                .setProtocolName(data.protocolName())
+                .setAssignment(synced.assignment().array());
+          }
+          answer.accept(new SyncGroupResponse(response));
+        });
+  }
+
+  /** Clients do not expect a loading coordinator in these answers, so Kafka replaces the error. */
+  private static short whileLoading(GroupResponse result, Errors instead) {
+    short code = GroupCoordinatorGateway.codeOf(result);
+    return code == Errors.COORDINATOR_LOAD_IN_PROGRESS.code() ? instead.code() : code;
+  }
+
+  public void heartbeat(
+      HeartbeatRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    HeartbeatRequestData data = request.data();
+    groups.ask(
+        caller,
+        new ClassicHeartbeat(data.groupId(), data.memberId(), data.generationId()),
+        result ->
+            answer.accept(
+                new HeartbeatResponse(
+                    new HeartbeatResponseData().setErrorCode(whileLoading(result, Errors.NONE)))));
+  }
+
+  public CompletableFuture<AbstractResponse> leave(LeaveGroupRequest request, Caller caller) {
+    List<MemberResponse> left = new ArrayList<>();
+    List<Errors> ofGroup = new ArrayList<>(List.of(Errors.NONE));
+    SequentialRequests steps = new SequentialRequests();
+    for (MemberIdentity member : request.members()) {
+      String id = ClassicMemberIds.orInstance(member.memberId(), member.groupInstanceId());
+      steps.add(
+          () -> groups.ask(caller, new RemoveMember(request.data().groupId(), id)),
+          done -> {
+            switch (done.error()) {
+              case NONE, UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID ->
+                  left.add(
+                      new MemberResponse()
+                          .setMemberId(member.memberId())
+                          .setGroupInstanceId(member.groupInstanceId())
+                          .setErrorCode(GroupCoordinatorGateway.codeOf(done)));
+              default -> ofGroup.set(0, Errors.forCode(GroupCoordinatorGateway.codeOf(done)));
+            }
+          });
+    }
+    return steps.then(() -> new LeaveGroupResponse(left, ofGroup.get(0), 0, request.version()));
+  }
+}

@@ -1,0 +1,159 @@
+package io.tidemark.internal.kafka.group;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.GroupCoordinatorGateway;
+import io.tidemark.internal.kafka.common.KafkaClientIdentity;
+import io.tidemark.internal.kafka.common.TopicResolver;
+import io.tidemark.internal.kafka.common.UntrustedRegex;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.group.ConsumerMembership;
+import io.tidemark.internal.protocol.group.GroupRequest.ConsumerHeartbeat;
+import io.tidemark.internal.protocol.group.GroupRequest.PatternMatched;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.group.GroupResponse.ConsumerAssigned;
+import io.tidemark.internal.security.Caller;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData.Assignment;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData.TopicPartitions;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
+import org.apache.kafka.common.requests.ConsumerGroupHeartbeatResponse;
+
+/** Translates the heartbeats of consumers with {@code group.protocol=consumer} (KIP-848). */
+public final class ConsumerHeartbeatRequests {
+  /** In this protocol the brokers decide the session, which is Kafka's default here. */
+  private static final int SESSION_TIMEOUT_MS = 45_000;
+
+  /** As for native members. A member learns of a new assignment only by its heartbeat. */
+  private static final int HEARTBEAT_INTERVAL_MS = 1_000;
+
+  /** While partitions are on their way from one member to another. */
+  private static final int SETTLING_INTERVAL_MS = 200;
+
+  private final BrokerApi broker;
+  private final GroupCoordinatorGateway groups;
+
+  public ConsumerHeartbeatRequests(BrokerApi broker) {
+    this.broker = broker;
+    this.groups = new GroupCoordinatorGateway(broker);
+  }
+
+  public void answer(
+      ConsumerGroupHeartbeatRequest request,
+      KafkaClientIdentity client,
+      Consumer<AbstractResponse> answer) {
+    Caller caller = client.caller();
+    ConsumerGroupHeartbeatRequestData data = request.data();
+    if (data.subscribedTopicRegex() != null
+        && broker.allows(caller, RequiredPermission.group(Operation.READ, data.groupId()))) {
+      UntrustedRegex.compile(data.subscribedTopicRegex()); // throws for an invalid one
+    }
+    var member =
+        new ConsumerMembership(
+            // In the first version, the broker chooses the ID.
+            data.memberId().isEmpty() ? UUID.randomUUID().toString() : data.memberId(),
+            Objects.requireNonNullElse(data.instanceId(), ""),
+            client.id(),
+            caller.host(),
+            data.rebalanceTimeoutMs(),
+            data.serverAssignor(),
+            data.subscribedTopicNames(),
+            data.subscribedTopicRegex());
+    var heartbeat =
+        new ConsumerHeartbeat(
+            data.groupId(), member, data.memberEpoch(), owned(data), SESSION_TIMEOUT_MS);
+    groups.ask(caller, heartbeat, result -> answered(heartbeat, result, caller, answer));
+  }
+
+  /** Null when they have not changed. */
+  private List<PartitionId> owned(ConsumerGroupHeartbeatRequestData data) {
+    if (data.topicPartitions() == null) {
+      return null;
+    }
+    TopicResolver known = new TopicResolver(broker.image());
+    List<PartitionId> owned = new ArrayList<>();
+    for (var topic : data.topicPartitions()) {
+      topic.partitions().stream()
+          .map(it -> known.partition(null, topic.topicId(), it))
+          .filter(Objects::nonNull)
+          .forEach(owned::add);
+    }
+    return owned;
+  }
+
+  /** Matches the member's regular expression first, if the metadata has changed since. */
+  private void answered(
+      ConsumerHeartbeat heartbeat,
+      GroupResponse result,
+      Caller caller,
+      Consumer<AbstractResponse> answer) {
+    MetadataImage image = broker.image();
+    if (!(result instanceof ConsumerAssigned assigned)
+        || assigned.pattern().isEmpty()
+        || assigned.matchedAt() == image.nextOffset()) {
+      answer.accept(encode(heartbeat, result, false));
+      return;
+    }
+    List<String> topics =
+        image.topicsByName().keySet().stream()
+            .filter(it -> !TopicName.isInternal(it))
+            .filter(it -> broker.allows(caller, RequiredPermission.topic(Operation.DESCRIBE, it)))
+            .filter(UntrustedRegex.compile(assigned.pattern()))
+            .sorted()
+            .toList();
+    groups.ask(
+        caller,
+        new PatternMatched(
+            heartbeat.groupId(),
+            heartbeat.member().id(),
+            assigned.pattern(),
+            topics,
+            image.nextOffset()),
+        done ->
+            answer.accept(
+                encode(heartbeat, done.error() == ErrorCode.NONE ? assigned : done, true)));
+  }
+
+  private static AbstractResponse encode(
+      ConsumerHeartbeat heartbeat, GroupResponse result, boolean isNewlyMatched) {
+    var response =
+        new ConsumerGroupHeartbeatResponseData()
+            .setErrorCode(GroupCoordinatorGateway.codeOf(result));
+    if (result instanceof GroupResponse.Failed failure) {
+      response.setErrorMessage(failure.message());
+    } else {
+      response.setMemberId(heartbeat.member().id()).setMemberEpoch(heartbeat.epoch());
+    }
+    if (result instanceof ConsumerAssigned assigned) {
+      response
+          .setMemberEpoch(assigned.epoch())
+          .setHeartbeatIntervalMs(
+              assigned.settled() && !isNewlyMatched ? HEARTBEAT_INTERVAL_MS : SETTLING_INTERVAL_MS)
+          .setAssignment(assigned.partitions() == null ? null : encode(assigned.partitions()));
+    }
+    return new ConsumerGroupHeartbeatResponse(response);
+  }
+
+  private static Assignment encode(List<PartitionId> partitions) {
+    List<TopicPartitions> topics = new ArrayList<>();
+    TopicResolver.numbersByTopic(partitions)
+        .forEach(
+            (id, numbers) ->
+                topics.add(
+                    new TopicPartitions()
+                        .setTopicId(TopicResolver.idOf(id))
+                        .setPartitions(numbers)));
+    return new Assignment().setTopicPartitions(topics);
+  }
+}

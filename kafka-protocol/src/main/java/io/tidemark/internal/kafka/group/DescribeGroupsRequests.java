@@ -1,0 +1,236 @@
+package io.tidemark.internal.kafka.group;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.GroupState;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.AuthorizedOperations;
+import io.tidemark.internal.kafka.common.GroupCoordinatorGateway;
+import io.tidemark.internal.kafka.common.SequentialRequests;
+import io.tidemark.internal.kafka.common.TopicResolver;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.group.ClassicMemberIds;
+import io.tidemark.internal.protocol.group.ClassicMembership;
+import io.tidemark.internal.protocol.group.ConsumerProtocol;
+import io.tidemark.internal.protocol.group.GroupRequest.DescribeGroup;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.group.GroupResponse.DescribedConsumer;
+import io.tidemark.internal.protocol.group.GroupResponse.GroupDescribed;
+import io.tidemark.internal.protocol.group.GroupResponse.ListedMember;
+import io.tidemark.internal.security.Caller;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.Assignment;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.Member;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.TopicPartitions;
+import org.apache.kafka.common.message.ConsumerProtocolSubscription;
+import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
+import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroupMember;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.MessageUtil;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ConsumerGroupDescribeRequest;
+import org.apache.kafka.common.requests.ConsumerGroupDescribeResponse;
+import org.apache.kafka.common.requests.DescribeGroupsRequest;
+import org.apache.kafka.common.requests.DescribeGroupsResponse;
+
+/**
+ * Describes groups in both of Kafka's forms. The classic form shows every group, and that of
+ * KIP-848 only groups with its consumers.
+ */
+public final class DescribeGroupsRequests {
+  /** Before this version, an unknown group is no error (KIP-1043). */
+  private static final int NOT_FOUND_VERSION = 6;
+
+  /** Kafka's numbers for the kinds of members (KIP-1099). */
+  private static final byte NATIVE = -1;
+
+  private static final byte CLASSIC = 0;
+  private static final byte CONSUMER = 1;
+
+  private final BrokerApi broker;
+  private final GroupCoordinatorGateway groups;
+
+  public DescribeGroupsRequests(BrokerApi broker) {
+    this.broker = broker;
+    this.groups = new GroupCoordinatorGateway(broker);
+  }
+
+  /** The state as Kafka names it for a group of this type. */
+  static String nameOf(GroupState state, int consumerEpoch) {
+    boolean moves = state != GroupState.STABLE && state != GroupState.EMPTY;
+    return consumerEpoch > 0 && moves
+        ? org.apache.kafka.common.GroupState.RECONCILING.toString()
+        : org.apache.kafka.common.GroupState.valueOf(state.name()).toString();
+  }
+
+  public CompletableFuture<AbstractResponse> classic(DescribeGroupsRequest request, Caller caller) {
+    var response = new DescribeGroupsResponseData();
+    SequentialRequests steps = new SequentialRequests();
+    for (String id : new LinkedHashSet<>(request.data().groups())) {
+      steps.add(
+          () -> groups.ask(caller, new DescribeGroup(id)),
+          found -> {
+            DescribedGroup group = classic(found, request.version()).setGroupId(id);
+            if (group.errorCode() == 0 && request.data().includeAuthorizedOperations()) {
+              group.setAuthorizedOperations(AuthorizedOperations.ofGroup(broker, caller, id));
+            }
+            response.groups().add(group);
+          });
+    }
+    return steps.then(() -> new DescribeGroupsResponse(response));
+  }
+
+  private DescribedGroup classic(GroupResponse response, short version) {
+    DescribedGroup described = new DescribedGroup().setGroupState("Dead");
+    if (!(response instanceof GroupDescribed group)) {
+      boolean isError =
+          version >= NOT_FOUND_VERSION || response.error() != ErrorCode.GROUP_ID_NOT_FOUND;
+      return isError ? described.setErrorCode(GroupCoordinatorGateway.codeOf(response)) : described;
+    }
+    Map<String, ClassicMembership.Assigned> classic = new HashMap<>();
+    group.classicMembers().forEach(it -> classic.put(it.member().id(), it));
+    for (Member member : membersOf(group)) {
+      var each =
+          new DescribedGroupMember()
+              .setMemberId(member.memberId())
+              .setGroupInstanceId(member.instanceId())
+              .setClientId(member.clientId())
+              .setClientHost(member.clientHost());
+      ClassicMembership.Assigned own = classic.get(member.memberId());
+      described.members().add(own == null ? encode(each, member) : copy(each, own, group));
+    }
+    return described
+        .setGroupState(nameOf(group.state(), 0))
+        .setProtocolType(group.protocolType())
+        .setProtocolData(group.protocol());
+  }
+
+  private static DescribedGroupMember copy(
+      DescribedGroupMember described, ClassicMembership.Assigned own, GroupDescribed group) {
+    return described
+        .setMemberMetadata(
+            own.member().metadata(group.protocol()).map(ByteBuffer::array).orElse(new byte[0]))
+        .setMemberAssignment(own.assignment().array());
+  }
+
+  private static DescribedGroupMember encode(DescribedGroupMember described, Member member) {
+    Map<String, List<Integer>> held = new TreeMap<>();
+    member.assignment().topicPartitions().forEach(it -> held.put(it.topicName(), it.partitions()));
+    var subscription = new ConsumerProtocolSubscription().setTopics(List.copyOf(held.keySet()));
+    return described
+        .setMemberMetadata(MessageUtil.toVersionPrefixedBytes((short) 0, subscription))
+        .setMemberAssignment(ConsumerProtocol.encodeAssignment(held).array());
+  }
+
+  public CompletableFuture<AbstractResponse> consumer(
+      ConsumerGroupDescribeRequest request, Caller caller) {
+    var response = new ConsumerGroupDescribeResponseData();
+    SequentialRequests steps = new SequentialRequests();
+    for (String id : new LinkedHashSet<>(request.data().groupIds())) {
+      steps.add(
+          () -> groups.ask(caller, new DescribeGroup(id)),
+          found -> {
+            var group = consumer(found, caller).setGroupId(id);
+            if (group.errorCode() == 0 && request.data().includeAuthorizedOperations()) {
+              group.setAuthorizedOperations(AuthorizedOperations.ofGroup(broker, caller, id));
+            }
+            response.groups().add(group);
+          });
+    }
+    return steps.then(() -> new ConsumerGroupDescribeResponse(response));
+  }
+
+  private ConsumerGroupDescribeResponseData.DescribedGroup consumer(
+      GroupResponse response, Caller caller) {
+    var described = new ConsumerGroupDescribeResponseData.DescribedGroup();
+    if (!(response instanceof GroupDescribed group)) {
+      return described.setErrorCode(GroupCoordinatorGateway.codeOf(response));
+    }
+    if (group.consumerEpoch() == 0) {
+      // The client then asks for the classic form.
+      return described
+          .setErrorCode(Errors.GROUP_ID_NOT_FOUND.code())
+          .setErrorMessage("the group has no members with group.protocol=consumer");
+    }
+    List<Member> members = membersOf(group);
+    if (!members.stream()
+        .flatMap(it -> Stream.of(it.assignment(), it.targetAssignment()))
+        .flatMap(it -> it.topicPartitions().stream())
+        .allMatch(
+            it ->
+                broker.allows(
+                    caller, RequiredPermission.topic(Operation.DESCRIBE, it.topicName())))) {
+      return described
+          .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code())
+          .setErrorMessage("the group reads topics that this client may not describe");
+    }
+    return described
+        .setGroupState(nameOf(group.state(), group.consumerEpoch()))
+        .setGroupEpoch(group.consumerEpoch())
+        .setAssignmentEpoch(group.consumerEpoch())
+        .setAssignorName(group.protocol())
+        .setMembers(members);
+  }
+
+  private List<Member> membersOf(GroupDescribed group) {
+    Map<String, Member> all = new TreeMap<>();
+    for (ListedMember each : group.members()) {
+      Assignment held = assignment(each.partitions());
+      all.put(
+          each.id(),
+          new Member()
+              .setMemberId(each.id())
+              .setMemberType(NATIVE)
+              .setClientId("tidemark")
+              .setClientHost("-")
+              .setAssignment(held)
+              .setTargetAssignment(held));
+    }
+    for (ClassicMembership.Assigned each : group.classicMembers()) {
+      all.get(each.member().id())
+          .setMemberType(CLASSIC)
+          .setInstanceId(ClassicMemberIds.instanceOf(each.member().id()))
+          .setClientId(each.member().clientId())
+          .setClientHost("/" + each.member().host());
+    }
+    for (DescribedConsumer each : group.consumers()) {
+      all.get(each.member().id())
+          .setMemberType(CONSUMER)
+          .setInstanceId(each.member().instanceId().isEmpty() ? null : each.member().instanceId())
+          .setClientId(each.member().clientId())
+          .setClientHost("/" + each.member().host())
+          .setMemberEpoch(each.epoch())
+          .setSubscribedTopicNames(each.member().topics())
+          .setSubscribedTopicRegex(each.member().pattern())
+          .setTargetAssignment(assignment(each.target()));
+    }
+    return List.copyOf(all.values());
+  }
+
+  private Assignment assignment(List<PartitionId> partitions) {
+    List<TopicPartitions> topics = new ArrayList<>();
+    for (var each : TopicResolver.numbersByTopic(partitions).entrySet()) {
+      TopicImage topic = broker.image().topicsById().get(each.getKey());
+      if (topic != null) {
+        topics.add(
+            new TopicPartitions()
+                .setTopicId(TopicResolver.idOf(topic))
+                .setTopicName(topic.name())
+                .setPartitions(each.getValue()));
+      }
+    }
+    return new Assignment().setTopicPartitions(topics);
+  }
+}

@@ -1,0 +1,119 @@
+package io.tidemark.internal.kafka.group;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.TopicResolver;
+import io.tidemark.internal.kafka.common.TransactionCoordinatorGateway;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.group.GroupRequestRules;
+import io.tidemark.internal.protocol.replica.TransactionRequest;
+import io.tidemark.internal.security.Caller;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.IntUnaryOperator;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.FindCoordinatorRequest;
+import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
+import org.apache.kafka.common.requests.FindCoordinatorResponse;
+
+/**
+ * Which broker coordinates a group or a transactional id: the leader of its partition of the
+ * internal topic.
+ */
+public final class FindCoordinatorRequests {
+  private final BrokerApi broker;
+
+  public FindCoordinatorRequests(BrokerApi broker) {
+    this.broker = broker;
+  }
+
+  public void answer(
+      FindCoordinatorRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+
+    boolean isBatch = request.version() >= FindCoordinatorRequest.MIN_BATCHED_VERSION;
+    FindCoordinatorResponseData response = new FindCoordinatorResponseData();
+    List<String> keys = isBatch ? request.data().coordinatorKeys() : List.of(request.data().key());
+    for (String key : keys) {
+      Coordinator found = find(request.data().keyType(), key, caller);
+      if (isBatch) {
+        response.coordinators().add(found.setKey(key));
+      } else {
+        response
+            .setErrorCode(found.errorCode())
+            .setErrorMessage(found.errorMessage())
+            .setNodeId(found.nodeId())
+            .setHost(found.host())
+            .setPort(found.port());
+      }
+    }
+    answer.accept(new FindCoordinatorResponse(response));
+  }
+
+  private Coordinator find(byte type, String key, Caller caller) {
+    if (type == CoordinatorType.GROUP.id()) {
+      return find(
+          caller,
+          RequiredPermission.group(Operation.DESCRIBE, key),
+          TopicName.GROUPS,
+          all -> GroupRequestRules.partitionOf(key, all));
+    }
+    if (type != CoordinatorType.TRANSACTION.id()) {
+      return failed(
+          Errors.INVALID_REQUEST, "only consumer groups and transactions have coordinators");
+    }
+    if (!TransactionCoordinatorGateway.isValid(key)) {
+      return failed(
+          Errors.INVALID_REQUEST,
+          "transactional.id must have 1 to %s characters"
+              .formatted(TransactionalProducer.MAX_ID_LENGTH));
+    }
+    TransactionRequest any = new TransactionRequest.DescribeTransaction(key);
+    return find(caller, any.access(), TopicName.TRANSACTIONS, any::partitionOf);
+  }
+
+  private Coordinator find(
+      Caller caller,
+      RequiredPermission access,
+      String internalTopic,
+      IntUnaryOperator partitionOf) {
+    if (!broker.allows(caller, access)) {
+      return failed(
+          Errors.forCode(access.denied().code()), "this client is not authorized to " + access);
+    }
+    MetadataImage image = broker.image();
+    TopicImage topic = image.topicsByName().get(internalTopic);
+    if (topic == null) {
+      // Describing an internal topic creates it; the client tries again.
+      broker.describeTopic(caller, internalTopic, ignored -> {});
+      return failed(Errors.COORDINATOR_NOT_AVAILABLE, internalTopic + " is being created");
+    }
+    int partition = partitionOf.applyAsInt(topic.partitions());
+    PartitionState state = image.partition(new PartitionId(topic.id(), partition));
+    RegisteredBroker leader = image.brokers().get(state.leader());
+    return leader == null || leader.kafkaAddress().isEmpty()
+        ? failed(Errors.COORDINATOR_NOT_AVAILABLE, "there is no coordinator at the moment")
+        : new Coordinator()
+            .setNodeId(leader.id())
+            .setHost(TopicResolver.hostOf(leader))
+            .setPort(TopicResolver.portOf(leader));
+  }
+
+  private static Coordinator failed(Errors error, String message) {
+    return new Coordinator()
+        .setErrorCode(error.code())
+        .setErrorMessage(message)
+        .setNodeId(-1)
+        .setHost("")
+        .setPort(-1);
+  }
+}

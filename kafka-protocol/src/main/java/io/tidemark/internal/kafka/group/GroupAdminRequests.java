@@ -1,0 +1,177 @@
+package io.tidemark.internal.kafka.group;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.GroupCoordinatorGateway;
+import io.tidemark.internal.kafka.common.SequentialRequests;
+import io.tidemark.internal.kafka.common.TopicResolver;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.group.GroupRequest.DeleteGroup;
+import io.tidemark.internal.protocol.group.GroupRequest.DeleteOffsets;
+import io.tidemark.internal.protocol.group.GroupRequest.ListGroups;
+import io.tidemark.internal.protocol.group.GroupResponse.GroupsListed;
+import io.tidemark.internal.protocol.group.GroupResponse.ListedGroup;
+import io.tidemark.internal.security.Caller;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.DeleteGroupsResponseData;
+import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
+import org.apache.kafka.common.message.ListGroupsResponseData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
+import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestTopic;
+import org.apache.kafka.common.message.OffsetDeleteResponseData;
+import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponsePartition;
+import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.DeleteGroupsRequest;
+import org.apache.kafka.common.requests.DeleteGroupsResponse;
+import org.apache.kafka.common.requests.ListGroupsRequest;
+import org.apache.kafka.common.requests.ListGroupsResponse;
+import org.apache.kafka.common.requests.OffsetDeleteRequest;
+import org.apache.kafka.common.requests.OffsetDeleteResponse;
+
+/** Lists and deletes groups, and deletes their offsets. */
+public final class GroupAdminRequests {
+  private final int brokerId;
+  private final BrokerApi broker;
+  private final GroupCoordinatorGateway groups;
+
+  public GroupAdminRequests(int brokerId, BrokerApi broker) {
+    this.brokerId = brokerId;
+    this.broker = broker;
+    this.groups = new GroupCoordinatorGateway(broker);
+  }
+
+  /** Lists the groups of this broker's coordinators; clients ask each broker. */
+  public CompletableFuture<AbstractResponse> list(ListGroupsRequest request, Caller caller) {
+    var response = new ListGroupsResponseData();
+    boolean seesAll = broker.allows(caller, RequiredPermission.cluster(Operation.DESCRIBE));
+    Set<String> states = ignoringCase(request.data().statesFilter());
+    Set<String> types = ignoringCase(request.data().typesFilter());
+    Consumer<ListedGroup> found =
+        group -> {
+          String state = DescribeGroupsRequests.nameOf(group.state(), group.consumerEpoch());
+          String type = group.consumerEpoch() > 0 ? "consumer" : "classic";
+          if (matches(states, state)
+              && matches(types, type)
+              && (seesAll
+                  || broker.allows(
+                      caller, RequiredPermission.group(Operation.DESCRIBE, group.id())))) {
+            response
+                .groups()
+                .add(
+                    new ListGroupsResponseData.ListedGroup()
+                        .setGroupId(group.id())
+                        .setProtocolType(group.protocolType())
+                        .setGroupState(state)
+                        .setGroupType(type));
+          }
+        };
+    SequentialRequests steps = new SequentialRequests();
+    MetadataImage image = broker.image();
+    for (PartitionId partition : image.partitionsOf(TopicName.GROUPS)) {
+      if (image.partition(partition).leader() == brokerId) {
+        steps.add(
+            () -> list(partition.partition(), "", found),
+            isComplete -> {
+              if (!isComplete) {
+                response.setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
+              }
+            });
+      }
+    }
+    return steps.then(() -> new ListGroupsResponse(response));
+  }
+
+  private CompletableFuture<Boolean> list(
+      int partition, String after, Consumer<ListedGroup> found) {
+    return groups
+        .ask(Caller.APPLICATION, new ListGroups(partition, after))
+        .thenCompose(
+            response -> {
+              if (!(response instanceof GroupsListed page)) {
+                return CompletableFuture.completedFuture(false);
+              }
+              page.groups().forEach(found);
+              return page.more()
+                  ? list(partition, page.groups().get(page.groups().size() - 1).id(), found)
+                  : CompletableFuture.completedFuture(true);
+            });
+  }
+
+  private static Set<String> ignoringCase(List<String> filter) {
+    Set<String> all = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+    all.addAll(filter);
+    return all;
+  }
+
+  private static boolean matches(Set<String> filter, String value) {
+    return filter.isEmpty() || filter.contains(value);
+  }
+
+  public CompletableFuture<AbstractResponse> delete(DeleteGroupsRequest request, Caller caller) {
+    var response = new DeleteGroupsResponseData();
+    SequentialRequests steps = new SequentialRequests();
+    for (String id : new LinkedHashSet<>(request.data().groupsNames())) {
+      steps.add(
+          () -> groups.ask(caller, new DeleteGroup(id)),
+          done ->
+              response
+                  .results()
+                  .add(
+                      new DeletableGroupResult()
+                          .setGroupId(id)
+                          .setErrorCode(GroupCoordinatorGateway.codeOf(done))));
+    }
+    return steps.then(() -> new DeleteGroupsResponse(response));
+  }
+
+  public CompletableFuture<AbstractResponse> deleteOffsets(
+      OffsetDeleteRequest request, Caller caller) {
+    var response = new OffsetDeleteResponseData();
+    SequentialRequests steps = new SequentialRequests();
+    TopicResolver topics = new TopicResolver(broker.image());
+    for (OffsetDeleteRequestTopic topic : request.data().topics()) {
+      var answered = new OffsetDeleteResponseTopic().setName(topic.name());
+      response.topics().add(answered);
+      Map<PartitionId, OffsetDeleteResponsePartition> known = new HashMap<>();
+      for (OffsetDeleteRequestPartition each : topic.partitions()) {
+        var partition =
+            new OffsetDeleteResponsePartition()
+                .setPartitionIndex(each.partitionIndex())
+                .setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+        answered.partitions().add(partition);
+        Optional.ofNullable(topics.partition(topic.name(), Uuid.ZERO_UUID, each.partitionIndex()))
+            .ifPresent(id -> known.put(id, partition));
+      }
+      // Each request makes the coordinator read all subscriptions. One shows the group's errors.
+      if (known.isEmpty() && response.topics().size() > 1) {
+        continue;
+      }
+      steps.add(
+          () ->
+              groups.ask(
+                  caller, new DeleteOffsets(request.data().groupId(), List.copyOf(known.keySet()))),
+          done -> {
+            switch (done.error()) {
+              case NONE, GROUP_SUBSCRIBED_TO_TOPIC, TOPIC_AUTHORIZATION_FAILED ->
+                  known.values().forEach(it -> it.setErrorCode(done.error().code()));
+              default -> response.setErrorCode(GroupCoordinatorGateway.codeOf(done));
+            }
+          });
+    }
+    return steps.then(() -> new OffsetDeleteResponse(response));
+  }
+}

@@ -1,0 +1,192 @@
+package io.tidemark.internal.kafka.group;
+
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.GroupCoordinatorGateway;
+import io.tidemark.internal.kafka.common.ResponseCountdown;
+import io.tidemark.internal.kafka.common.TopicResolver;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
+import io.tidemark.internal.protocol.group.GroupRequest.FetchOffsets;
+import io.tidemark.internal.protocol.group.GroupResponse.OffsetsFetched;
+import io.tidemark.internal.security.Caller;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponsePartition;
+import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponseTopic;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartitions;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.OffsetCommitRequest;
+import org.apache.kafka.common.requests.OffsetCommitResponse;
+import org.apache.kafka.common.requests.OffsetFetchRequest;
+import org.apache.kafka.common.requests.OffsetFetchResponse;
+
+/** Commits the offsets of groups, and tells them. */
+public final class GroupOffsetRequests {
+  /** As in Kafka's {@code offset.metadata.max.bytes}. */
+  static final int MAX_METADATA_LENGTH = 4_096;
+
+  /** From this version on, a commit has the errors of KIP-848. */
+  private static final int MEMBER_EPOCH_VERSION = 9;
+
+  private final BrokerApi broker;
+  private final GroupCoordinatorGateway groups;
+
+  public GroupOffsetRequests(BrokerApi broker) {
+    this.broker = broker;
+    this.groups = new GroupCoordinatorGateway(broker);
+  }
+
+  public void commit(
+      OffsetCommitRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    OffsetCommitRequestData data = request.data();
+    OffsetCommitResponseData response = new OffsetCommitResponseData();
+    List<CommittedOffset> offsets = new ArrayList<>();
+    List<OffsetCommitResponsePartition> known = new ArrayList<>();
+    TopicResolver topics = new TopicResolver(broker.image());
+    for (OffsetCommitRequestTopic topic : data.topics()) {
+      OffsetCommitResponseTopic answered =
+          new OffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
+      response.topics().add(answered);
+      for (OffsetCommitRequestPartition each : topic.partitions()) {
+        OffsetCommitResponsePartition partition =
+            new OffsetCommitResponsePartition().setPartitionIndex(each.partitionIndex());
+        answered.partitions().add(partition);
+        PartitionId id = topics.partition(topic.name(), topic.topicId(), each.partitionIndex());
+        String metadata = each.committedMetadata() == null ? "" : each.committedMetadata();
+        if (id == null) {
+          partition.setErrorCode(TopicResolver.unknown(topic.name()).code());
+        } else if (metadata.length() > MAX_METADATA_LENGTH) {
+          partition.setErrorCode(Errors.OFFSET_METADATA_TOO_LARGE.code());
+        } else {
+          offsets.add(
+              new CommittedOffset(
+                  id, each.committedOffset(), each.committedLeaderEpoch(), metadata));
+          known.add(partition);
+        }
+      }
+    }
+    if (offsets.isEmpty()) {
+      answer.accept(new OffsetCommitResponse(response));
+      return;
+    }
+    // Exactly one request, so that the commits of a connection keep their order.
+    groups.ask(
+        caller,
+        CommitOffsets.ofKafka(
+                data.groupId(), data.memberId(), data.generationIdOrMemberEpoch(), offsets)
+            .sentBy(data.groupInstanceId(), request.version() < MEMBER_EPOCH_VERSION),
+        done -> {
+          known.forEach(partition -> partition.setErrorCode(GroupCoordinatorGateway.codeOf(done)));
+          answer.accept(new OffsetCommitResponse(response));
+        });
+  }
+
+  public void fetch(OffsetFetchRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    List<OffsetFetchRequestGroup> asked = request.groups();
+    List<OffsetFetchResponseGroup> found =
+        asked.stream().map(it -> new OffsetFetchResponseGroup().setGroupId(it.groupId())).toList();
+    ResponseCountdown answers =
+        new ResponseCountdown(
+            asked.size(),
+            () -> answer.accept(new OffsetFetchResponse.Builder(found).build(request.version())));
+    for (int i = 0; i < asked.size(); i++) {
+      OffsetFetchRequestGroup group = asked.get(i);
+      OffsetFetchResponseGroup response = found.get(i);
+      groups.ask(
+          caller,
+          new FetchOffsets(group.groupId()),
+          offsets -> {
+            if (offsets instanceof OffsetsFetched fetched) {
+              put(group, fetched.offsets(), response);
+              if (request.requireStable()) {
+                hide(new HashSet<>(fetched.unstable()), response);
+              }
+            } else {
+              response.setErrorCode(GroupCoordinatorGateway.codeOf(offsets));
+            }
+            answers.answered();
+          });
+    }
+  }
+
+  private void put(
+      OffsetFetchRequestGroup group,
+      List<CommittedOffset> offsets,
+      OffsetFetchResponseGroup response) {
+    Map<PartitionId, CommittedOffset> byPartition = new HashMap<>();
+    offsets.forEach(offset -> byPartition.put(offset.partition(), offset));
+    MetadataImage image = broker.image();
+    if (OffsetFetchRequest.requestAllOffsets(group)) {
+      Map<String, OffsetFetchResponseTopics> topics = new TreeMap<>();
+      for (CommittedOffset offset : offsets) {
+        TopicImage topic = image.topicsById().get(offset.partition().topicId());
+        if (topic != null) {
+          topics
+              .computeIfAbsent(
+                  topic.name(),
+                  name ->
+                      new OffsetFetchResponseTopics()
+                          .setName(name)
+                          .setTopicId(TopicResolver.idOf(topic)))
+              .partitions()
+              .add(partition(offset.partition().partition(), offset));
+        }
+      }
+      response.topics().addAll(topics.values());
+      return;
+    }
+    TopicResolver known = new TopicResolver(image);
+    for (OffsetFetchRequestTopics topic : group.topics()) {
+      OffsetFetchResponseTopics answered =
+          new OffsetFetchResponseTopics().setName(topic.name()).setTopicId(topic.topicId());
+      response.topics().add(answered);
+      for (int index : topic.partitionIndexes()) {
+        PartitionId id = known.partition(topic.name(), topic.topicId(), index);
+        answered.partitions().add(partition(index, byPartition.get(id)));
+      }
+    }
+  }
+
+  /** The client asks again for offsets that an open transaction may still change (KIP-447). */
+  private void hide(Set<PartitionId> unstable, OffsetFetchResponseGroup response) {
+    TopicResolver known = new TopicResolver(broker.image());
+    for (OffsetFetchResponseTopics topic : response.topics()) {
+      for (OffsetFetchResponsePartitions each : topic.partitions()) {
+        PartitionId id = known.partition(topic.name(), topic.topicId(), each.partitionIndex());
+        if (id != null && unstable.contains(id)) {
+          each.setCommittedOffset(-1).setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code());
+        }
+      }
+    }
+  }
+
+  /** Without an offset it is −1, never an error: Kafka Streams ends at one. */
+  private static OffsetFetchResponsePartitions partition(int index, CommittedOffset offset) {
+    OffsetFetchResponsePartitions partition =
+        new OffsetFetchResponsePartitions().setPartitionIndex(index).setMetadata("");
+    return offset == null
+        ? partition.setCommittedOffset(-1)
+        : partition
+            .setCommittedOffset(offset.offset())
+            .setCommittedLeaderEpoch(offset.leaderEpoch())
+            .setMetadata(offset.metadata());
+  }
+}

@@ -1,0 +1,97 @@
+package io.tidemark.internal.kafka.partition;
+
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.TopicResolver;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.security.Caller;
+import io.tidemark.internal.security.ClientMemoryLimiter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.FetchRequest;
+
+/**
+ * Reads for consumers, without fetch sessions (KIP-227): session id 0 tells them to name all of
+ * their partitions each time.
+ */
+public final class FetchRequests {
+
+  private static final int ADDRESSES_VERSION = 16;
+
+  private final BrokerApi broker;
+  private final ClientMemoryLimiter memory;
+
+  public FetchRequests(BrokerApi broker, ClientMemoryLimiter memory) {
+    this.memory = memory;
+    this.broker = broker;
+  }
+
+  public void answer(FetchRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    FetchRequestData data = request.data();
+    FetchResponseData response = new FetchResponseData();
+    Runnable done =
+        () -> {
+          if (request.version() >= ADDRESSES_VERSION) {
+            addLeaders(response);
+          }
+          answer.accept(org.apache.kafka.common.requests.FetchResponse.of(response));
+        };
+    if (data.sessionId() != 0) {
+      response.setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code());
+      done.run();
+      return;
+    }
+    List<PartitionFetch> fetches = new ArrayList<>();
+    boolean failed = false;
+    TopicResolver topics = new TopicResolver(broker.image());
+    for (FetchTopic topic : data.topics()) {
+      FetchableTopicResponse answered =
+          new FetchableTopicResponse().setTopic(topic.topic()).setTopicId(topic.topicId());
+      response.responses().add(answered);
+      for (FetchPartition each : topic.partitions()) {
+        PartitionData partition = empty(each.partition());
+        answered.partitions().add(partition);
+        PartitionId id = topics.partition(topic.topic(), topic.topicId(), each.partition());
+        if (id == null) {
+          partition.setErrorCode(TopicResolver.unknown(topic.topic()).code());
+          failed = true;
+        } else {
+          fetches.add(new PartitionFetch(id, each, partition));
+        }
+      }
+    }
+    new FetchOperation(broker, caller, request, fetches, memory).run(failed, done);
+  }
+
+  /** The addresses of the leaders that the errors name (KIP-951). */
+  private void addLeaders(FetchResponseData response) {
+    var ids =
+        response.responses().stream()
+            .flatMap(topic -> topic.partitions().stream())
+            .map(it -> it.currentLeader().leaderId());
+    for (RegisteredBroker it : TopicResolver.reachable(broker.image(), ids)) {
+      var address =
+          new FetchResponseData.NodeEndpoint().setNodeId(it.id()).setRack(TopicResolver.rackOf(it));
+      response
+          .nodeEndpoints()
+          .add(address.setHost(TopicResolver.hostOf(it)).setPort(TopicResolver.portOf(it)));
+    }
+  }
+
+  private static PartitionData empty(int partition) {
+    return new PartitionData()
+        .setPartitionIndex(partition)
+        .setHighWatermark(-1)
+        .setRecords(MemoryRecords.EMPTY);
+  }
+}

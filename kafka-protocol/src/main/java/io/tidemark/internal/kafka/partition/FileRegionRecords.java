@@ -1,0 +1,26 @@
+package io.tidemark.internal.kafka.partition;
+
+import io.tidemark.internal.record.FileRegion;
+import java.io.IOException;
+import java.util.List;
+import org.apache.kafka.common.network.TransferableChannel;
+import org.apache.kafka.common.record.internal.DefaultRecordsSend;
+import org.apache.kafka.common.record.internal.TransferableRecords;
+
+/** Records that go from their files to the socket. */
+record FileRegionRecords(List<FileRegion> regions) implements TransferableRecords {
+  @Override
+  public int sizeInBytes() {
+    return FileRegion.bytesOf(regions);
+  }
+
+  @Override
+  public DefaultRecordsSend<FileRegionRecords> toSend() {
+    return new DefaultRecordsSend<>(this);
+  }
+
+  @Override
+  public int writeTo(TransferableChannel channel, int written, int left) throws IOException {
+    return FileRegion.transfer(regions, written, channel::transferFrom);
+  }
+}

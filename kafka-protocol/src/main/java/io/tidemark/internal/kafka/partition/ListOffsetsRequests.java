@@ -1,0 +1,106 @@
+package io.tidemark.internal.kafka.partition;
+
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.KafkaErrors;
+import io.tidemark.internal.kafka.common.ResponseCountdown;
+import io.tidemark.internal.kafka.common.TopicResolver;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
+import io.tidemark.internal.security.Caller;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.common.requests.ListOffsetsResponse;
+
+/** Where partitions begin and end, and which offset belongs to a time. */
+public final class ListOffsetsRequests {
+  /** From this one on, clients learn the leader epoch of an offset (KIP-320). */
+  private static final int EPOCH_VERSION = 4;
+
+  private final BrokerApi broker;
+
+  public ListOffsetsRequests(BrokerApi broker) {
+    this.broker = broker;
+  }
+
+  public void answer(ListOffsetsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    ListOffsetsResponseData response = new ListOffsetsResponseData();
+    int partitions = request.topics().stream().mapToInt(topic -> topic.partitions().size()).sum();
+    ResponseCountdown answers =
+        new ResponseCountdown(partitions, () -> answer.accept(new ListOffsetsResponse(response)));
+    TopicResolver topics = new TopicResolver(broker.image());
+    for (ListOffsetsTopic topic : request.topics()) {
+      ListOffsetsTopicResponse answered = new ListOffsetsTopicResponse().setName(topic.name());
+      response.topics().add(answered);
+      for (ListOffsetsPartition each : topic.partitions()) {
+        ListOffsetsPartitionResponse partition =
+            new ListOffsetsPartitionResponse().setPartitionIndex(each.partitionIndex());
+        answered.partitions().add(partition);
+        PartitionId id = topics.partition(topic.name(), null, each.partitionIndex());
+        Position position = positionOf(each.timestamp());
+        if (request
+            .duplicatePartitions()
+            .contains(new TopicPartition(topic.name(), each.partitionIndex()))) {
+          // As in Kafka. Each of them could search the disk.
+          partition.setErrorCode(Errors.INVALID_REQUEST.code());
+          answers.answered();
+        } else if (id == null || position == null) {
+          Errors error =
+              id == null ? TopicResolver.unknown(topic.name()) : Errors.UNSUPPORTED_VERSION;
+          partition.setErrorCode(error.code());
+          answers.answered();
+        } else {
+          var isolation = FetchOperation.isolationOf(request.data().isolationLevel());
+          ask(
+              caller,
+              time ->
+                  new io.tidemark.internal.protocol.replica.ListOffsetsRequest(
+                      id, each.currentLeaderEpoch(), position, time, isolation),
+              each.timestamp(),
+              found -> {
+                partition
+                    .setErrorCode(KafkaErrors.codeOf(found.error()))
+                    .setOffset(found.offset())
+                    .setTimestamp(found.timestamp())
+                    .setLeaderEpoch(request.version() >= EPOCH_VERSION ? found.leaderEpoch() : -1);
+                answers.answered();
+              });
+        }
+      }
+    }
+  }
+
+  private void ask(
+      Caller caller,
+      Function<Long, io.tidemark.internal.protocol.replica.ListOffsetsRequest> at,
+      long timestamp,
+      Consumer<io.tidemark.internal.protocol.replica.ListOffsetsResponse> answer) {
+    if (timestamp == ListOffsetsRequest.MAX_TIMESTAMP) {
+      new MaxTimestampSearch(broker, caller, at, answer).find();
+    } else {
+      broker.ask(caller, at.apply(Math.max(0, timestamp)), answer);
+    }
+  }
+
+  /** Null for the positions that tell how far uploads have come. */
+  private static Position positionOf(long timestamp) {
+    if (timestamp >= 0 || timestamp == ListOffsetsRequest.MAX_TIMESTAMP) {
+      return Position.AT_TIME;
+    }
+    if (timestamp == ListOffsetsRequest.LATEST_TIMESTAMP) {
+      return Position.LATEST;
+    }
+    if (timestamp == ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP) {
+      return Position.EARLIEST_LOCAL;
+    }
+    return timestamp == ListOffsetsRequest.EARLIEST_TIMESTAMP ? Position.EARLIEST : null;
+  }
+}

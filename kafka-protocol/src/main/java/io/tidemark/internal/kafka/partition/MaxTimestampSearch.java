@@ -1,0 +1,41 @@
+package io.tidemark.internal.kafka.partition;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.security.Caller;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** Finds the record with the highest timestamp (KIP-734), by a binary search over the times. */
+record MaxTimestampSearch(
+    BrokerApi broker,
+    Caller caller,
+    Function<Long, ListOffsetsRequest> firstSince,
+    Consumer<ListOffsetsResponse> answer) {
+  void find() {
+    broker.ask(caller, firstSince.apply(0L), first -> search(first, Long.MAX_VALUE));
+  }
+
+  /**
+   * @param limit no record has a later timestamp
+   */
+  private void search(ListOffsetsResponse best, long limit) {
+    if (best.offset() < 0 || best.timestamp() >= limit) {
+      answer.accept(best);
+      return;
+    }
+    long middle = limit - (limit - best.timestamp()) / 2;
+    broker.ask(
+        caller,
+        firstSince.apply(middle),
+        found -> {
+          if (found.error() == ErrorCode.NONE && found.offset() < 0) {
+            search(best, middle - 1);
+          } else {
+            search(found, limit);
+          }
+        });
+  }
+}

@@ -1,0 +1,209 @@
+package io.tidemark.internal.kafka.partition;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.AuthorizedOperations;
+import io.tidemark.internal.kafka.common.NewTopicDefaults;
+import io.tidemark.internal.kafka.common.TopicResolver;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerResponse.Failed;
+import io.tidemark.internal.security.Caller;
+import io.tidemark.internal.security.RateLimitedLogger;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.MetadataRequest;
+import org.apache.kafka.common.requests.MetadataResponse;
+import org.slf4j.LoggerFactory;
+
+/** Which brokers and topics there are, and who leads which partition. */
+public final class MetadataRequests {
+
+  private final RateLimitedLogger faults =
+      new RateLimitedLogger(LoggerFactory.getLogger(MetadataRequests.class));
+  private final int brokerId;
+  private final BrokerApi broker;
+  private final NewTopicDefaults newTopics;
+
+  public MetadataRequests(int brokerId, BrokerApi broker, NewTopicDefaults newTopics) {
+    this.brokerId = brokerId;
+    this.broker = broker;
+    this.newTopics = newTopics;
+  }
+
+  public void answer(MetadataRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    MetadataImage image = broker.image();
+    MetadataResponseData response = new MetadataResponseData();
+    response.setClusterId(String.valueOf(image.clusterId()));
+    TopicResolver.reachable(image, image.brokers().keySet().stream())
+        .forEach(it -> response.brokers().add(describe(it)));
+    // Any broker passes on what is meant for the controller.
+    response.setControllerId(brokerId);
+    if (request.isAllTopics()) {
+      image.topicsByName().values().stream()
+          .filter(it -> may(caller, Operation.DESCRIBE, it.name()))
+          .forEach(it -> response.topics().add(describe(it, image)));
+    } else {
+      boolean mayCreate = newTopics.automatic() && request.allowAutoTopicCreation();
+      Set<String> named = new HashSet<>();
+      for (MetadataRequestTopic asked : request.data().topics()) {
+        TopicImage topic = new TopicResolver(image).find(asked.name(), asked.topicId());
+        String name = topic == null ? asked.name() : topic.name();
+        if (topic != null && !named.add(name)) {
+          continue;
+        }
+        if (name != null && !name.isEmpty() && !may(caller, Operation.DESCRIBE, name)) {
+          response.topics().add(denied(asked));
+        } else {
+          response
+              .topics()
+              .add(
+                  topic == null
+                      ? missing(asked, mayCreate, caller, image)
+                      : describe(topic, image));
+        }
+      }
+    }
+    addAuthorizedOperations(request, caller, response);
+    answer.accept(new MetadataResponse(response, request.version()));
+  }
+
+  private void addAuthorizedOperations(
+      MetadataRequest request, Caller caller, MetadataResponseData response) {
+    if (request.data().includeClusterAuthorizedOperations()) {
+      response.setClusterAuthorizedOperations(AuthorizedOperations.ofCluster(broker, caller));
+    }
+    if (request.data().includeTopicAuthorizedOperations()) {
+      for (MetadataResponseTopic topic : response.topics()) {
+        if (topic.errorCode() == Errors.NONE.code()) {
+          topic.setTopicAuthorizedOperations(
+              AuthorizedOperations.ofTopic(broker, caller, topic.name()));
+        }
+      }
+    }
+  }
+
+  private boolean may(Caller caller, Operation operation, String topic) {
+    return broker.allows(caller, RequiredPermission.topic(operation, topic));
+  }
+
+  private static MetadataResponseTopic denied(MetadataRequestTopic asked) {
+    return new MetadataResponseTopic()
+        .setName(asked.name())
+        .setTopicId(asked.topicId())
+        .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+  }
+
+  private static MetadataResponseBroker describe(RegisteredBroker broker) {
+    return new MetadataResponseBroker()
+        .setNodeId(broker.id())
+        .setHost(TopicResolver.hostOf(broker))
+        .setPort(TopicResolver.portOf(broker))
+        .setRack(TopicResolver.rackOf(broker));
+  }
+
+  private static MetadataResponseTopic describe(TopicImage topic, MetadataImage image) {
+    MetadataResponseTopic described =
+        new MetadataResponseTopic()
+            .setName(topic.name())
+            .setTopicId(TopicResolver.idOf(topic))
+            .setIsInternal(TopicName.isInternal(topic.name()));
+    for (int i = 0; i < topic.partitions(); i++) {
+      PartitionState state = image.partition(new PartitionId(topic.id(), i));
+      described
+          .partitions()
+          .add(
+              new MetadataResponsePartition()
+                  .setErrorCode(errorOf(image.brokers().get(state.leader())).code())
+                  .setPartitionIndex(i)
+                  .setLeaderId(state.leader())
+                  .setLeaderEpoch(state.leaderEpoch())
+                  .setReplicaNodes(state.replicas())
+                  .setIsrNodes(state.isr())
+                  .setOfflineReplicas(offline(state, image)));
+    }
+    return described;
+  }
+
+  public static List<Integer> offline(PartitionState state, MetadataImage image) {
+    return state.replicas().stream()
+        .filter(id -> state.offline().contains(id) || isFenced(id, image))
+        .toList();
+  }
+
+  private static boolean isFenced(int id, MetadataImage image) {
+    RegisteredBroker broker = image.brokers().get(id);
+    return broker == null || broker.fenced();
+  }
+
+  private static Errors errorOf(RegisteredBroker leader) {
+    if (leader == null) {
+      return Errors.LEADER_NOT_AVAILABLE;
+    }
+    return leader.kafkaAddress().isEmpty() ? Errors.LISTENER_NOT_FOUND : Errors.NONE;
+  }
+
+  private MetadataResponseTopic missing(
+      MetadataRequestTopic asked, boolean mayCreate, Caller caller, MetadataImage image) {
+    MetadataResponseTopic topic =
+        new MetadataResponseTopic().setName(asked.name()).setTopicId(asked.topicId());
+    if (asked.name() == null
+        || (asked.name().isEmpty() && !Uuid.ZERO_UUID.equals(asked.topicId()))) {
+      return topic.setErrorCode(Errors.UNKNOWN_TOPIC_ID.code());
+    }
+    if (TopicName.problemOf(asked.name()) != null) {
+      return topic.setErrorCode(Errors.INVALID_TOPIC_EXCEPTION.code());
+    }
+    if (image.backups().isClosed()) {
+      return topic.setErrorCode(Errors.LEADER_NOT_AVAILABLE.code());
+    }
+    if (!mayCreate || TopicName.isInternal(asked.name())) {
+      return topic.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+    }
+    if (!may(caller, Operation.CREATE, asked.name())) {
+      return denied(asked);
+    }
+    create(asked.name(), caller, image);
+    return topic.setErrorCode(Errors.LEADER_NOT_AVAILABLE.code());
+  }
+
+  /** The client asks again until the topic is there. */
+  private void create(String topic, Caller caller, MetadataImage image) {
+
+    broker.control(
+        caller,
+        new CreateTopic(
+                UUID.randomUUID(),
+                topic,
+                newTopics.partitions(),
+                newTopics.replicas(image),
+                Map.of())
+            .growingTo(newTopics.replicationFactor()),
+        created -> {
+          if (created instanceof Failed failed
+              && failed.error() != ErrorCode.TOPIC_ALREADY_EXISTS) {
+            faults.warn(
+                () -> "Cannot create the topic that a Kafka client asks for: " + failed.message());
+          }
+        });
+  }
+}

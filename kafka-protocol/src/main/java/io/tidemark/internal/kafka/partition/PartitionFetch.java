@@ -1,0 +1,62 @@
+package io.tidemark.internal.kafka.partition;
+
+import io.tidemark.internal.kafka.common.KafkaErrors;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.EpochEndOffset;
+import org.apache.kafka.common.message.FetchResponseData.LeaderIdAndEpoch;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+
+/**
+ * One partition's part of a request.
+ *
+ * @param response what becomes of it
+ */
+record PartitionFetch(PartitionId id, FetchPartition asked, PartitionData response) {
+
+  /** From this one on, clients hear of the leader and of truncated logs (KIP-595). */
+  private static final int LEADER_VERSION = 12;
+
+  /** Puts what a replica has answered into the response. */
+  void put(FetchResponse fetched, short version) {
+    response
+        .setErrorCode(KafkaErrors.codeOf(fetched.error()))
+        .setHighWatermark(fetched.highWatermark())
+        .setLastStableOffset(fetched.lastStableOffset())
+        .setLogStartOffset(fetched.logStartOffset())
+        .setAbortedTransactions(
+            fetched.abortedTransactions().stream()
+                .map(
+                    it ->
+                        new FetchResponseData.AbortedTransaction()
+                            .setProducerId(it.producerId())
+                            .setFirstOffset(it.firstOffset()))
+                .toList())
+        .setPreferredReadReplica(fetched.preferredReadReplica())
+        .setRecords(
+            fetched.regions().isEmpty()
+                ? MemoryRecords.readableRecords(fetched.records())
+                : new FileRegionRecords(fetched.regions()));
+    if (version < LEADER_VERSION) {
+      return;
+    }
+    if (fetched.diverging() != null) {
+      response.setDivergingEpoch(
+          new EpochEndOffset()
+              .setEpoch(fetched.diverging().epoch())
+              .setEndOffset(fetched.diverging().endOffset()));
+    }
+    if (response.errorCode() != Errors.NONE.code()) {
+      CurrentLeader leader = fetched.currentLeader();
+      response.setCurrentLeader(
+          new LeaderIdAndEpoch()
+              .setLeaderId(leader.leaderId())
+              .setLeaderEpoch(leader.leaderEpoch()));
+    }
+  }
+}

@@ -1,0 +1,280 @@
+package io.tidemark.internal.kafka.partition;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.RequestExchange;
+import io.tidemark.internal.kafka.common.ResponseCountdown;
+import io.tidemark.internal.kafka.common.TopicResolver;
+import io.tidemark.internal.kafka.common.TransactionCoordinatorGateway;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.security.Caller;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.LeaderIdAndEpoch;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ProduceRequest;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Passes produced batches to the leaders of their partitions without a copy. The leader checks them
+ * like those of native clients.
+ */
+public final class ProduceRequests {
+  private static final Logger LOG = LoggerFactory.getLogger(ProduceRequests.class);
+
+  /** From this one on, clients learn of the leader (KIP-951). */
+  private static final int LEADER_VERSION = 10;
+
+  private static final int ABORTABLE_VERSION = 11;
+
+  /** From this one on, the leader adds its partition to the transaction (KIP-890). */
+  private static final int BROKER_ADDS_VERSION = 12;
+
+  /** One request may decompress to so many bytes, and so many times its own size. */
+  private static final long DECOMPRESSED_BYTES = 4 << 20;
+
+  private static final long MAX_RATIO = 64;
+
+  /**
+   * With acks=0, such a batch stays in flight until it is written, which leaves room for others.
+   */
+  private static final int PACED_BYTES = 256 << 10;
+
+  private static final long FIRST_PAUSE_MS = 10;
+  private static final long LONGEST_PAUSE_MS = 500;
+
+  private static final int HEADER_BYTES = 61;
+  private static final int ATTRIBUTES = 21;
+  private static final int PRODUCER_ID = 43;
+  private static final int PRODUCER_EPOCH = 51;
+  private static final int TRANSACTIONAL = 0x10;
+
+  private final BrokerApi broker;
+
+  public ProduceRequests(BrokerApi broker) {
+    this.broker = broker;
+  }
+
+  public void answer(ProduceRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    ProduceResponseData response = new ProduceResponseData();
+    produce(
+        request,
+        caller,
+        response,
+        () -> {
+          addLeaders(response);
+          answer.accept(new org.apache.kafka.common.requests.ProduceResponse(response));
+        });
+  }
+
+  /** The addresses of the leaders that the errors name (KIP-951). */
+  private void addLeaders(ProduceResponseData response) {
+    var ids =
+        response.responses().stream()
+            .flatMap(topic -> topic.partitionResponses().stream())
+            .map(it -> it.currentLeader().leaderId());
+    for (RegisteredBroker it : TopicResolver.reachable(broker.image(), ids)) {
+      var address =
+          new ProduceResponseData.NodeEndpoint()
+              .setNodeId(it.id())
+              .setRack(TopicResolver.rackOf(it));
+      response
+          .nodeEndpoints()
+          .add(address.setHost(TopicResolver.hostOf(it)).setPort(TopicResolver.portOf(it)));
+    }
+  }
+
+  /** For acks=0: a client that gets no responses looks for new leaders when its connection ends. */
+  public void write(ProduceRequest request, Caller caller, RequestExchange exchange) {
+    ProduceResponseData response = new ProduceResponseData();
+    produce(
+        request,
+        caller,
+        response,
+        () -> {
+          Set<Errors> errors = EnumSet.noneOf(Errors.class);
+          response
+              .responses()
+              .forEach(
+                  topic ->
+                      topic
+                          .partitionResponses()
+                          .forEach(each -> errors.add(Errors.forCode(each.errorCode()))));
+          errors.remove(Errors.NONE);
+          if (errors.isEmpty()) {
+            exchange.completeWithoutResponse();
+          } else {
+            LOG.info("Records of a Kafka client with acks=0 were not written: {}", errors);
+            exchange.closeConnection();
+          }
+        });
+  }
+
+  private record Write(
+      PartitionId partition, ByteBuffer batch, Errors error, PartitionProduceResponse response) {}
+
+  private void produce(
+      ProduceRequest request, Caller caller, ProduceResponseData response, Runnable done) {
+    MetadataImage image = broker.image();
+    TopicResolver topics = new TopicResolver(image);
+    List<Write> writes = new ArrayList<>();
+    for (TopicProduceData topic : request.data().topicData()) {
+      TopicProduceResponse answered =
+          new TopicProduceResponse().setName(topic.name()).setTopicId(topic.topicId());
+      response.responses().add(answered);
+      for (PartitionProduceData each : topic.partitionData()) {
+        PartitionProduceResponse partition = new PartitionProduceResponse().setIndex(each.index());
+        answered.partitionResponses().add(partition);
+        PartitionId id = topics.partition(topic.name(), topic.topicId(), each.index());
+        ByteBuffer batch = ((MemoryRecords) each.records()).buffer();
+        Errors error = id == null ? TopicResolver.unknown(topic.name()) : refusal(request);
+        writes.add(new Write(id, batch, error, partition));
+      }
+    }
+
+    ResponseCountdown answers = new ResponseCountdown(writes.size(), done);
+    long allowance =
+        DECOMPRESSED_BYTES
+            + writes.stream().mapToLong(it -> MAX_RATIO * it.batch().remaining()).sum();
+    for (Write write : writes) {
+      if (write.error() != Errors.NONE || allowance <= 0) {
+        // After a time-out, the client sends the batch again in a request with fewer others.
+        Errors error = write.error() == Errors.NONE ? Errors.REQUEST_TIMED_OUT : write.error();
+        write.response().setErrorCode(error.code()).setBaseOffset(-1);
+        answers.answered();
+        continue;
+      }
+      allowance -=
+          send(
+              caller,
+              request.acks() == 0 ? FIRST_PAUSE_MS : 0,
+              new io.tidemark.internal.protocol.replica.ProduceRequest(
+                  write.partition(),
+                  -1,
+                  acksOf(request, write.batch()),
+                  write.batch(),
+                  transactionOf(request, write.batch())),
+              written -> {
+                put(written, request.version(), write.response());
+                if (written.error() == ErrorCode.INVALID_RECORD) {
+                  // Kafka's producers show only this text.
+                  write
+                      .response()
+                      .setErrorMessage(image.nameOf(write.partition()) + ": " + written.message())
+                      .setRecordErrors(
+                          RecordErrors.of(
+                              write.batch(),
+                              image.topicsById().get(write.partition().topicId()).config()));
+                }
+                answers.answered();
+              });
+    }
+  }
+
+  /**
+   * A client with acks=0 cannot repeat what a full leader has refused, so the port does. That ends
+   * with the leadership at the latest.
+   *
+   * @param pauseMs before the next attempt; 0 for none
+   * @return the decompressed bytes
+   */
+  private int send(
+      Caller caller,
+      long pauseMs,
+      io.tidemark.internal.protocol.replica.ProduceRequest write,
+      Consumer<ProduceResponse> answer) {
+    return broker.produce(
+        caller,
+        write,
+        written -> {
+          if (pauseMs > 0
+              && written.error() == ErrorCode.REQUEST_TIMED_OUT
+              && write.transaction() == null) {
+            broker.await(
+                Map.of(),
+                IsolationLevel.READ_UNCOMMITTED,
+                Duration.ofMillis(pauseMs),
+                over -> send(caller, Math.min(2 * pauseMs, LONGEST_PAUSE_MS), write, answer));
+          } else {
+            answer.accept(written);
+          }
+        });
+  }
+
+  private static Errors refusal(ProduceRequest request) {
+    if (request.acks() < -1 || request.acks() > 1) {
+      return Errors.INVALID_REQUIRED_ACKS;
+    }
+    String id = request.transactionalId();
+    return id == null || id.isEmpty() || TransactionCoordinatorGateway.isValid(id)
+        ? Errors.NONE
+        : Errors.INVALID_REQUEST;
+  }
+
+  /** Null outside a transaction. The leader checks the batch, and that it matches. */
+  private static TransactionalProducer transactionOf(ProduceRequest request, ByteBuffer batch) {
+    String id = request.transactionalId();
+    int at = batch.position();
+    if (id == null
+        || id.isEmpty()
+        || batch.remaining() < HEADER_BYTES
+        || (batch.getShort(at + ATTRIBUTES) & TRANSACTIONAL) == 0) {
+      return null;
+    }
+    return new TransactionalProducer(
+        id,
+        batch.getLong(at + PRODUCER_ID),
+        batch.getShort(at + PRODUCER_EPOCH),
+        request.version() < BROKER_ADDS_VERSION);
+  }
+
+  private static Acks acksOf(ProduceRequest request, ByteBuffer batch) {
+    return switch (request.acks()) {
+      case 0 -> batch.remaining() < PACED_BYTES ? Acks.NONE : Acks.LEADER;
+      case 1 -> Acks.LEADER;
+      default -> Acks.ALL;
+    };
+  }
+
+  private static void put(
+      ProduceResponse written, short version, PartitionProduceResponse response) {
+    response
+        .setErrorCode(
+            TransactionCoordinatorGateway.codeOfWrite(
+                written.error(), version >= ABORTABLE_VERSION))
+        .setBaseOffset(written.baseOffset())
+        .setLogAppendTimeMs(written.logAppendTimeMs())
+        .setLogStartOffset(written.logStartOffset());
+    if (written.error() != ErrorCode.NONE) {
+      response.setErrorMessage(written.message());
+    }
+    if (written.error() != ErrorCode.NONE && version >= LEADER_VERSION) {
+      CurrentLeader leader = written.currentLeader();
+      response.setCurrentLeader(
+          new LeaderIdAndEpoch()
+              .setLeaderId(leader.leaderId())
+              .setLeaderEpoch(leader.leaderEpoch()));
+    }
+  }
+}

@@ -1,0 +1,41 @@
+package io.tidemark.internal.kafka.partition;
+
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.record.CorruptRecordException;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.record.RecordReader;
+import io.tidemark.internal.record.RecordTooLargeException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMessage;
+
+/**
+ * Names the invalid records of a rejected batch, so that a client can resend the others (KIP-467).
+ */
+final class RecordErrors {
+  /** A small compressed batch can have many records. */
+  private static final int MAX_ERRORS = 10_000;
+
+  private RecordErrors() {}
+
+  /** Empty when the batch has another fault than missing keys. */
+  static List<BatchIndexAndErrorMessage> of(ByteBuffer batch, TopicConfig topic) {
+    List<BatchIndexAndErrorMessage> errors = new ArrayList<>();
+    if (topic.compaction() == null) {
+      return errors;
+    }
+    try {
+      RecordReader record =
+          RecordBatches.validateProduced(batch, topic.maxMessageBytes()).get(0).reader();
+      for (int index = 0; record.next() && errors.size() < MAX_ERRORS; index++) {
+        if (!record.hasKey()) {
+          errors.add(new BatchIndexAndErrorMessage().setBatchIndex(index));
+        }
+      }
+      return errors;
+    } catch (CorruptRecordException | RecordTooLargeException otherFault) {
+      return List.of();
+    }
+  }
+}

@@ -1,0 +1,86 @@
+package io.tidemark.internal.kafka.transaction;
+
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.KafkaErrors;
+import io.tidemark.internal.kafka.common.TransactionCoordinatorGateway;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse.ProducerIdGiven;
+import io.tidemark.internal.protocol.replica.TransactionRequest.InitProducer;
+import io.tidemark.internal.protocol.replica.TransactionResponse.Accepted;
+import io.tidemark.internal.security.Caller;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.InitProducerIdRequest;
+import org.apache.kafka.common.requests.InitProducerIdResponse;
+
+/** Gives idempotent and transactional producers their ids. */
+public final class InitProducerIdRequests {
+  private static final int FENCED_VERSION = 4;
+
+  private final BrokerApi broker;
+
+  public InitProducerIdRequests(BrokerApi broker) {
+    this.broker = broker;
+  }
+
+  public void answer(
+      InitProducerIdRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    if (request.data().transactionalId() != null) {
+      initTransactions(request, caller, answer);
+      return;
+    }
+    InitProducerIdResponseData response = new InitProducerIdResponseData();
+    broker.control(
+        caller,
+        new ControllerRequest.InitProducerId(),
+        given -> {
+          if (given instanceof ProducerIdGiven id) {
+            response.setProducerId(id.producerId()).setProducerEpoch((short) 0);
+          } else {
+            response.setErrorCode(KafkaErrors.codeOf(given.error()));
+          }
+          answer.accept(new InitProducerIdResponse(response));
+        });
+  }
+
+  private void initTransactions(
+      InitProducerIdRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    InitProducerIdRequestData data = request.data();
+    if (!TransactionCoordinatorGateway.isValid(data.transactionalId())
+        || data.enable2Pc()
+        || data.keepPreparedTxn()) {
+      answer.accept(request.getErrorResponse(Errors.INVALID_REQUEST.exception()));
+      return;
+    }
+    var producer =
+        new TransactionalProducer(
+            data.transactionalId(), data.producerId(), data.producerEpoch(), false);
+    // Kafka's request does not identify the instance, so a repetition takes over once more.
+    var init =
+        new InitProducer(
+            producer,
+            data.transactionTimeoutMs(),
+            UUID.randomUUID(),
+            "a Kafka client at " + caller.host());
+    new TransactionCoordinatorGateway(broker)
+        .ask(
+            caller,
+            init,
+            given -> {
+              var response =
+                  new InitProducerIdResponseData()
+                      .setErrorCode(
+                          TransactionCoordinatorGateway.codeOf(
+                              given.error(), request.version() >= FENCED_VERSION));
+              if (given instanceof Accepted id) {
+                response.setProducerId(id.producerId()).setProducerEpoch(id.producerEpoch());
+              }
+              answer.accept(new InitProducerIdResponse(response));
+            });
+  }
+}

@@ -1,0 +1,174 @@
+package io.tidemark.internal.kafka.transaction;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.TopicResolver;
+import io.tidemark.internal.kafka.common.TransactionCoordinatorGateway;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.group.GroupRequestRules;
+import io.tidemark.internal.protocol.replica.TransactionRequest.AddPartitions;
+import io.tidemark.internal.protocol.replica.TransactionRequest.EndTransaction;
+import io.tidemark.internal.protocol.replica.TransactionResponse.Accepted;
+import io.tidemark.internal.security.Caller;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
+import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
+import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartitionsToTxnPartitionResult;
+import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartitionsToTxnTopicResult;
+import org.apache.kafka.common.message.EndTxnRequestData;
+import org.apache.kafka.common.message.EndTxnResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.AddOffsetsToTxnRequest;
+import org.apache.kafka.common.requests.AddOffsetsToTxnResponse;
+import org.apache.kafka.common.requests.AddPartitionsToTxnRequest;
+import org.apache.kafka.common.requests.AddPartitionsToTxnResponse;
+import org.apache.kafka.common.requests.EndTxnRequest;
+import org.apache.kafka.common.requests.EndTxnResponse;
+
+/**
+ * Adds partitions to the transactions of producers from before KIP-890, and ends all transactions.
+ */
+public final class TransactionRequests {
+  /** Later versions of AddPartitionsToTxn are for Kafka's brokers. */
+  public static final short LAST_CLIENT_VERSION = 3;
+
+  private static final int FENCED_VERSION = 2;
+
+  /** From this version of EndTxn on, each transaction has its own epoch. */
+  private static final int NEW_EPOCH_VERSION = 5;
+
+  private final BrokerApi broker;
+  private final TransactionCoordinatorGateway coordinators;
+
+  public TransactionRequests(BrokerApi broker) {
+    this.broker = broker;
+    this.coordinators = new TransactionCoordinatorGateway(broker);
+  }
+
+  /** Adds all partitions or none. */
+  public void addPartitions(
+      AddPartitionsToTxnRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    AddPartitionsToTxnRequestData data = request.data();
+    var response = new AddPartitionsToTxnResponseData();
+    TopicResolver topics = new TopicResolver(broker.image());
+    List<PartitionId> partitions = new ArrayList<>();
+    List<AddPartitionsToTxnPartitionResult> valid = new ArrayList<>();
+    int asked = 0;
+    for (var topic : data.v3AndBelowTopics()) {
+      var answered = new AddPartitionsToTxnTopicResult().setName(topic.name());
+      response.resultsByTopicV3AndBelow().add(answered);
+      boolean mayWrite =
+          !TopicName.isInternal(topic.name())
+              && broker.allows(caller, RequiredPermission.topic(Operation.WRITE, topic.name()));
+      for (int index : topic.partitions()) {
+        asked++;
+        var result = new AddPartitionsToTxnPartitionResult().setPartitionIndex(index);
+        answered.resultsByPartition().add(result);
+        PartitionId id = topics.partition(topic.name(), Uuid.ZERO_UUID, index);
+        if (mayWrite && id != null) {
+          partitions.add(id);
+          valid.add(result);
+        } else {
+          result.setPartitionErrorCode(
+              (mayWrite ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.TOPIC_AUTHORIZATION_FAILED)
+                  .code());
+        }
+      }
+    }
+    Consumer<Short> reply =
+        code -> {
+          valid.forEach(it -> it.setPartitionErrorCode(code));
+          answer.accept(new AddPartitionsToTxnResponse(response));
+        };
+    if (valid.size() < asked) {
+      reply.accept(Errors.OPERATION_NOT_ATTEMPTED.code());
+      return;
+    }
+    var producer =
+        new TransactionalProducer(
+            data.v3AndBelowTransactionalId(),
+            data.v3AndBelowProducerId(),
+            data.v3AndBelowProducerEpoch(),
+            true);
+    add(caller, producer, partitions, error -> reply.accept(codeOf(error, request)));
+  }
+
+  public void addOffsets(
+      AddOffsetsToTxnRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    AddOffsetsToTxnRequestData data = request.data();
+    Consumer<ErrorCode> reply =
+        error ->
+            answer.accept(
+                new AddOffsetsToTxnResponse(
+                    new AddOffsetsToTxnResponseData().setErrorCode(codeOf(error, request))));
+    TopicImage groups = broker.image().topicsByName().get(TopicName.GROUPS);
+    if (!broker.allows(caller, RequiredPermission.group(Operation.READ, data.groupId()))) {
+      reply.accept(ErrorCode.GROUP_AUTHORIZATION_FAILED);
+    } else if (groups == null) {
+      // Describing an internal topic creates it.
+      broker.describeTopic(
+          caller, TopicName.GROUPS, created -> reply.accept(ErrorCode.CONCURRENT_TRANSACTIONS));
+    } else {
+      add(
+          caller,
+          new TransactionalProducer(
+              data.transactionalId(), data.producerId(), data.producerEpoch(), true),
+          List.of(
+              new PartitionId(
+                  groups.id(), GroupRequestRules.partitionOf(data.groupId(), groups.partitions()))),
+          reply);
+    }
+  }
+
+  /** Only brokers may add partitions. This one does it for a client that it has authorized. */
+  private void add(
+      Caller caller,
+      TransactionalProducer producer,
+      List<PartitionId> partitions,
+      Consumer<ErrorCode> reply) {
+    if (broker.allows(caller, producer.access())) {
+      coordinators.ask(
+          Caller.APPLICATION,
+          new AddPartitions(producer, partitions, false),
+          added -> reply.accept(added.error()));
+    } else {
+      reply.accept(producer.access().denied());
+    }
+  }
+
+  public void end(EndTxnRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    EndTxnRequestData data = request.data();
+    var producer =
+        new TransactionalProducer(
+            data.transactionalId(),
+            data.producerId(),
+            data.producerEpoch(),
+            request.version() < NEW_EPOCH_VERSION);
+    coordinators.ask(
+        caller,
+        new EndTransaction(producer, data.committed()),
+        ended -> {
+          var response = new EndTxnResponseData().setErrorCode(codeOf(ended.error(), request));
+          if (ended instanceof Accepted next) {
+            response.setProducerId(next.producerId()).setProducerEpoch(next.producerEpoch());
+          }
+          answer.accept(new EndTxnResponse(response));
+        });
+  }
+
+  private static short codeOf(ErrorCode error, AbstractRequest request) {
+    return TransactionCoordinatorGateway.codeOf(error, request.version() >= FENCED_VERSION);
+  }
+}

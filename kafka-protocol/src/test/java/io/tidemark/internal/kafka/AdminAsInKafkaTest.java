@@ -1,0 +1,275 @@
+package io.tidemark.internal.kafka;
+
+import static io.tidemark.internal.kafka.ThreeBrokers.ask;
+import static io.tidemark.internal.kafka.ThreeBrokers.map;
+import static io.tidemark.internal.kafka.ThreeBrokers.name;
+import static io.tidemark.internal.kafka.ThreeBrokers.until;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
+import org.apache.kafka.clients.admin.CreateTopicsOptions;
+import org.apache.kafka.clients.admin.CreateTopicsResult;
+import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.errors.ResourceNotFoundException;
+import org.apache.kafka.common.errors.TopicExistsException;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterConfigsRequestData.AlterConfigsResource;
+import org.apache.kafka.common.message.AlterConfigsRequestData.AlterableConfig;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.quota.ClientQuotaFilter;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Topics, settings and the calls of consoles: Tidemark gives the same answers as Apache Kafka. */
+@Timeout(120)
+class AdminAsInKafkaTest {
+  @RegisterExtension static final ThreeBrokers BROKERS = new ThreeBrokers();
+
+  private final Admin admin = BROKERS.admin();
+
+  private CreateTopicsResult validate(NewTopic topic) {
+    return admin.createTopics(List.of(topic), new CreateTopicsOptions().validateOnly(true));
+  }
+
+  private KafkaFuture<Config> validate(String setting) {
+    String topic = name();
+    return validate(new NewTopic(topic, 1, (short) 1).configs(map(setting.split("=", 2))))
+        .config(topic);
+  }
+
+  private static void assertFails(Class<?> expected, KafkaFuture<?> call) {
+    assertInstanceOf(expected, assertThrows(ExecutionException.class, call::get).getCause());
+  }
+
+  private Config settings(ConfigResource.Type type, String name) throws Exception {
+    var resource = new ConfigResource(type, name);
+    return admin.describeConfigs(List.of(resource)).all().get().get(resource);
+  }
+
+  private ConfigEntry setting(String topic, String name) throws Exception {
+    return settings(ConfigResource.Type.TOPIC, topic).get(name);
+  }
+
+  private KafkaFuture<Void> alter(String topic, OpType operation, String name, String value) {
+    var change = new AlterConfigOp(new ConfigEntry(name, value), operation);
+    return admin
+        .incrementalAlterConfigs(
+            Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), List.of(change)))
+        .all();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "flush.messages=1",
+        "flush.ms=1000",
+        "message.timestamp.before.max.ms=9223372036854775807",
+        "message.timestamp.after.max.ms=0",
+        "compression.gzip.level=6",
+        "compression.lz4.level=9",
+        "compression.zstd.level=3",
+        "remote.storage.enable=false",
+        "local.retention.ms=-2",
+        "local.retention.bytes=-2",
+        "leader.replication.throttled.replicas=",
+        "follower.replication.throttled.replicas=0:1,1:2",
+        "message.timestamp.type=LogAppendTime",
+        "retention.ms=3155760000000",
+        "retention.ms=9999999999999",
+        "retention.ms=9223372036854775807",
+        "retention.ms=0",
+        "retention.ms=-1",
+        "retention.bytes=0",
+        "max.message.bytes=2147483647",
+        "max.message.bytes=1000",
+        "cleanup.policy=",
+        "segment.ms=600000",
+        "min.insync.replicas=1"
+      })
+  void a_valid_setting_is_accepted_and_described(String setting) throws Exception {
+    String name = setting.split("=")[0];
+
+    assertEquals(setting, name + "=" + validate(setting).get().get(name).value());
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "unclean.leader.election.enable=False",
+        "cleanup.policy=compact, delete",
+        "retention.ms= 5"
+      })
+  void the_spelling_of_a_value_does_not_matter(String setting) throws Exception {
+    assertNotNull(validate(setting).get());
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "compression.type=nonsense",
+        "segment.bytes=abc",
+        "min.cleanable.dirty.ratio=7",
+        "retention.ms=abc",
+        "retention.ms=-2",
+        "cleanup.policy=keep",
+        "leader.replication.throttled.replicas=all",
+        "nonsense=1"
+      })
+  void an_invalid_setting_is_rejected(String setting) {
+    assertFails(InvalidConfigurationException.class, validate(setting));
+  }
+
+  @Test
+  void a_topic_has_37_settings_with_types_and_accepts_all_of_their_values() throws Exception {
+    String topic = BROKERS.topic(1);
+    Config config = settings(ConfigResource.Type.TOPIC, topic);
+
+    assertEquals(37, config.entries().size());
+    assertEquals(ConfigEntry.ConfigType.LONG, config.get("retention.ms").type());
+    var all = config.entries().stream().map(it -> new AlterConfigOp(it, OpType.SET)).toList();
+    admin
+        .incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), all))
+        .all()
+        .get();
+    until(
+        () ->
+            settings(ConfigResource.Type.TOPIC, topic).get("segment.ms").source()
+                == ConfigSource.DYNAMIC_TOPIC_CONFIG);
+  }
+
+  @Test
+  void a_change_is_checked_like_a_creation() throws Exception {
+    String topic = BROKERS.topic(1);
+
+    assertFails(
+        InvalidConfigurationException.class, alter(topic, OpType.SET, "segment.bytes", "1"));
+    assertFails(
+        InvalidConfigurationException.class, alter(topic, OpType.APPEND, "segment.ms", "1"));
+    alter(topic, OpType.APPEND, "leader.replication.throttled.replicas", "0:1").get();
+    until(() -> setting(topic, "leader.replication.throttled.replicas").value().equals("0:1"));
+  }
+
+  @Test
+  void a_value_that_equals_the_default_is_the_topics_own_until_all_are_replaced() throws Exception {
+    String topic = BROKERS.topic(1, "retention.bytes", "-1");
+    assertEquals(ConfigSource.DYNAMIC_TOPIC_CONFIG, setting(topic, "retention.bytes").source());
+
+    var resource =
+        new AlterConfigsResource()
+            .setResourceType(ConfigResource.Type.TOPIC.id())
+            .setResourceName(topic);
+    resource.configs().add(new AlterableConfig().setName("compression.type").setValue("gzip"));
+    var request = new AlterConfigsRequestData();
+    request.resources().add(resource);
+    ask(BROKERS.node(1), request, 1);
+
+    until(() -> setting(topic, "retention.bytes").source() == ConfigSource.DEFAULT_CONFIG);
+  }
+
+  @Test
+  void a_broker_has_the_settings_that_consoles_show() throws Exception {
+    Config config = settings(ConfigResource.Type.BROKER, "1");
+
+    for (String name :
+        List.of(
+            "message.max.bytes",
+            "log.retention.hours",
+            "log.retention.ms",
+            "min.insync.replicas",
+            "num.partitions")) {
+      assertNotNull(config.get(name), name);
+    }
+    assertEquals("900000", config.get("transaction.max.timeout.ms").value());
+    assertEquals("10080", config.get("offsets.retention.minutes").value());
+  }
+
+  @Test
+  void a_validation_describes_the_topic_that_it_would_create() throws Exception {
+    String topic = name();
+    var result = validate(new NewTopic(topic, Optional.of(3), Optional.of((short) 2)));
+
+    assertEquals(3, result.numPartitions(topic).get());
+    assertEquals(2, result.replicationFactor(topic).get());
+    assertFails(
+        TopicExistsException.class, validate(new NewTopic(BROKERS.topic(1), 1, (short) 1)).all());
+  }
+
+  @Test
+  void without_access_rules_all_operations_are_authorized() throws Exception {
+    String topic = BROKERS.topic(1);
+    var ofTopic =
+        admin.describeTopics(
+            List.of(topic), new DescribeTopicsOptions().includeAuthorizedOperations(true));
+    var ofCluster =
+        admin.describeCluster(new DescribeClusterOptions().includeAuthorizedOperations(true));
+    MetadataResponseData old =
+        ask(
+            BROKERS.node(1),
+            metadataOf(topic)
+                .setIncludeTopicAuthorizedOperations(true)
+                .setIncludeClusterAuthorizedOperations(true),
+            8);
+
+    assertEquals(8, ofTopic.allTopicNames().get().get(topic).authorizedOperations().size());
+    assertEquals(7, ofCluster.authorizedOperations().get().size());
+    assertEquals(8, Integer.bitCount(old.topics().find(topic).topicAuthorizedOperations()));
+    assertEquals(7, Integer.bitCount(old.clusterAuthorizedOperations()));
+  }
+
+  private static MetadataRequestData metadataOf(String topic) {
+    return new MetadataRequestData().setTopics(List.of(new MetadataRequestTopic().setName(topic)));
+  }
+
+  @Test
+  void an_empty_topic_name_is_invalid() throws Exception {
+    MetadataResponseData response = ask(BROKERS.node(1), metadataOf(""), 7);
+
+    assertEquals(Errors.INVALID_TOPIC_EXCEPTION.code(), response.topics().find("").errorCode());
+    assertTrue(ThreeBrokers.IDS.contains(response.controllerId()));
+  }
+
+  @Test
+  void the_first_calls_of_consoles_are_answered() throws Exception {
+    var disk =
+        admin.describeLogDirs(List.of(1)).allDescriptions().get().get(1).values().iterator().next();
+    assertTrue(
+        0 < disk.usableBytes().orElseThrow()
+            && disk.usableBytes().orElseThrow() <= disk.totalBytes().orElseThrow());
+    assertNotNull(
+        admin
+            .describeFeatures()
+            .featureMetadata()
+            .get()
+            .finalizedFeatures()
+            .get("metadata.version"));
+    assertEquals(Map.of(), admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get());
+    assertEquals(Map.of(), admin.describeUserScramCredentials().all().get());
+    assertFails(
+        ResourceNotFoundException.class,
+        admin.describeUserScramCredentials(List.of("nobody")).description("nobody"));
+  }
+}

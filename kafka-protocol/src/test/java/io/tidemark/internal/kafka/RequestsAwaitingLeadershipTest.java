@@ -1,0 +1,57 @@
+package io.tidemark.internal.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongPredicate;
+import org.junit.jupiter.api.Test;
+
+class RequestsAwaitingLeadershipTest {
+  private final RequestsAwaitingLeadership held = new RequestsAwaitingLeadership();
+  private final List<String> handled = new ArrayList<>();
+
+  private void arrive(String connection, String name, LongPredicate... awaited) {
+    held.handleOrHold(
+        connection,
+        new RequestsAwaitingLeadership.Request(
+            new ArrayDeque<>(List.of(awaited)), 100, () -> handled.add(name)));
+  }
+
+  @Test
+  void a_request_waits_for_all_its_partitions_and_only_other_connections_overtake_it() {
+    arrive("a", "first", waited -> waited < 1, waited -> waited < 5);
+    arrive("a", "second");
+    arrive("b", "other");
+    held.handleDue(104);
+    assertEquals(List.of("other"), handled);
+
+    held.handleDue(105);
+    assertEquals(List.of("other", "first", "second"), handled);
+    assertTrue(held.isEmpty());
+  }
+
+  @Test
+  void the_requests_of_a_closed_connection_are_neither_dropped_nor_kept() {
+    arrive("a", "first", waited -> true);
+    held.closed("a");
+
+    assertEquals(List.of("first"), handled);
+    assertTrue(held.isEmpty());
+  }
+
+  @Test
+  void the_end_of_a_connection_can_wait_for_its_requests() {
+    arrive("a", "first", waited -> waited < 5);
+    assertTrue(held.runAfter("a", () -> handled.add("end")));
+    assertFalse(held.runAfter("b", () -> handled.add("other")));
+    held.handleDue(104);
+    assertEquals(List.of(), handled);
+
+    held.handleDue(105);
+    assertEquals(List.of("first", "end"), handled);
+  }
+}

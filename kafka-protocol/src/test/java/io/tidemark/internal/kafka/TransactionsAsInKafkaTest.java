@@ -1,0 +1,88 @@
+package io.tidemark.internal.kafka;
+
+import static io.tidemark.internal.kafka.ThreeBrokers.name;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Transactions, for which Tidemark gives the same answers as Apache Kafka. */
+@Timeout(120)
+@Tag("long")
+class TransactionsAsInKafkaTest {
+  @RegisterExtension static final ThreeBrokers BROKERS = new ThreeBrokers();
+
+  @Test
+  void a_transaction_commits_offsets_after_the_coordinator_of_the_group_has_moved()
+      throws Exception {
+    TopicPartition input = new TopicPartition(BROKERS.topicWithRecords(1, 2), 0);
+    String output = BROKERS.topic(1);
+    String group = name();
+    try (var consumer = BROKERS.consumer(group, "classic");
+        var producer = BROKERS.transactional(name())) {
+      consumer.assign(List.of(input));
+      producer.beginTransaction();
+      ThreeBrokers.take(consumer, 2).forEach(it -> producer.send(new ProducerRecord<>(output, it)));
+      producer.sendOffsetsToTransaction(
+          Map.of(input, new OffsetAndMetadata(2)), consumer.groupMetadata());
+      BROKERS.moveCoordinator(group, BROKERS.coordinator(group).id() % 3 + 1);
+      producer.commitTransaction();
+    }
+    assertEquals(List.of("0", "1"), BROKERS.committedValues(output));
+    ThreeBrokers.until(() -> BROKERS.committed(group, input) == 2);
+  }
+
+  /** KIP-664: find-hanging and abort begin with this request. */
+  @Test
+  void an_operator_sees_the_transaction_that_holds_a_groups_offsets() throws Exception {
+    TopicPartition input = new TopicPartition(BROKERS.topic(1), 0);
+    String group = name();
+    TopicPartition log = BROKERS.partitionOf(group);
+    try (var consumer = BROKERS.consumer(group, "classic");
+        var producer = BROKERS.transactional(name())) {
+      producer.beginTransaction();
+      producer.sendOffsetsToTransaction(
+          Map.of(input, new OffsetAndMetadata(1)), consumer.groupMetadata());
+      assertEquals(1, openTransactions(log));
+
+      producer.abortTransaction();
+      ThreeBrokers.until(() -> openTransactions(log) == 0);
+    }
+  }
+
+  private static long openTransactions(TopicPartition partition) throws Exception {
+    var known = BROKERS.admin().describeProducers(List.of(partition)).partitionResult(partition);
+    return known.get().activeProducers().stream()
+        .filter(it -> it.currentTransactionStartOffset().isPresent())
+        .count();
+  }
+
+  /**
+   * Each start of this producer has a new transactional id, so only the time-out ends the old one.
+   */
+  @Test
+  void pending_offsets_of_a_dead_producer_end_with_its_time_out() throws Exception {
+    TopicPartition input = new TopicPartition(BROKERS.topicWithRecords(1, 3), 0);
+    String group = name();
+    try (var consumer = BROKERS.consumer(group, "classic")) {
+      var producer = BROKERS.transactional(name(), "transaction.timeout.ms", "2000");
+      producer.beginTransaction();
+      producer.sendOffsetsToTransaction(
+          Map.of(input, new OffsetAndMetadata(3)), consumer.groupMetadata());
+      producer.close(Duration.ZERO);
+      BROKERS.moveCoordinator(group, BROKERS.coordinator(group).id() % 3 + 1);
+
+      consumer.subscribe(List.of(input.topic()));
+
+      assertEquals(List.of("0", "1", "2"), ThreeBrokers.take(consumer, 3));
+    }
+  }
+}

@@ -1,0 +1,311 @@
+package io.tidemark.internal.kafka.common;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.internal.kafka.Clients;
+import io.tidemark.internal.kafka.Tokens;
+import io.tidemark.testkit.TidemarkTestKit;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler;
+import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A port with TLS and users. */
+class KafkaSecurityTest {
+  private static final int PORT = FreePorts.find(1).get(0);
+  private static final String PASSWORD = "with \\ and \" in it";
+  private static final Path KEYS = createKeys("localhost");
+  private static final Path NODE_KEYS = KEYS.resolveSibling("node.p12");
+  private static final Tokens TOKENS = new Tokens();
+
+  static {
+    NODE_KEYS.toFile().deleteOnExit();
+    install(KEYS);
+  }
+
+  @RegisterExtension
+  static final TidemarkTestKit KIT =
+      TidemarkTestKit.singleNode()
+          .withSettings(
+              """
+              tidemark.kafka {
+                port = %s
+                users = ["alice:with \\\\ and \\" in it"]
+                tls { keystore = "%s", keystore-password = changeit }
+                oauth { jwks-url = "%s", issuer = login, audience = tidemark }
+              }
+              """
+                  .formatted(PORT, NODE_KEYS, TOKENS.publicKeys()));
+
+  private static void install(Path keys) {
+    try {
+      Files.write(NODE_KEYS, Files.readAllBytes(keys));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static Path createKeys(String name) {
+    try {
+      Path dir = Files.createTempDirectory("tidemark-keys");
+      Path keys = dir.resolve("keys.p12");
+      dir.toFile().deleteOnExit();
+      keys.toFile().deleteOnExit();
+      int code =
+          new ProcessBuilder(
+                  Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
+                  "-genkeypair",
+                  "-keyalg",
+                  "EC",
+                  "-dname",
+                  "CN=" + name,
+                  "-ext",
+                  "san=ip:127.0.0.1",
+                  "-storetype",
+                  "PKCS12",
+                  "-storepass",
+                  "changeit",
+                  "-keystore",
+                  keys.toString())
+              .inheritIO()
+              .start()
+              .waitFor();
+      assertEquals(0, code);
+      return keys;
+    } catch (IOException | InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private static KafkaProducer<String, String> producer(
+      String mechanism, String module, String password, String... more) {
+    return Clients.producer(PORT, login(mechanism, module, password, more));
+  }
+
+  private static String[] login(String mechanism, String module, String password, String... more) {
+    List<String> settings =
+        new ArrayList<>(
+            List.of(
+                "security.protocol",
+                "SASL_SSL",
+                "ssl.truststore.location",
+                KEYS.toString(),
+                "ssl.truststore.type",
+                "PKCS12",
+                "ssl.truststore.password",
+                "changeit",
+                "sasl.mechanism",
+                mechanism));
+    settings.add("sasl.jaas.config");
+    settings.add(
+        "org.apache.kafka.common.security.%s required username=\"alice\" password=\"%s\";"
+            .formatted(module, password.replace("\\", "\\\\").replace("\"", "\\\"")));
+    settings.addAll(List.of(more));
+    return settings.toArray(String[]::new);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "PLAIN, plain.PlainLoginModule",
+    "SCRAM-SHA-256, scram.ScramLoginModule",
+    "SCRAM-SHA-512, scram.ScramLoginModule"
+  })
+  void a_user_may_write(String mechanism, String module)
+      throws ExecutionException, InterruptedException {
+    try (KafkaProducer<String, String> producer = producer(mechanism, module, PASSWORD)) {
+      assertEquals(0, producer.send(new ProducerRecord<>(mechanism, "value")).get().offset());
+    }
+  }
+
+  @Test
+  void a_wrong_password_is_refused_with_a_clear_error() {
+    try (KafkaProducer<String, String> producer =
+        producer("PLAIN", "plain.PlainLoginModule", "wrong")) {
+      var refused =
+          assertThrows(
+              ExecutionException.class,
+              () -> producer.send(new ProducerRecord<>("refused", "value")).get());
+
+      assertInstanceOf(SaslAuthenticationException.class, refused.getCause());
+    }
+  }
+
+  private static void writeWith(String... login) throws ExecutionException, InterruptedException {
+    try (var producer = producer("OAUTHBEARER", "oauthbearer.OAuthBearerLoginModule", "", login)) {
+      producer.send(new ProducerRecord<>("oauth", "value")).get();
+    }
+  }
+
+  private static String[] token(String url) {
+    return new String[] {
+      "sasl.oauthbearer.token.endpoint.url",
+      url,
+      "sasl.login.callback.handler.class",
+      OAuthBearerLoginCallbackHandler.class.getName()
+    };
+  }
+
+  private static void assertRefused(String... login) {
+    assertInstanceOf(
+        SaslAuthenticationException.class,
+        assertThrows(ExecutionException.class, () -> writeWith(login)).getCause());
+  }
+
+  @Test
+  @Tag("long")
+  void a_token_needs_the_right_signature_issuer_and_audience() throws Exception {
+    writeWith(token(TOKENS.issue("login", "tidemark")));
+    assertRefused(token(TOKENS.issue("other", "tidemark")));
+    assertRefused(token(TOKENS.issue("login", "other")));
+    assertRefused(token(new Tokens().issue("login", "tidemark")));
+    assertRefused(
+        "sasl.jaas.config",
+        OAuthBearerLoginModule.class.getName()
+            + " required unsecuredLoginStringClaim_sub=alice unsecuredLoginStringClaim_iss=login"
+            + " unsecuredLoginStringClaim_aud=tidemark;");
+  }
+
+  private static ConditionFactory poll() {
+    return Awaitility.await()
+        .pollInSameThread()
+        .dontCatchUncaughtExceptions()
+        .pollDelay(Duration.ZERO)
+        .atMost(Duration.ofMinutes(1));
+  }
+
+  private static void handshake(TlsWire wire) throws IOException {
+    wire.send(1, new SaslHandshakeRequestData().setMechanism("OAUTHBEARER"));
+  }
+
+  private static void authenticate(TlsWire wire, int validSeconds) throws Exception {
+    assertEquals(Map.of(Errors.NONE, 1), wire.receive().errorCounts());
+    String token = TOKENS.token("login", "tidemark", validSeconds);
+    byte[] greeting = ("n,,\1auth=Bearer " + token + "\1\1").getBytes(UTF_8);
+    wire.send(2, new SaslAuthenticateRequestData().setAuthBytes(greeting));
+    assertEquals(Map.of(Errors.NONE, 1), wire.receive().errorCounts());
+  }
+
+  private static TlsWire loggedIn(int validSeconds) throws Exception {
+    TlsWire wire = new TlsWire(PORT, KEYS);
+    handshake(wire);
+    authenticate(wire, validSeconds);
+    return wire;
+  }
+
+  private static boolean isServed(TlsWire wire) {
+    try {
+      wire.send(0, new ApiVersionsRequestData()).receive();
+      return true;
+    } catch (IOException closed) {
+      return false;
+    }
+  }
+
+  @Test
+  void a_connection_ends_with_its_token_unless_the_client_logs_in_again() throws Exception {
+    try (TlsWire renewed = loggedIn(2);
+        TlsWire expiring = loggedIn(2)) {
+      handshake(renewed);
+      authenticate(renewed, 3_600);
+
+      poll().until(() -> !isServed(expiring));
+      assertTrue(isServed(renewed));
+    }
+  }
+
+  /** Kafka's check of tokens allows for clocks that differ by 30 s. */
+  @Test
+  void a_token_that_has_just_expired_opens_no_session() throws Exception {
+    try (TlsWire wire = loggedIn(-2)) {
+      assertFalse(isServed(wire));
+    }
+  }
+
+  @Test
+  void a_second_login_is_answered_after_the_requests_before_it() throws Exception {
+    KIT.createTopic("quiet", 1);
+    var partition = new FetchRequestData.FetchPartition().setPartitionMaxBytes(1_000);
+    var topic = new FetchRequestData.FetchTopic().setTopic("quiet");
+    try (TlsWire wire = loggedIn(3_600)) {
+      wire.send(
+          11,
+          new FetchRequestData()
+              .setMaxWaitMs(200)
+              .setMinBytes(1)
+              .setTopics(List.of(topic.setPartitions(List.of(partition)))));
+      handshake(wire);
+
+      assertInstanceOf(FetchResponse.class, wire.receive());
+      authenticate(wire, 3_600);
+      assertTrue(isServed(wire));
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void new_connections_get_a_rotated_certificate_and_open_ones_stay() throws Exception {
+    Path next = createKeys("another-name");
+    try (TlsWire open = loggedIn(3_600)) {
+      install(next);
+
+      poll().ignoreExceptions().untilAsserted(() -> new TlsWire(PORT, next).close());
+      assertTrue(isServed(open));
+    } finally {
+      install(KEYS);
+      poll().ignoreExceptions().untilAsserted(() -> new TlsWire(PORT, KEYS).close());
+    }
+  }
+
+  @Test
+  @Timeout(120)
+  @Tag("long")
+  void a_backlog_is_read_from_its_files() {
+    String[] login = login("PLAIN", "plain.PlainLoginModule", PASSWORD);
+    KIT.createTopic("backlog", 1);
+    List<String> keys = IntStream.range(0, 80).mapToObj(String::valueOf).toList();
+    List<String> read = new ArrayList<>();
+    try (var producer = Clients.producer(PORT, login);
+        var consumer = Clients.consumer(PORT, login)) {
+      keys.forEach(key -> producer.send(new ProducerRecord<>("backlog", key, "x".repeat(100_000))));
+      producer.flush();
+      consumer.assign(List.of(new TopicPartition("backlog", 0)));
+      consumer.seekToBeginning(List.of());
+      while (read.size() < keys.size()) {
+        consumer.poll(Duration.ofSeconds(1)).forEach(it -> read.add(it.key()));
+      }
+    }
+    assertEquals(keys, read);
+  }
+}

@@ -1,0 +1,102 @@
+package io.tidemark.internal.kafka.common;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.internal.coordinator.group.GroupSettings;
+import io.tidemark.internal.kafka.KafkaPortProvider;
+import java.util.List;
+import java.util.Locale;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class KafkaSettingsTest {
+  private static Config config(String settings) {
+    return ConfigFactory.parseString(settings).withFallback(ConfigFactory.defaultReference());
+  }
+
+  @Test
+  void the_port_is_closed_by_default() {
+    assertTrue(new KafkaPortProvider().open(config("")).isEmpty());
+  }
+
+  @Test
+  void the_largest_group_can_connect_from_one_address_and_leaves_room_for_others() {
+    var maximum = KafkaSettings.from(config("tidemark.kafka.port = 9092")).maxConnections();
+
+    assertTrue(maximum.perAddress() > 3 * GroupSettings.DEFAULT.maxMembers());
+    assertTrue(maximum.total() > maximum.perAddress());
+  }
+
+  @Test
+  void clients_may_reach_a_node_by_another_name() {
+    KafkaSettings settings =
+        KafkaSettings.from(
+            config(
+                """
+                tidemark.kafka {
+                  port = 9092, host = "0.0.0.0", allow-insecure = on
+                  advertised-host = "node-1.example"
+                }
+                """));
+
+    assertEquals("node-1.example:9092", settings.advertisedAddress());
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "host = 0.0.0.0, allow-insecure = on | tidemark.kafka.advertised-host is 0.0.0.0",
+        "advertised-host = 0.0.0.0 | tidemark.kafka.advertised-host is 0.0.0.0",
+        "host = 0.0.0.0, advertised-host = a.example | tidemark.kafka.host is 0.0.0.0",
+        "port = 70000 | tidemark.kafka.port is 70000",
+        "max-connections = 0 | tidemark.kafka.max-connections is 0"
+      })
+  void a_wrong_setting_is_named(String setting, String message) {
+    String all = "tidemark.kafka { port = 9092, " + quoted(setting) + " }";
+
+    var refused =
+        assertThrows(IllegalArgumentException.class, () -> KafkaSettings.from(config(all)));
+
+    assertTrue(refused.getMessage().startsWith(message), refused.getMessage());
+  }
+
+  @Test
+  void users_are_refused_in_a_locale_whose_digits_break_the_scram_login() {
+    Config withUser = config("tidemark.kafka { port = 9092, users = [\"anna:secret\"] }");
+    Locale before = Locale.getDefault(Locale.Category.FORMAT);
+    try {
+      Locale.setDefault(Locale.Category.FORMAT, Locale.forLanguageTag("ar-EG"));
+      var refused =
+          assertThrows(IllegalArgumentException.class, () -> KafkaSettings.from(withUser));
+      assertTrue(
+          refused.getMessage().contains("-Duser.extensions=u-nu-latn"), refused.getMessage());
+
+      Locale.setDefault(Locale.Category.FORMAT, Locale.forLanguageTag("ar-EG-u-nu-latn"));
+      assertTrue(KafkaSettings.from(withUser).security().hasLogin());
+    } finally {
+      Locale.setDefault(Locale.Category.FORMAT, before);
+    }
+  }
+
+  private static String quoted(String settings) {
+    return settings.replaceAll("([\\w.-]+\\.[\\w.]+)", "\"$1\"");
+  }
+
+  @Test
+  void a_node_with_tls_opens_no_weaker_port() {
+    String node = "akka.remote.artery.transport = tls-tcp, tidemark.kafka { port = 9092, %s }";
+    for (String weak : List.of("", "host = \"10.0.0.1\", users = [\"a:b\"]")) {
+      var refused =
+          assertThrows(
+              IllegalArgumentException.class,
+              () -> KafkaSettings.from(config(node.formatted(weak))));
+      assertTrue(refused.getMessage().contains("the node's other ports"), refused.getMessage());
+    }
+  }
+}

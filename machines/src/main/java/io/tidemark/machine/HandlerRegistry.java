@@ -1,0 +1,105 @@
+package io.tidemark.machine;
+
+import io.tidemark.machine.internal.codec.schema.EnumConstants;
+import io.tidemark.machine.internal.codec.schema.SchemaHistory;
+import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
+import java.lang.reflect.Modifier;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** The handlers of a type by their classes, and the migrations of its classes. Immutable. */
+record HandlerRegistry<E, S>(
+    Map<Class<?>, CommandHandler<E, S, Object, ?>> commands,
+    Map<Class<?>, BiFunction<S, Object, ?>> queries,
+    Map<Class<?>, BiFunction<S, Object, S>> events,
+    Map<Class<?>, ResultHandler<E, S, Object, Object>> results,
+    Map<String, Predicate<? super S>> lists,
+    SchemaHistory changes) {
+
+  static <E, S> HandlerRegistry<E, S> none() {
+    return new HandlerRegistry<>(
+        Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), SchemaHistory.NONE);
+  }
+
+  <R, C> HandlerRegistry<E, S> onCommand(Class<C> type, CommandHandler<E, S, C, R> handler) {
+    CommandHandler<E, S, Object, R> any =
+        (state, it, to) -> handler.apply(state, type.cast(it), to);
+    return new HandlerRegistry<>(
+        plus(commands, type, any), queries, events, results, lists, changes);
+  }
+
+  <Q> HandlerRegistry<E, S> onQuery(Class<Q> type, BiFunction<S, Q, ?> handler) {
+    BiFunction<S, Object, ?> any = (state, it) -> handler.apply(state, type.cast(it));
+    return new HandlerRegistry<>(
+        commands, plus(queries, type, any), events, results, lists, changes);
+  }
+
+  <T> HandlerRegistry<E, S> onEvent(Class<T> type, BiFunction<S, T, S> handler) {
+    BiFunction<S, Object, S> any = (state, it) -> handler.apply(state, type.cast(it));
+    return new HandlerRegistry<>(
+        commands, queries, plus(events, type, any), results, lists, changes);
+  }
+
+  @SuppressWarnings("unchecked") // It gets only this class, and the result that the class declares.
+  HandlerRegistry<E, S> onResult(Class<?> type, ResultHandler<E, S, ?, ?> handler) {
+    var any = (ResultHandler<E, S, Object, Object>) handler;
+    return new HandlerRegistry<>(
+        commands, queries, events, plus(results, type, any), lists, changes);
+  }
+
+  HandlerRegistry<E, S> withList(String name, Predicate<? super S> condition) {
+    Map<String, Predicate<? super S>> all = new HashMap<>(lists);
+    if (all.put(name, condition) != null) {
+      throw new IllegalArgumentException(
+          "the list '%s' is declared twice; keep one".formatted(name));
+    }
+    return new HandlerRegistry<>(commands, queries, events, results, Map.copyOf(all), changes);
+  }
+
+  HandlerRegistry<E, S> with(SchemaChange migration) {
+    return new HandlerRegistry<>(
+        commands, queries, events, results, lists, changes.plus(migration.steps));
+  }
+
+  /**
+   * @param what the end of the name of the method that adds such a handler
+   */
+  static <H> H find(String type, Map<Class<?>, H> all, String what, Object message) {
+    H found = all.get(TypeIntrospection.classOf(message));
+    if (found == null) {
+      throw new IllegalArgumentException(
+          "type '%s' has no handler for the %s %s; add it with on%s"
+              .formatted(
+                  type,
+                  what.toLowerCase(Locale.ROOT),
+                  TypeIntrospection.classOf(message).getSimpleName(),
+                  what));
+    }
+    return found;
+  }
+
+  static <H> Map<Class<?>, H> plus(Map<Class<?>, H> known, Class<?> type, H handler) {
+    Map<Class<?>, H> all = new HashMap<>(known);
+    for (Class<?> each : classesOf(type).toList()) {
+      if (all.put(each, handler) != null) {
+        throw new IllegalArgumentException(each.getName() + " has two handlers; keep one");
+      }
+    }
+    return Map.copyOf(all);
+  }
+
+  private static Stream<Class<?>> classesOf(Class<?> type) {
+    if (EnumConstants.isEnum(type) || type.isArray() || !Modifier.isAbstract(type.getModifiers())) {
+      return Stream.of(type);
+    }
+    if (!type.isSealed()) {
+      throw new IllegalArgumentException(
+          type.getName() + " is abstract; seal it, or add a handler for each of its classes");
+    }
+    return Stream.of(type.getPermittedSubclasses()).flatMap(HandlerRegistry::classesOf).distinct();
+  }
+}

@@ -1,0 +1,98 @@
+package io.tidemark.machine;
+
+import akka.NotUsed;
+import akka.japi.Pair;
+import akka.pattern.Patterns;
+import akka.stream.ActorAttributes;
+import akka.stream.Supervision;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.machine.internal.StartedMachineType;
+import io.tidemark.machine.internal.core.lists.ListPage;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntUnaryOperator;
+
+/** Reads a list from each partition in pages, and merges them. */
+record MachineListReader(StartedMachineType type, String list, String prefix, String after) {
+  /** The pages of all partitions together have about this many IDs. */
+  private static final int BUFFERED_IDS = 16_000;
+
+  private static final Duration FILL_PAUSE = Duration.ofMillis(100);
+
+  Source<String, NotUsed> source() {
+    return Source.lazyCompletionStage(this::start)
+        .flatMapConcat(all -> all)
+        .mapError(CompletionException.class, FailureCauses::cause)
+        // Resuming would leave out IDs.
+        .addAttributes(ActorAttributes.withSupervisionStrategy(Supervision.getStoppingDecider()));
+  }
+
+  /** A caller outside of the cluster learns the number of partitions from its first call. */
+  private CompletionStage<Source<String, NotUsed>> start() {
+    AtomicInteger partitions = new AtomicInteger();
+    IntUnaryOperator toFirst =
+        count -> {
+          partitions.set(count);
+          return 0;
+        };
+    return page(toFirst, after, ListPage.MAX_IDS, System.nanoTime())
+        .thenApply(
+            first -> {
+              int limit = BUFFERED_IDS / partitions.get();
+              Deque<Source<String, NotUsed>> parts = new ArrayDeque<>();
+              parts.add(Source.from(first.ids()).concatLazy(idsOf(0, next(first), limit)));
+              for (int i = 1; i < partitions.get(); i++) {
+                parts.add(idsOf(i, Optional.of(after), limit));
+              }
+              while (parts.size() > 1) {
+                parts.add(parts.remove().mergeSorted(parts.remove(), Comparator.naturalOrder()));
+              }
+              return parts.remove();
+            });
+  }
+
+  private Source<String, NotUsed> idsOf(int partition, Optional<String> start, int limit) {
+    return Source.<Optional<String>, List<String>>unfoldAsync(
+            start,
+            last ->
+                last.isEmpty()
+                    ? CompletableFuture.completedFuture(Optional.empty())
+                    : page(count -> partition, last.get(), limit, System.nanoTime())
+                        .thenApply(it -> Optional.of(Pair.create(next(it), it.ids()))))
+        .mapConcat(ids -> ids);
+  }
+
+  private static Optional<String> next(ListPage page) {
+    return page.hasMore() ? Optional.of(page.ids().get(page.ids().size() - 1)) : Optional.empty();
+  }
+
+  private CompletionStage<ListPage> page(
+      IntUnaryOperator route, String last, int limit, long beganAt) {
+    return type.calls()
+        .call(
+            "Reading the list '%s' of type '%s'".formatted(list, type.logic().name()),
+            SessionRequest.Kind.READ,
+            new ListPage.Request(list, prefix, last, limit).call(),
+            route)
+        .thenApply(ListPage::decode)
+        .exceptionallyCompose(
+            failure ->
+                FailureCauses.cause(failure) instanceof MachineException it
+                        && it.error() == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
+                        && System.nanoTime() - beganAt < type.calls().timeout().toNanos()
+                    ? Patterns.after(
+                        FILL_PAUSE, type.system(), () -> page(route, last, limit, beganAt))
+                    : CompletableFuture.failedFuture(failure));
+  }
+}

@@ -1,0 +1,46 @@
+package io.tidemark.machine;
+
+import io.tidemark.machine.internal.CodecContext;
+import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.MachineTypeLogic.RequestWithReply;
+import io.tidemark.machine.internal.core.model.MachineLogic.Message;
+import io.tidemark.machine.internal.core.model.Result;
+import io.tidemark.machine.internal.core.model.UnreadablePayloadException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Serializes a type's messages and reads their results. Both use the receiver's codecs, because its
+ * type declares the migrations. It finds a receiver at its first use, so types may form cycles.
+ */
+final class MachineMessageCodec {
+  private final CodecContext codec;
+
+  /** Receivers that had not started on this node at their first message. */
+  private final Map<String, MachineTypeLogic<?>> unstarted = new ConcurrentHashMap<>();
+
+  MachineMessageCodec(CodecContext codec) {
+    this.codec = codec;
+  }
+
+  Message encode(Effect.Send send, boolean wantsResult) {
+    ReceiverType<?> type = send.type();
+    MachineTypeLogic<?> to = codec.started().get(type.name());
+    if (to == null) {
+      to = unstarted.computeIfAbsent(type.name(), it -> type.logic(codec));
+    }
+    return new Message(type.name(), send.id(), to.encodeCall(send.command()), wantsResult);
+  }
+
+  RequestWithReply decode(Result result) {
+    MachineTypeLogic<?> from =
+        codec.started().getOrDefault(result.source(), unstarted.get(result.source()));
+    if (from == null) {
+      throw new UnreadablePayloadException(
+          "a result comes from machine type '%s', which has not started on this node; start it with Machines.init"
+              .formatted(result.source()));
+    }
+    Object request = from.decodeCall(result.request());
+    return new RequestWithReply(request, from.decodeReply(request, result.reply()));
+  }
+}

@@ -1,0 +1,176 @@
+package io.tidemark.machine;
+
+import io.tidemark.client.internal.core.session.SessionOperation;
+import io.tidemark.client.internal.session.SessionClient;
+import io.tidemark.cluster.internal.hosting.TopicDeclaration;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineReply;
+import io.tidemark.machine.internal.core.model.SerializedThrowable;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** Turns calls to the machines of one type into calls of a session, and their results back. */
+final class MachineRequestSender {
+  /** A watch asks again after this time, for as long as an outage lasts. */
+  private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(30);
+
+  /**
+   * @param key the idempotency key; empty for none
+   */
+  record OutgoingRequest(
+      Kind kind, String id, String key, Object message, long position, Duration timeout) {}
+
+  /** A reply, with its bytes and the position that it reflects. */
+  record Reply<R>(R value, ByteBuffer bytes, long position) {}
+
+  private final MachineTypeLogic<?> logic;
+  private final SessionClient client;
+
+  /** Null outside of the cluster, where a type declares nothing. */
+  private final @Nullable TopicDeclaration declared;
+
+  /** Why the last call was not routed. */
+  private volatile String conflict = "";
+
+  MachineRequestSender(
+      MachineTypeLogic<?> logic, SessionClient client, @Nullable TopicDeclaration declared) {
+    this.declared = declared;
+    this.logic = logic;
+    this.client = client;
+  }
+
+  String nameOf(String id) {
+    return "machine '" + id + "' of type '" + logic.name() + "'";
+  }
+
+  long position(String id) {
+    return client.position(count -> MachineCall.partitionOf(id, count));
+  }
+
+  MachineException nullReply(String id) {
+    return new MachineException(
+        ErrorCode.HANDLER_FAILED,
+        true,
+        nameOf(id) + " replied with null, which is no message for an actor; reply with Done");
+  }
+
+  <R> void start(
+      OutgoingRequest call,
+      SessionOperation.Delivery delivery,
+      CompletableFuture<Reply<R>> result) {
+    start(call, delivery, result, result);
+  }
+
+  /**
+   * @param awaited the caller gives up by completing it
+   */
+  <R> void start(
+      OutgoingRequest call,
+      SessionOperation.Delivery delivery,
+      CompletableFuture<Reply<R>> result,
+      CompletableFuture<?> awaited) {
+    Objects.requireNonNull(call.message(), "message");
+    ByteBuffer body;
+    try {
+      body = new MachineCall(call.id(), call.key(), logic.encodeCall(call.message())).encode();
+    } catch (Throwable e) {
+      result.completeExceptionally(
+          failure(call, ErrorCode.HANDLER_FAILED, false, e.toString()).initCause(e));
+      return;
+    }
+    client.call(
+        new SessionOperation(
+            call.kind(),
+            count -> route(call.id(), count),
+            body,
+            call.position(),
+            call.timeout().toNanos(),
+            new SessionOperation.Callback() {
+              @Override
+              public SessionOperation.Delivery delivery() {
+                return delivery;
+              }
+
+              @Override
+              public boolean isAbandoned() {
+                return awaited.isDone();
+              }
+
+              @Override
+              public void replied(ByteBuffer reply, long position) {
+                complete(call, reply, position, result);
+              }
+
+              @Override
+              public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+                String why = error == ErrorCode.INVALID_PARTITIONS ? conflict : reason;
+                result.completeExceptionally(failure(call, error, outcomeUnknown, why));
+              }
+            }));
+  }
+
+  /** The session fails a call for partition −1 with {@code INVALID_PARTITIONS}. */
+  private int route(String id, int partitions) {
+    if (declared != null && declared.partitions() != partitions) {
+      conflict = declared.conflictWith(partitions);
+      return -1;
+    }
+    return MachineCall.partitionOf(id, partitions);
+  }
+
+  @SuppressWarnings("unchecked")
+  private <R> void complete(
+      OutgoingRequest call, ByteBuffer bytes, long position, CompletableFuture<Reply<R>> result) {
+    try {
+      MachineReply reply = MachineReply.decode(bytes);
+      if (reply.error() == ErrorCode.NONE) {
+        R value = (R) logic.decodeReply(call.message(), reply.value());
+        result.complete(new Reply<>(value, bytes, position));
+      } else {
+        result.completeExceptionally(
+            failure(call, reply.error(), false, reply.reason())
+                .initCause(SerializedThrowable.toException(reply.thrown())));
+      }
+    } catch (Throwable e) {
+      boolean hasRun = call.kind() == Kind.COMMANDS;
+      result.completeExceptionally(
+          failure(call, ErrorCode.HANDLER_FAILED, hasRun, "its reply cannot be read: " + e)
+              .initCause(e));
+    }
+  }
+
+  private MachineException failure(
+      OutgoingRequest call, ErrorCode error, boolean isUnknown, String reason) {
+    String what = call.message().getClass().getSimpleName() + " to " + nameOf(call.id());
+    String outcome = isUnknown ? "its outcome is unknown" : "has changed nothing";
+    return new MachineException(error, isUnknown, what + " failed, and " + outcome + ": " + reason);
+  }
+
+  /**
+   * Answers a query after a change at or above the position, or after some seconds. Empty after a
+   * time-out.
+   */
+  <R> CompletionStage<Optional<Reply<R>>> awaitChange(String id, Query<?, R> query, long position) {
+    CompletableFuture<Reply<R>> result = new CompletableFuture<>();
+    start(
+        new OutgoingRequest(Kind.WATCH, id, "", query, position, WATCH_TIMEOUT),
+        SessionOperation.Delivery.POOLED,
+        result);
+    return result.handle(
+        (reply, failure) -> {
+          if (failure instanceof MachineException it && it.error() != ErrorCode.REQUEST_TIMED_OUT) {
+            throw new CompletionException(failure);
+          }
+          return Optional.ofNullable(reply);
+        });
+  }
+}

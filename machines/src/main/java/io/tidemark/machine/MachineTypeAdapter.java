@@ -1,0 +1,261 @@
+package io.tidemark.machine;
+
+import io.tidemark.machine.internal.CodecContext;
+import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.codec.StateCodec;
+import io.tidemark.machine.internal.codec.ValueCodec;
+import io.tidemark.machine.internal.codec.schema.SchemaChangeStep;
+import io.tidemark.machine.internal.codec.schema.StructuralEquality;
+import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
+import io.tidemark.machine.internal.core.model.MachineSettings;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.Result;
+import io.tidemark.machine.internal.reflect.StateFingerprint;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the handlers of a type on serialized messages. */
+final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
+  private final String name;
+  private final S empty;
+  private final HandlerRegistry<E, S> handlers;
+  private final MachineSettings settings;
+  private final List<SchemaChangeStep.EmptyState> formerEmpty;
+  private final ValueCodec calls;
+  private final ValueCodec events;
+  private final StateCodec states;
+  private final MachineMessageCodec messages;
+  private final ExternalCallAdapter outside;
+
+  /** By the class of the command or the query. */
+  private final Map<Class<?>, ValueCodec> replies = new HashMap<>();
+
+  /** Refuses a type whose declared classes or empty state cannot be stored. */
+  MachineTypeAdapter(
+      String name,
+      S empty,
+      HandlerRegistry<E, S> handlers,
+      MachineSettings settings,
+      @Nullable ExternalCalls functions,
+      CodecContext codec) {
+    this.name = name;
+    this.empty = empty;
+    this.handlers = handlers;
+    this.settings = settings;
+    var codecs =
+        new ValueCodec.Factory(
+            "machine type '%s'".formatted(name), handlers.changes(), codec.bindings());
+    for (Class<?> it : handlers.queries().keySet()) {
+      replies.put(it, codecs.replies(it, TypeIntrospection.replyOf(it, Query.class)));
+    }
+    for (Class<?> it : handlers.commands().keySet()) {
+      replies.put(it, codecs.replies(it, TypeIntrospection.replyOf(it, Command.class)));
+    }
+    this.calls = codecs.calls(replies.keySet());
+    this.events = codecs.events(handlers.events().keySet());
+    this.states = new StateCodec(codecs, empty);
+    this.messages = new MachineMessageCodec(codec);
+    this.outside = new ExternalCallAdapter(name, codecs, functions, handlers.results().keySet());
+    this.formerEmpty = handlers.changes().ofKind(SchemaChangeStep.EmptyState.class);
+    snapshot(empty);
+  }
+
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public MachineSettings settings() {
+    return settings;
+  }
+
+  @Override
+  public S empty() {
+    return empty;
+  }
+
+  @Override
+  public Map<String, Predicate<? super S>> lists() {
+    return handlers.lists();
+  }
+
+  @Override
+  public boolean wasEmpty(Payload snapshot) {
+    return matches(empty, snapshot)
+        || formerEmpty.stream()
+            .anyMatch(it -> StructuralEquality.same(it.former(), restore(snapshot)));
+  }
+
+  /** The state's equals may ignore a field. And the release before may have another empty state. */
+  @Override
+  public boolean mayDelete(S state, int version) {
+    return StructuralEquality.same(state, empty)
+        && formerEmpty.stream().allMatch(it -> it.version() < version);
+  }
+
+  private <H> H find(Map<Class<?>, H> all, String what, Object message) {
+    return HandlerRegistry.find(name, all, what, message);
+  }
+
+  private ValueCodec repliesTo(Object call) {
+    return find(replies, call instanceof Command ? "Command" : "Query", call);
+  }
+
+  @Override
+  public Payload encodeCall(Object message) {
+    repliesTo(message);
+    return calls.encode(message);
+  }
+
+  @Override
+  public Object decodeCall(Payload call) {
+    return Result.isOne(call) ? decode(Result.of(call)) : calls.decode(call);
+  }
+
+  /** Code without the handler cannot read the result, so a replica that has it may lead. */
+  private RequestWithReply decode(Result result) {
+    RequestWithReply it =
+        result.source().equals(Result.OUTSIDE) ? outside.decode(result) : messages.decode(result);
+    find(handlers.results(), "Result", it.request());
+    return it;
+  }
+
+  @Override
+  public Object decodeRequest(Payload request) {
+    return outside.decode(request);
+  }
+
+  @Override
+  public CallLimit limitOf(Payload request) {
+    return outside.limitOf(request);
+  }
+
+  @Override
+  public Runnable attempt(ExternalCallAction call, BiConsumer<Payload, Throwable> outcome) {
+    return outside.attempt(call, outcome);
+  }
+
+  @Override
+  public Object decodeReply(Object message, Payload reply) {
+    return repliesTo(message).decode(reply);
+  }
+
+  @Override
+  public Set<Class<?>> queries() {
+    return handlers.queries().keySet();
+  }
+
+  @Override
+  public Object decodeEvent(Payload event) {
+    return events.decode(event);
+  }
+
+  @Override
+  public Decision<S> decide(S state, Payload command, Context context) {
+    Object message = decodeCall(command);
+    Effects<E, S> effects = new Effects<>(context);
+    if (message instanceof RequestWithReply it) {
+      Effect<E, S, Payload> effect =
+          find(handlers.results(), "Result", it.request())
+              .apply(state, it.request(), it.reply(), effects)
+              .thenReply(after -> Payload.NONE);
+      effects.tally.requireAllIn(effect);
+      return encode(effect.events, effect.actions, effect.reply);
+    }
+    Effect<E, S, ?> effect =
+        find(handlers.commands(), "Command", message).apply(state, message, effects);
+    return encode(
+        effect.events,
+        effect.actions,
+        after -> {
+          Object reply = effect.reply.apply(after);
+          // Only now, because that function may use a builder, too.
+          effects.tally.requireAllIn(effect);
+          return repliesTo(message).encode(reply);
+        });
+  }
+
+  private Decision<S> encode(
+      List<E> persisted, List<Effect.Action> actions, Function<S, Payload> reply) {
+    List<Payload> written = new ArrayList<>(persisted.size());
+    for (E event : persisted) {
+      find(handlers.events(), "Event", event);
+      written.add(events.encode(event));
+    }
+    if (actions.isEmpty()) {
+      return new Decision<>(written, List.of(), reply);
+    }
+    Decision<S> all =
+        new Decision<>(written, new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), reply);
+    for (Effect.Action action : actions) {
+      if (action instanceof Effect.Timer it) {
+        Command<?, ?> later = it.command();
+        Payload command = later == null ? null : encodeCall(later);
+        all.timers().add(new Timer(it.key(), command, it.delayMs(), it.atMs()));
+      } else if (action instanceof Effect.Send it) {
+        boolean wantsResult =
+            handlers.results().containsKey(TypeIntrospection.classOf(it.command()));
+        all.messages().add(messages.encode(it, wantsResult));
+      } else if (action instanceof Effect.ExternalCallAction it) {
+        all.calls().add(outside.encode(it.key(), it.call()));
+      } else {
+        throw new IllegalArgumentException("unexpected " + action);
+      }
+    }
+    return all;
+  }
+
+  @Override
+  public boolean isSameCommand(Payload first, Payload second) {
+    return StructuralEquality.sameInAnyOrder(calls.decode(first), calls.decode(second));
+  }
+
+  @Override
+  public S apply(S state, Payload payload) {
+    Object event = events.decode(payload);
+    return Objects.requireNonNull(
+        find(handlers.events(), "Event", event).apply(state, event),
+        "an event handler returned null");
+  }
+
+  @Override
+  public Payload query(S state, Payload payload) {
+    Object query = calls.decode(payload);
+    return repliesTo(query).encode(find(handlers.queries(), "Query", query).apply(state, query));
+  }
+
+  /** The codec should make this check needless. But a snapshot is rare, and final. */
+  @Override
+  public Payload snapshot(S state) {
+    Payload snapshot = states.encode(state);
+    S copy = restore(snapshot);
+    // With another fingerprint, no replica could apply the events that follow the snapshot.
+    if (!StructuralEquality.same(state, copy)
+        || StateFingerprint.of(state, 0) != StateFingerprint.of(copy, 0)) {
+      throw new IllegalArgumentException(
+          "a state of machine type '%s' changes when it is stored and read again; make %s a record of plain values"
+              .formatted(name, state.getClass().getName()));
+    }
+    return snapshot;
+  }
+
+  @Override
+  @SuppressWarnings("unchecked")
+  public S restore(Payload snapshot) {
+    return (S) states.decode(snapshot);
+  }
+
+  @Override
+  public boolean matches(S state, Payload snapshot) {
+    return StructuralEquality.same(state, restore(snapshot));
+  }
+}

@@ -1,0 +1,111 @@
+package io.tidemark.machine.internal;
+
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigUtil;
+import io.tidemark.internal.settings.SettingsReader;
+import io.tidemark.machine.internal.core.timers.TimerCrashGuard;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.function.Consumer;
+
+/**
+ * Names the running timers of a node in a mapped file. That needs no system call, and the kernel
+ * keeps the names however the JVM ends. The next process only reports them, because a kill also
+ * meets innocent timers. Thread-safe.
+ */
+public final class RunningTimersFile implements TimerCrashGuard {
+  private static final String FILE = "running-timers";
+  private static final int SLOTS = 128;
+  private static final int SLOT_CHARS = 256;
+  private static final char[] EMPTY = new char[SLOT_CHARS];
+  private static final String ALLOWED = "a list of TYPE/MACHINE/KEY; a * at the end fits any rest";
+
+  private final List<String> held;
+  private final Deque<CharBuffer> free = new ConcurrentLinkedDeque<>();
+
+  /**
+   * @throws IllegalArgumentException if the setting is invalid
+   */
+  public RunningTimersFile(Config config, Path directory, Consumer<String> warn) {
+    held = config.getStringList(SETTING);
+    if (!held.stream().allMatch(it -> it.matches("(?s).*\\*|.+/.+/.+"))) {
+      new SettingsReader(config).fail(SETTING, held, ALLOWED);
+    }
+    Path file = directory.resolve(FILE);
+    try {
+      if (Files.exists(file)) {
+        report(ByteBuffer.wrap(Files.readAllBytes(file)).asCharBuffer().toString(), warn);
+      }
+      map(file);
+    } catch (IOException | UnsupportedOperationException e) {
+      warn.accept(
+          "Cannot use %s. Timers run, but the next start cannot name one that ends the JVM: %s"
+              .formatted(file, e));
+    }
+  }
+
+  private static void report(String slots, Consumer<String> warn) {
+    for (String name : slots.split("\0+", -1)) {
+      if (!name.isEmpty()) {
+        warn.accept(
+            "The last process of this node ended while the timer %1$s ran. If that happens again, start all nodes with %2$s = [%1$s], which parks the timer"
+                .formatted(ConfigUtil.quoteString(name), SETTING));
+      }
+    }
+  }
+
+  private void map(Path file) throws IOException {
+    byte[] zeros = new byte[SLOTS * SLOT_CHARS * Character.BYTES];
+    // A mapped hole would fail on a full disk, and so would an older mapping after a truncation.
+    Files.write(file, zeros, CREATE, WRITE);
+    try (FileChannel channel = FileChannel.open(file, READ, WRITE)) {
+      CharBuffer all = channel.map(FileChannel.MapMode.READ_WRITE, 0, zeros.length).asCharBuffer();
+      for (int i = 0; i < SLOTS; i++) {
+        free.add(all.slice(i * SLOT_CHARS, SLOT_CHARS));
+      }
+    }
+  }
+
+  @Override
+  public boolean holds(String name) {
+    for (String it : held) {
+      if (it.endsWith("*") ? name.regionMatches(0, it, 0, it.length() - 1) : name.equals(it)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** An error leaves the name in the file, because Akka ends the JVM for it. */
+  @Override
+  public void run(String name, Runnable command) {
+    CharBuffer slot = free.poll();
+    if (slot == null) {
+      command.run();
+      return;
+    }
+    slot.put(name.length() < SLOT_CHARS ? name : name.substring(0, SLOT_CHARS - 2) + "*");
+    try {
+      command.run();
+    } catch (RuntimeException e) {
+      release(slot);
+      throw e;
+    }
+    release(slot);
+  }
+
+  private void release(CharBuffer slot) {
+    free.push(slot.put(0, EMPTY, 0, slot.position()).clear());
+  }
+}

@@ -1,0 +1,59 @@
+package io.tidemark.machine.internal;
+
+import io.tidemark.client.internal.core.session.SessionOperation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineReply;
+import io.tidemark.machine.internal.core.model.Payload;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.IntUnaryOperator;
+
+/** Sends the calls that the runtime of a type answers itself, without a handler. Thread-safe. */
+public record RuntimeRequestSender(
+    Consumer<SessionOperation> client, Duration timeout, Errors errors) {
+  /** Creates the exception of a failed call. */
+  public interface Errors {
+    RuntimeException of(ErrorCode error, boolean outcomeUnknown, String message);
+  }
+
+  /**
+   * The stage completes on the application's threads.
+   *
+   * @param what begins the message of a failure
+   * @param route maps the number of partitions to the call's partition
+   */
+  public CompletionStage<Payload> call(
+      String what, SessionRequest.Kind kind, MachineCall call, IntUnaryOperator route) {
+    CompletableFuture<Payload> result = new CompletableFuture<>();
+    SessionOperation.Callback callback =
+        new SessionOperation.Callback() {
+          @Override
+          public SessionOperation.Delivery delivery() {
+            return SessionOperation.Delivery.POOLED;
+          }
+
+          @Override
+          public void replied(ByteBuffer bytes, long position) {
+            MachineReply reply = MachineReply.decode(bytes);
+            if (reply.error() == ErrorCode.NONE) {
+              result.complete(reply.value());
+            } else {
+              failed(reply.error(), false, reply.reason());
+            }
+          }
+
+          @Override
+          public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+            result.completeExceptionally(
+                errors.of(error, outcomeUnknown, what + " failed: " + reason));
+          }
+        };
+    client.accept(new SessionOperation(kind, route, call.encode(), 0, timeout.toNanos(), callback));
+    return result;
+  }
+}

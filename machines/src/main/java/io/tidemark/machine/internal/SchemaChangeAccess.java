@@ -1,0 +1,22 @@
+package io.tidemark.machine.internal;
+
+import io.tidemark.machine.internal.codec.schema.SchemaChangeStep;
+import java.util.List;
+import java.util.function.Function;
+
+/** Gives Tidemark's other packages the steps of a {@code SchemaChange}, which its API hides. */
+public final class SchemaChangeAccess {
+  private static volatile Function<Object, List<SchemaChangeStep>> reader;
+
+  private SchemaChangeAccess() {}
+
+  /** {@code SchemaChange} calls this method when its class is initialized. */
+  public static void setReader(Function<Object, List<SchemaChangeStep>> stepsOfChange) {
+    reader = stepsOfChange;
+  }
+
+  /** The parameter is an {@code Object} so that this package does not depend on the API. */
+  public static List<SchemaChangeStep> stepsOf(Object schemaChange) {
+    return reader.apply(schemaChange);
+  }
+}

@@ -1,0 +1,248 @@
+package io.tidemark.machine.internal.codec;
+
+import akka.serialization.DisabledJavaSerializer;
+import akka.serialization.JavaSerializer;
+import akka.serialization.Serialization;
+import akka.serialization.Serialization$;
+import akka.serialization.Serializer;
+import akka.serialization.SerializerWithStringManifest;
+import com.fasterxml.jackson.databind.JavaType;
+import com.typesafe.config.ConfigUtil;
+import io.tidemark.machine.internal.codec.schema.CodecException;
+import io.tidemark.machine.internal.codec.schema.ContainerTypes;
+import io.tidemark.machine.internal.codec.schema.EnumConstants;
+import io.tidemark.machine.internal.codec.schema.ScalarFormat;
+import io.tidemark.machine.internal.codec.schema.SchemaHistory;
+import io.tidemark.machine.internal.codec.schema.StructuralEquality;
+import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
+import io.tidemark.machine.internal.core.model.Payload;
+import java.io.NotSerializableException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import scala.jdk.javaapi.CollectionConverters;
+
+/**
+ * The classes with a binding in Akka's serialization. Such a serializer promises nothing, so each
+ * value makes a round trip. Thread-safe.
+ *
+ * <p>A value's label is "ID:FIELDS:MANIFEST", with the serializer's ID and a hash of the class's
+ * fields. Only a serializer with manifests of its own has the last part.
+ */
+public final class AkkaSerializerBindings {
+  private static final int MAX_MANIFEST_LENGTH = 500;
+  private static final int MAX_ACCEPTED = 1_000;
+
+  private static final ClassValue<String> FIELDS =
+      new ClassValue<>() {
+        @Override
+        protected String computeValue(Class<?> type) {
+          return Integer.toUnsignedString(
+              describe(TypeIntrospection.of(type), new HashSet<>()).hashCode(),
+              Character.MAX_RADIX);
+        }
+      };
+
+  private record Manifest(Class<?> type, String text) {}
+
+  /** Null without an actor system. */
+  private final Serialization akka;
+
+  private final ClassLoader loader;
+  private final Map<Class<?>, Optional<Serializer>> bindings = new ConcurrentHashMap<>();
+  private final Set<Manifest> accepted = ConcurrentHashMap.newKeySet();
+
+  public AkkaSerializerBindings(Serialization akka, ClassLoader loader) {
+    this.akka = akka;
+    this.loader = loader;
+  }
+
+  ClassLoader loader() {
+    return loader;
+  }
+
+  /** Returns null for JSON. */
+  Serializer of(Class<?> type) {
+    if (akka == null) {
+      return null;
+    }
+    Optional<Serializer> known = bindings.get(type);
+    return (known != null ? known : bindings.computeIfAbsent(type, this::find)).orElse(null);
+  }
+
+  /** Akka binds some standard classes, and warns when it finds only Java's serialization. */
+  private Optional<Serializer> find(Class<?> type) {
+    boolean isBound =
+        !ScalarFormat.ALL.containsKey(type)
+            && ContainerTypes.within(type).isEmpty()
+            && CollectionConverters.asJava(akka.bindings()).stream()
+                .anyMatch(it -> it._1().isAssignableFrom(type) && !isJavas(it._2()));
+    try {
+      return isBound
+          ? Optional.of(akka.serializerFor(type)).filter(it -> !isJavas(it))
+          : Optional.empty();
+    } catch (NotSerializableException e) {
+      return Optional.empty();
+    }
+  }
+
+  private static boolean isJavas(Serializer serializer) {
+    return serializer instanceof JavaSerializer || serializer instanceof DisabledJavaSerializer;
+  }
+
+  /** The payload's type is the prefix and the label. */
+  Payload write(String prefix, Object value, Class<?> type) {
+    Serializer serializer = of(type);
+    String manifest = manifestOf(serializer, value);
+    byte[] bytes = serialize(serializer, value);
+    StructuralEquality.requireCopy(
+        value,
+        deserialize(serializer, bytes, manifest, type),
+        "let it keep each field that is not transient, or remove the binding");
+    return new Payload(
+        prefix + serializer.identifier() + ':' + FIELDS.get(type) + ':' + manifest,
+        ByteBuffer.wrap(bytes));
+  }
+
+  /** A caller chooses neither the serializer, nor by the manifest another class. */
+  void checkCaller(String label, Class<?> type, SchemaHistory changes) {
+    String[] parts = label.split(":", 3);
+    Serializer bound = of(type);
+    if (bound == null || bound.identifier() != Integer.parseInt(parts[0])) {
+      throw unknownSerializer(parts[0]);
+    }
+    Manifest manifest = new Manifest(type, parts[2]);
+    if (accepted.contains(manifest)) {
+      return;
+    }
+    if (parts[2].length() > MAX_MANIFEST_LENGTH
+        || parts[2].contains("[L")
+        || classesIn(manifest).anyMatch(it -> !isNameOf(type, it, changes))) {
+      throw new CodecException(
+          "the manifest '%.200s' names another class; declare a former name with Migration.renameClass",
+          parts[2]);
+    }
+    if (accepted.size() < MAX_ACCEPTED) {
+      accepted.add(manifest);
+    }
+  }
+
+  /**
+   * The classes that its words could stand for, alone or beside the declared class. It loads none.
+   */
+  private Stream<String> classesIn(Manifest manifest) {
+    String outer = manifest.type().getName().replaceFirst("[^.$]*\\$?$", "");
+    String inPackage = manifest.type().getName().replaceFirst("[^.]*$", "");
+    return Stream.of(manifest.text().split("[^\\p{javaJavaIdentifierPart}.]+"))
+        .filter(it -> !it.isEmpty())
+        .flatMap(
+            it ->
+                outer.equals(inPackage + it + '$') && !it.equals(manifest.text())
+                    ? Stream.empty()
+                    : Stream.of(it, outer + it, inPackage + it))
+        .filter(it -> loader.getResource(it.replace('.', '/') + ".class") != null);
+  }
+
+  private static boolean isNameOf(Class<?> type, String name, SchemaHistory changes) {
+    return type.getName().equals(name)
+        || type.getName().equals(name + '$')
+        || changes.namesOf(type).anyMatch(name::equals);
+  }
+
+  /**
+   * If the class had other fields, the serializer must show that it has understood the bytes. It
+   * writes the same ones again, or it has another manifest now, as after a {@code
+   * JacksonMigration}.
+   */
+  Object read(String label, byte[] bytes, Class<?> type) {
+    String[] parts = label.split(":", 3);
+    Integer id = Integer.valueOf(parts[0]);
+    if (akka == null || !akka.serializerByIdentity().contains(id)) {
+      throw unknownSerializer(parts[0]);
+    }
+    Serializer serializer = akka.serializerByIdentity().apply(id);
+    Object value = deserialize(serializer, bytes, parts[2], type);
+    String own = manifestOf(serializer, value);
+    // For a class without a migration, Akka's Jackson ignores the stored version.
+    if (parts[2].startsWith(own) && parts[2].startsWith("#", own.length()) && !hasMigration(own)) {
+      throw new CodecException(
+          "%s has no JacksonMigration for the stored version %.10s; run the release that wrote it",
+          type.getSimpleName(), parts[2].substring(own.length() + 1));
+    }
+    if (!parts[1].equals(FIELDS.get(type))
+        && parts[2].equals(own)
+        && !Arrays.equals(bytes, serialize(serializer, value))) {
+      throw new CodecException(
+          "%s had other fields than %.300s, and its serializer has not noticed that; run the release that wrote it, or give the new form another manifest, as a JacksonMigration does",
+          type.getSimpleName(), describe(TypeIntrospection.of(type), new HashSet<>()));
+    }
+    return value;
+  }
+
+  private boolean hasMigration(String className) {
+    return akka.system()
+        .settings()
+        .config()
+        .hasPath("akka.serialization.jackson.migrations." + ConfigUtil.quoteString(className));
+  }
+
+  private static CodecException unknownSerializer(String id) {
+    return new CodecException(
+        "it was written by Akka's serializer %.20s; give it the same binding on all nodes", id);
+  }
+
+  private static String manifestOf(Serializer serializer, Object value) {
+    return serializer instanceof SerializerWithStringManifest it ? it.manifest(value) : "";
+  }
+
+  private byte[] serialize(Serializer serializer, Object value) {
+    return Serialization$.MODULE$.withTransportInformation(
+        akka.system(), () -> serializer.toBinary(value));
+  }
+
+  private Object deserialize(Serializer serializer, byte[] bytes, String manifest, Class<?> type) {
+    String chosen =
+        serializer instanceof SerializerWithStringManifest
+            ? manifest
+            : serializer.includeManifest() ? type.getName() : "";
+    scala.util.Try<Object> read = akka.deserialize(bytes, serializer.identifier(), chosen);
+    if (read.isFailure() || !type.isInstance(read.get())) {
+      throw new CodecException(
+          "%s returns no %s, but %.300s",
+          serializer.getClass().getName(), type.getSimpleName(), read);
+    }
+    return read.get();
+  }
+
+  /** The names and types of all fields, without the names of the application's classes. */
+  private static String describe(JavaType type, Set<Class<?>> seen) {
+    Class<?> raw = type.getRawClass();
+    List<String> parts = new ArrayList<>();
+    (raw.isArray() ? List.of(type.getContentType()) : type.getBindings().getTypeParameters())
+        .forEach(it -> parts.add(describe(it, seen)));
+    if (TypeIntrospection.isOfLibrary(raw) || type.isContainerType()) {
+      return raw.getSimpleName() + (parts.isEmpty() ? "" : parts.toString());
+    }
+    parts.addAll(EnumConstants.constantsOf(raw).keySet());
+    if (!raw.isEnum() && seen.add(raw)) {
+      TypeIntrospection.fieldsOf(raw)
+          .forEach(
+              it ->
+                  parts.add(
+                      it.getName() + ' ' + describe(TypeIntrospection.typeOf(it, type), seen)));
+      TypeIntrospection.casesOf(raw).stream()
+          .filter(it -> it != raw)
+          .sorted(Comparator.comparing(Class::getSimpleName))
+          .forEach(it -> parts.add(describe(TypeIntrospection.of(it), seen)));
+    }
+    return parts.toString();
+  }
+}

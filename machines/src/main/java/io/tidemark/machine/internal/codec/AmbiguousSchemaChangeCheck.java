@@ -1,0 +1,102 @@
+package io.tidemark.machine.internal.codec;
+
+import io.tidemark.machine.internal.codec.json.ConvertedFormat;
+import io.tidemark.machine.internal.codec.json.JsonFormatResolver;
+import io.tidemark.machine.internal.codec.json.JsonFormatRunner;
+import io.tidemark.machine.internal.codec.json.ObjectFormat;
+import io.tidemark.machine.internal.codec.json.PolymorphicFormat;
+import io.tidemark.machine.internal.codec.schema.CodecException;
+import io.tidemark.machine.internal.codec.schema.EnumConstants;
+import io.tidemark.machine.internal.codec.schema.JsonFormat;
+import io.tidemark.machine.internal.codec.schema.SchemaChangeStep;
+import io.tidemark.machine.internal.codec.schema.SchemaHistory;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Refuses steps that give stored bytes another meaning. Nothing records a migration, so a release
+ * that has lost these steps would read other values, and could not notice it.
+ */
+final class AmbiguousSchemaChangeCheck {
+  private static final int SAMPLES = 8;
+
+  private AmbiguousSchemaChangeCheck() {}
+
+  /** Compares the form of a class after each step with each of its earlier forms. */
+  static void refuse(SchemaHistory changes, ClassLoader loader) {
+    List<SchemaChangeStep> all = changes.all();
+    List<JsonFormatResolver> before =
+        IntStream.rangeClosed(0, all.size())
+            .mapToObj(
+                i ->
+                    new JsonFormatResolver(
+                        new SchemaHistory(all.subList(i, all.size())),
+                        PolymorphicFormat.Others.ALL,
+                        loader))
+            .toList();
+    for (int last = 0; last < all.size(); last++) {
+      Class<?> type = all.get(last).type();
+      if (!changes.ofContent(type).contains(all.get(last))) {
+        continue;
+      }
+      Set<Class<?>> line = new HashSet<>(Set.of(type));
+      for (int first = last; first >= 0; first--) {
+        SchemaChangeStep step = all.get(first);
+        if (!line.contains(step.type())) {
+          continue;
+        }
+        if (step instanceof SchemaChangeStep.Converted it) {
+          line.add(it.from());
+        }
+        if (isSilent(
+            type, before.get(first), before.get(last + 1), all.subList(first, all.size()))) {
+          throw new CodecException(
+              "code without the steps for %s from version %s would read older data as other values; give a field or constant with a new meaning or unit a new name",
+              type.getSimpleName(), step.version());
+        }
+      }
+    }
+  }
+
+  private static boolean isSilent(
+      Class<?> type,
+      JsonFormatResolver with,
+      JsonFormatResolver without,
+      List<SchemaChangeStep> steps) {
+    JsonFormat former = with.ofClass(type);
+    JsonFormat present = without.ofClass(type);
+    if (ConvertedFormat.haveOtherNames(former, present)) {
+      return false;
+    }
+    if (former instanceof ObjectFormat one && present instanceof ObjectFormat other) {
+      return one.isMistakenFor(other);
+    }
+    List<String> constants =
+        steps.stream().flatMap(AmbiguousSchemaChangeCheck::constantsOf).distinct().toList();
+    boolean isTried = false;
+    for (int i = 0; i < SAMPLES + constants.size(); i++) {
+      String json = new JsonSampleGenerator(i, constants, with).of(former);
+      Object value = JsonFormatRunner.tryRead(former, json);
+      if (value != null && JsonFormatRunner.misreads(present, json, value)) {
+        return true;
+      }
+      isTried |= value != null;
+    }
+    // The application's code has rejected each sample, so only the equal names are known.
+    return !isTried
+        && ConvertedFormat.fieldsOf(former) != null
+        && ConvertedFormat.fieldsOf(present) != null;
+  }
+
+  private static Stream<String> constantsOf(SchemaChangeStep step) {
+    if (step instanceof SchemaChangeStep.RenamedField it && EnumConstants.isEnum(it.type())) {
+      return Stream.concat(Stream.of(it.from()), JsonSampleGenerator.constantsOf(it.type()));
+    }
+    return step instanceof SchemaChangeStep.Converted it
+        ? JsonSampleGenerator.constantsOf(it.from())
+        : Stream.empty();
+  }
+}

@@ -1,0 +1,105 @@
+package io.tidemark.machine.internal.codec;
+
+import com.fasterxml.jackson.databind.JavaType;
+import io.tidemark.machine.internal.codec.json.JsonFormatResolver;
+import io.tidemark.machine.internal.codec.schema.CodecException;
+import io.tidemark.machine.internal.codec.schema.EnumConstants;
+import io.tidemark.machine.internal.codec.schema.JsonFormat;
+import io.tidemark.machine.internal.codec.schema.ObjectInstantiator;
+import io.tidemark.machine.internal.codec.schema.ScalarFormat;
+import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Invents the JSON of one stored value. The same number gives the same one. */
+final class JsonSampleGenerator implements JsonFormat.Sampler {
+  private static final int MAX_DEPTH = 6;
+  private static final int MAX_VALUES = 500;
+
+  private static final List<String> TEXTS =
+      List.of(
+          "7",
+          "1200",
+          "0",
+          "-3",
+          "2.5",
+          "true",
+          "false",
+          " aB ",
+          "EUR",
+          "de",
+          "PT7S",
+          "P7D",
+          "+01:00",
+          "10:15",
+          "2001-02",
+          "2001-02-03",
+          "2001-02-03T10:15",
+          "2001-02-03T10:15:30Z",
+          "00000000-0000-0000-0000-000000000007");
+
+  private final List<String> texts = new ArrayList<>(TEXTS);
+  private final JsonFormatResolver formats;
+  private final int number;
+  private int values;
+  private int depth;
+
+  /**
+   * @param constants the names that changed enums have had
+   */
+  JsonSampleGenerator(int number, List<String> constants, JsonFormatResolver formats) {
+    this.formats = formats;
+    this.number = number;
+    texts.addAll(constants);
+  }
+
+  static Stream<String> constantsOf(Class<?> type) {
+    return EnumConstants.constantsOf(type).keySet().stream();
+  }
+
+  @Override
+  public String of(JsonFormat format) {
+    values++;
+    depth++;
+    boolean isTooLarge = depth > MAX_DEPTH || values > MAX_VALUES;
+    String json = isTooLarge && !(format instanceof ScalarFormat) ? "null" : format.sample(this);
+    depth--;
+    return json;
+  }
+
+  /** A serializer of the application usually writes all fields, or the value of the only one. */
+  @Override
+  public String guess(JavaType type) {
+    List<Field> fields = TypeIntrospection.fieldsOf(type.getRawClass());
+    try {
+      return fields.size() == 1 && number % 2 == 0
+          ? of(formats.of(TypeIntrospection.typeOf(fields.get(0), type)))
+          : fields.stream()
+              .map(
+                  it ->
+                      "\"%s\":%s"
+                          .formatted(
+                              ObjectInstantiator.nameOf(it, it.getName()),
+                              of(formats.of(TypeIntrospection.typeOf(it, type)))))
+              .collect(Collectors.joining(",", "{", "}"));
+    } catch (CodecException onlyThatSerializerCan) {
+      return "null";
+    }
+  }
+
+  /** Neighbours get different choices. */
+  @Override
+  public Optional<String> oneOf(Stream<String> choices) {
+    List<String> all = choices.toList();
+    return all.isEmpty() ? Optional.empty() : Optional.of(all.get((number + values) % all.size()));
+  }
+
+  @Override
+  public Stream<String> textsFor(Class<?> type) {
+    return Stream.concat(texts.stream(), constantsOf(type)).distinct();
+  }
+}

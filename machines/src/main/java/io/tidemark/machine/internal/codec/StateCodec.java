@@ -1,0 +1,68 @@
+package io.tidemark.machine.internal.codec;
+
+import io.tidemark.machine.internal.codec.schema.ContainerTypes;
+import io.tidemark.machine.internal.codec.schema.ScalarFormat;
+import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.UnreadablePayloadException;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Writes and reads the states of a type. Thread-safe.
+ *
+ * <p>Only the empty state shows their declared type. So a state of another kind, as in a machine of
+ * {@code Object}, is stored with a mark. Without it, that state is of a release with another type.
+ */
+public final class StateCodec {
+  private static final String MARK = "~";
+
+  private final String owner;
+  private final ValueCodec values;
+  private final Class<?> kind;
+
+  public StateCodec(ValueCodec.Factory codecs, Object empty) {
+    this.owner = codecs.owner;
+    this.values = codecs.states(empty);
+    this.kind = kindOf(empty);
+  }
+
+  /** The application's classes are one kind, because their stored names tell them apart. */
+  private static Class<?> kindOf(Object state) {
+    if (state == null
+        || (ContainerTypes.of(state) == null
+            && !ScalarFormat.ALL.containsKey(TypeIntrospection.classOf(state)))) {
+      return Object.class;
+    }
+    return Stream.<Class<?>>of(
+            Map.class,
+            Set.class,
+            Collection.class,
+            scala.collection.Map.class,
+            scala.collection.Set.class,
+            scala.collection.Iterable.class)
+        .filter(it -> it.isInstance(state))
+        .findFirst()
+        .orElse(TypeIntrospection.classOf(state));
+  }
+
+  public Payload encode(Object state) {
+    Payload plain = values.encode(state);
+    return kindOf(state) == kind ? plain : new Payload(MARK + plain.type(), plain.bytes());
+  }
+
+  public Object decode(Payload stored) {
+    if (stored.type().startsWith(MARK)) {
+      return values.decode(new Payload(stored.type().substring(MARK.length()), stored.bytes()));
+    }
+    Object state = values.decode(stored);
+    if (kindOf(state) != kind) {
+      throw new UnreadablePayloadException(
+          "%1$s cannot read a state of the former class %2$.100s; run the release that wrote it, or make the state a record, and declare Migration.renameClass(\"%2$.100s\", ...) and convert for it"
+              .formatted(owner, stored.type().replaceFirst("[@#].*", "")));
+    }
+    return state;
+  }
+}

@@ -1,0 +1,334 @@
+package io.tidemark.machine.internal.codec;
+
+import akka.Done;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.JavaType;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.machine.internal.codec.json.JsonFormatResolver;
+import io.tidemark.machine.internal.codec.json.JsonFormatRunner;
+import io.tidemark.machine.internal.codec.json.NeedsNewerVersionException;
+import io.tidemark.machine.internal.codec.json.ObjectFormat;
+import io.tidemark.machine.internal.codec.json.PolymorphicFormat;
+import io.tidemark.machine.internal.codec.schema.CodecException;
+import io.tidemark.machine.internal.codec.schema.ContainerTypes;
+import io.tidemark.machine.internal.codec.schema.EnumConstants;
+import io.tidemark.machine.internal.codec.schema.JsonFormat;
+import io.tidemark.machine.internal.codec.schema.ScalarFormat;
+import io.tidemark.machine.internal.codec.schema.SchemaChangeStep;
+import io.tidemark.machine.internal.codec.schema.SchemaHistory;
+import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.UnreadablePayloadException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Writes and reads one kind of a machine's values, such as its events. Thread-safe.
+ *
+ * <p>It writes each value in the oldest version that holds it without loss. So an older release
+ * reads all values that do not use what it lacks, and no writer needs to know its readers.
+ *
+ * <p>A payload's type is the name of the class, which is empty if the declared type implies it.
+ * From version 2, '@' and the version follow. For one of Akka's serializers, '#' and a label
+ * follow.
+ */
+public final class ValueCodec {
+  private static final Payload NULL = new Payload("-", LengthPrefixedList.NONE);
+
+  /** The usual reply. No class has this name. */
+  private static final Payload DONE = new Payload("+", LengthPrefixedList.NONE);
+
+  /**
+   * @param implied the format of a value without a name; null if each value has one
+   */
+  private record Version(String suffix, PolymorphicFormat cases, JsonFormat implied) {}
+
+  /** Creates the codecs of one type. Each method refuses declarations that cannot be stored. */
+  public static final class Factory {
+    final String owner;
+    private final SchemaHistory changes;
+    private final AkkaSerializerBindings bindings;
+    private final Map<Integer, JsonFormatResolver> ofCallers = new TreeMap<>();
+    private final Map<Integer, JsonFormatResolver> ofNodes = new TreeMap<>();
+
+    /**
+     * @param owner for errors, such as "machine type 'show'"
+     */
+    public Factory(String owner, SchemaHistory changes, AkkaSerializerBindings bindings) {
+      this.owner = owner;
+      this.changes = changes;
+      this.bindings = bindings;
+      add(1);
+      changes.all().forEach(it -> add(it.version()));
+      try {
+        changes.all().forEach(this::check);
+        AmbiguousSchemaChangeCheck.refuse(changes, bindings.loader());
+      } catch (CodecException e) {
+        throw new CodecException("%s has a wrong migration: %s", owner, e.getMessage());
+      }
+    }
+
+    private void add(int version) {
+      ofCallers.put(
+          version,
+          new JsonFormatResolver(
+              changes.after(version), PolymorphicFormat.Others.STANDARD, bindings.loader()));
+      ofNodes.put(
+          version,
+          new JsonFormatResolver(
+              changes.after(version), PolymorphicFormat.Others.ALL, bindings.loader()));
+    }
+
+    /** A change must never be ignored. */
+    private void check(SchemaChangeStep change) {
+      Class<?> type = change.type();
+      if (!changes.ofContent(type).contains(change)) {
+        return;
+      }
+      if (bindings.of(type) != null || TypeIntrospection.isOfLibrary(type)) {
+        throw new CodecException(
+            "%s has a serializer of its own; migrate it there, or convert the class around it",
+            type.getName());
+      }
+      if (changes.ofFields(type).contains(change)
+          && !EnumConstants.isEnum(type)
+          && !(ofNodes.get(changes.version()).ofCase(TypeIntrospection.of(type))
+              instanceof ObjectFormat)) {
+        throw new CodecException("%s is not stored by its fields; use convert", type.getName());
+      }
+      ofNodes.values().forEach(it -> it.of(TypeIntrospection.of(type)));
+    }
+
+    /** Commands or queries. Their bytes can name only declared and standard classes. */
+    public ValueCodec calls(Collection<Class<?>> classes) {
+      return create(
+          "a command or query",
+          true,
+          TypeIntrospection.of(Object.class),
+          classes,
+          PolymorphicFormat.Others.NONE);
+    }
+
+    public ValueCodec events(Collection<Class<?>> classes) {
+      return create(
+          "an event",
+          false,
+          TypeIntrospection.of(Object.class),
+          classes,
+          PolymorphicFormat.Others.NONE);
+    }
+
+    public ValueCodec outsideCalls(Collection<Class<?>> classes) {
+      return create(
+          "a call",
+          false,
+          TypeIntrospection.of(Object.class),
+          classes,
+          PolymorphicFormat.Others.NONE);
+    }
+
+    ValueCodec states(Object empty) {
+      return create(
+          "a state",
+          false,
+          TypeIntrospection.of(Object.class),
+          TypeIntrospection.familyOf(TypeIntrospection.classOf(empty))
+              .filter(it -> ContainerTypes.within(it).isEmpty())
+              .toList(),
+          PolymorphicFormat.Others.ALL);
+    }
+
+    public ValueCodec replies(Class<?> call, JavaType declared) {
+      return declared(
+          "the reply to " + call.getSimpleName(), false, declared, PolymorphicFormat.Others.ALL);
+    }
+
+    /** Values that callers write for each other. */
+    public ValueCodec values(Class<?> type) {
+      if (TypeIntrospection.isAbstract(type)) {
+        ofCallers.get(1).of(TypeIntrospection.of(type));
+      }
+      return declared(
+          "a value",
+          true,
+          TypeIntrospection.of(TypeIntrospection.boxed(type)),
+          PolymorphicFormat.Others.STANDARD);
+    }
+
+    private ValueCodec declared(
+        String what, boolean isOfCallers, JavaType type, PolymorphicFormat.Others others) {
+      List<Class<?>> cases =
+          isImplied(type.getRawClass())
+              ? List.of()
+              : TypeIntrospection.casesOf(type.getRawClass()).stream()
+                  .filter(it -> !TypeIntrospection.isAbstract(it) && !TypeIntrospection.isVague(it))
+                  .toList();
+      return create(what, isOfCallers, type, cases, others);
+    }
+
+    /** The application's classes have their names, so that one is never read as another. */
+    private static boolean isImplied(Class<?> type) {
+      return ScalarFormat.ALL.containsKey(type)
+          || !TypeIntrospection.isVague(type) && !ContainerTypes.within(type).isEmpty();
+    }
+
+    private ValueCodec create(
+        String what,
+        boolean isOfCallers,
+        JavaType declared,
+        Collection<Class<?>> classes,
+        PolymorphicFormat.Others others) {
+      List<Version> versions = new ArrayList<>();
+      try {
+        (isOfCallers ? ofCallers : ofNodes)
+            .forEach(
+                (number, formats) -> {
+                  PolymorphicFormat cases = formats.cases(declared, others);
+                  for (Class<?> each : classes) {
+                    JavaType type = cases.declare(each).type();
+                    changes.requireNoConversionAbove(each);
+                    if (bindings.of(each) == null) {
+                      formats.ofCase(type);
+                    } else {
+                      changes.requireNoConversionIn(type);
+                    }
+                  }
+                  versions.add(
+                      new Version(
+                          number == 1 ? "" : "@" + number,
+                          cases,
+                          isImplied(declared.getRawClass()) ? formats.of(declared) : null));
+                });
+      } catch (CodecException e) {
+        throw new CodecException("%s cannot store %s: %s", owner, what, e.getMessage());
+      }
+      return new ValueCodec(this, what, isOfCallers, versions);
+    }
+  }
+
+  private final Factory type;
+  private final String what;
+  private final boolean isOfCallers;
+
+  /** Oldest first. */
+  private final List<Version> versions;
+
+  private ValueCodec(Factory type, String what, boolean isOfCallers, List<Version> versions) {
+    this.type = type;
+    this.what = what;
+    this.isOfCallers = isOfCallers;
+    this.versions = versions;
+  }
+
+  /**
+   * @throws IllegalArgumentException if the value would not come back as it is
+   */
+  public Payload encode(Object value) {
+    if (value == null || value instanceof Done) {
+      return value == null ? NULL : DONE;
+    }
+    for (Version version : versions) {
+      try {
+        return encode(value, version);
+      } catch (NeedsNewerVersionException e) {
+        // The newest version has no later changes, so it never throws this.
+      } catch (IOException | RuntimeException e) {
+        throw new IllegalArgumentException(
+            "%s cannot store %s: %s".formatted(type.owner, what, CodecException.reasonOf(e)), e);
+      }
+    }
+    throw new IllegalStateException("no version holds " + value.getClass());
+  }
+
+  private Payload encode(Object value, Version version) throws IOException {
+    if (version.implied() != null) {
+      return json(version.suffix(), value, version.implied());
+    }
+    Class<?> own = TypeIntrospection.classOf(value);
+    PolymorphicFormat.Case found = version.cases().of(own);
+    String name = found.name().concat(version.suffix());
+    if (type.bindings.of(own) == null) {
+      return json(name, value, found.format());
+    }
+    Payload bound = type.bindings.write(name + '#', value, own);
+    if (isOfCallers) {
+      // A timer must not store a command that its reader would refuse.
+      type.bindings.checkCaller(bound.type().substring(name.length() + 1), own, type.changes);
+    }
+    return bound;
+  }
+
+  private static Payload json(String name, Object value, JsonFormat format) throws IOException {
+    return new Payload(name, ByteBuffer.wrap(JsonFormatRunner.write(format, value)));
+  }
+
+  /**
+   * @throws UnreadablePayloadException unless this code understands all of it
+   */
+  public Object decode(Payload payload) {
+    if (!payload.bytes().hasRemaining() && (payload.equals(DONE) || payload.equals(NULL))) {
+      return payload.equals(DONE) ? Done.done() : null;
+    }
+    try {
+      return decode(payload.type(), payload.bytes());
+    } catch (IOException | RuntimeException e) {
+      throw new UnreadablePayloadException(
+          "%s cannot read %s%s: %s"
+              .formatted(
+                  type.owner,
+                  what,
+                  payload.type().isEmpty() ? "" : " (%.100s)".formatted(payload.type()),
+                  CodecException.reasonOf(e)));
+    }
+  }
+
+  private Object decode(String all, ByteBuffer bytes) throws IOException {
+    int mark = all.indexOf('#');
+    String versioned = mark < 0 ? all : all.substring(0, mark);
+    int at = versioned.indexOf('@');
+    String name = at < 0 ? versioned : versioned.substring(0, at);
+    Version version = at < 0 ? versions.get(0) : versionOf(versioned.substring(at), bytes);
+    if (mark >= 0) {
+      Class<?> bound = version.cases().named(name).type().getRawClass();
+      if (isOfCallers) {
+        type.bindings.checkCaller(all.substring(mark + 1), bound, type.changes);
+      }
+      return type.bindings.read(all.substring(mark + 1), ScalarFormat.bytesOf(bytes), bound);
+    }
+    JsonFormat format =
+        name.isEmpty() && version.implied() != null
+            ? version.implied()
+            : version.cases().named(name).format();
+    return JsonFormatRunner.read(format, bytes);
+  }
+
+  private Version versionOf(String suffix, ByteBuffer bytes) throws IOException {
+    for (Version version : versions) {
+      if (version.suffix().equals(suffix)) {
+        return version;
+      }
+    }
+    throw new CodecException(
+        "this code has no migration to version %.10s, which has the fields %.300s; run the release that wrote it",
+        suffix.substring(1), fieldsOf(ScalarFormat.bytesOf(bytes)));
+  }
+
+  private static List<String> fieldsOf(byte[] json) throws IOException {
+    List<String> names = new ArrayList<>();
+    try (JsonParser in = JsonFormatRunner.FACTORY.createParser(json)) {
+      in.nextToken();
+      while (in.nextToken() == JsonToken.FIELD_NAME) {
+        names.add(in.currentName());
+        in.nextToken();
+        in.skipChildren();
+      }
+    }
+    return names;
+  }
+}

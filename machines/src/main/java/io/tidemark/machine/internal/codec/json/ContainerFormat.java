@@ -1,0 +1,259 @@
+package io.tidemark.machine.internal.codec.json;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.JavaType;
+import io.tidemark.machine.internal.codec.schema.CodecException;
+import io.tidemark.machine.internal.codec.schema.ContainerType;
+import io.tidemark.machine.internal.codec.schema.ContainerTypes;
+import io.tidemark.machine.internal.codec.schema.JsonFormat;
+import io.tidemark.machine.internal.codec.schema.ScalarFormat;
+import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
+import java.io.IOException;
+import java.util.AbstractMap;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Spliterator;
+import java.util.function.Function;
+import org.pcollections.MapPBag;
+import org.pcollections.MapPSet;
+
+/**
+ * An array of elements. A map is an object if its keys are plain texts, and else an array of pairs.
+ * If the declared type does not imply the class and the order, a tag names them: <code>
+ * {"&#64;TreePSet reverse":[3,2,1]}</code>.
+ */
+final class ContainerFormat implements JsonFormat {
+  private static final String TAG = "@";
+
+  private final Class<?> declared;
+  private final List<ContainerType> allowed;
+  private final Class<?> keyClass;
+
+  /** Of a map's keys, or of a collection's elements. */
+  private final JsonFormat keys;
+
+  /** Null unless it is a map. */
+  private final JsonFormat values;
+
+  ContainerFormat(JavaType type, Function<JavaType, JsonFormat> formats) {
+    List<JavaType> parts = TypeIntrospection.partsOf(type);
+    declared = type.getRawClass();
+    allowed = ContainerTypes.within(declared);
+    keyClass = parts.get(0).getRawClass();
+    keys = formats.apply(parts.get(0));
+    values = parts.size() == 1 ? null : formats.apply(parts.get(1));
+  }
+
+  @Override
+  public String sample(Sampler samples) {
+    return values == null
+        ? "[%s]".formatted(samples.of(keys))
+        : "[[%s,%s]]".formatted(samples.of(keys), samples.of(values));
+  }
+
+  @Override
+  public void write(Object value, JsonGenerator out) throws IOException {
+    ContainerType container = containerOf(value);
+    String order = container.order() == ContainerType.Order.SORTED ? orderOf(value) : "";
+    boolean isTagged = container != allowed.get(0) || !order.isEmpty();
+    if (isTagged) {
+      out.writeStartObject();
+      out.writeFieldName(TAG + container.type().getSimpleName() + order);
+    }
+    Collection<?> elements = ContainerType.elementsOf(value);
+    if (values != null && keys instanceof ScalarFormat names && hasPlainKeys(elements, names)) {
+      out.writeStartObject();
+      for (Object each : elements) {
+        out.writeFieldName(names.textOf(((Map.Entry<?, ?>) each).getKey()));
+        values.writeNullable(((Map.Entry<?, ?>) each).getValue(), out);
+      }
+      out.writeEndObject();
+    } else {
+      out.writeStartArray();
+      for (Object each : elements) {
+        writeElement(each, out);
+      }
+      out.writeEndArray();
+    }
+    if (isTagged) {
+      out.writeEndObject();
+    }
+  }
+
+  private void writeElement(Object element, JsonGenerator out) throws IOException {
+    if (values == null) {
+      keys.writeNullable(element, out);
+    } else {
+      out.writeStartArray();
+      keys.writeNullable(((Map.Entry<?, ?>) element).getKey(), out);
+      values.writeNullable(((Map.Entry<?, ?>) element).getValue(), out);
+      out.writeEndArray();
+    }
+  }
+
+  private ContainerType containerOf(Object value) {
+    ContainerType container =
+        value.getClass() == declared ? allowed.get(0) : ContainerTypes.of(value);
+    if (container == null
+        || !allowed.contains(container)
+        || container.order() == ContainerType.Order.NONE && hidesComparator(value)
+        || (value instanceof EnumSet || value instanceof EnumMap) && !keyClass.isEnum()
+        || (value instanceof MapPSet || value instanceof MapPBag)
+            && !isInHashOrder((Collection<?>) value)) {
+      throw new CodecException(
+          "this %s cannot be created again; copy it into a standard collection",
+          value.getClass().getTypeName());
+    }
+    return container;
+  }
+
+  /** A comparator also decides which keys are found. */
+  private static boolean hidesComparator(Object value) {
+    Spliterator<?> viewed = ContainerType.viewedBy(value);
+    return viewed.hasCharacteristics(Spliterator.SORTED)
+        && viewed.getComparator() != null
+        && !viewed.getComparator().equals(Comparator.reverseOrder());
+  }
+
+  /** These classes can also wrap a sorted map, and do not show that. */
+  private static boolean isInHashOrder(Collection<?> elements) {
+    int last = Integer.MIN_VALUE;
+    for (Object each : elements) {
+      int hash = Objects.hashCode(each);
+      if (hash < last) {
+        return false;
+      }
+      last = hash;
+    }
+    return true;
+  }
+
+  private static String orderOf(Object sorted) {
+    Comparator<?> comparator = ContainerType.comparatorOf(sorted);
+    if (comparator.equals(Comparator.naturalOrder())) {
+      return "";
+    }
+    return ContainerTypes.COMPARATORS.entrySet().stream()
+        .filter(it -> it.getValue().equals(comparator))
+        .map(it -> " " + it.getKey())
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new CodecException(
+                    "the comparator of a %s is code, which cannot be stored; use the natural order of its elements, or its reverse",
+                    sorted.getClass().getSimpleName()));
+  }
+
+  /** A name must not look like a tag. And Jackson does not read half of a surrogate pair in it. */
+  private static boolean hasPlainKeys(Collection<?> entries, ScalarFormat names) {
+    for (Object each : entries) {
+      Object key = ((Map.Entry<?, ?>) each).getKey();
+      if (key == null
+          || names.token() == ScalarFormat.Token.STRING && !isPlain(names.textOf(key))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean isPlain(String key) {
+    for (int i = 0; i < key.length(); i++) {
+      if (key.charAt(i) == 0 || Character.isSurrogate(key.charAt(i))) {
+        return false;
+      }
+    }
+    return !key.startsWith(TAG);
+  }
+
+  @Override
+  public Object read(JsonParser in) throws IOException {
+    if (!enter(in)) {
+      return create(allowed.get(0), null, readArray(in));
+    }
+    if (in.currentToken() != JsonToken.FIELD_NAME || !in.currentName().startsWith(TAG)) {
+      return create(allowed.get(0), null, readObject(in));
+    }
+    String[] tag = in.currentName().substring(1).split(" ", 2);
+    ContainerType container =
+        allowed.stream()
+            .filter(it -> it.type().getSimpleName().equals(tag[0]))
+            .findFirst()
+            .orElse(null);
+    Comparator<?> comparator = tag.length == 1 ? null : ContainerTypes.COMPARATORS.get(tag[1]);
+    if (container == null || tag.length > 1 && comparator == null) {
+      throw CodecException.changedType(in.currentName(), declared);
+    }
+    in.nextToken();
+    Object value = create(container, comparator, enter(in) ? readObject(in) : readArray(in));
+    JsonFormat.expectNext(JsonToken.END_OBJECT, in, declared);
+    return value;
+  }
+
+  /** Returns true, and steps into it, if an object begins here. */
+  private static boolean enter(JsonParser in) throws IOException {
+    return in.currentToken() == JsonToken.START_OBJECT && in.nextToken() != null;
+  }
+
+  private List<Object> readObject(JsonParser in) throws IOException {
+    if (values == null) {
+      throw CodecException.changedType("{", declared);
+    }
+    List<Object> entries = new ArrayList<>();
+    for (; in.currentToken() == JsonToken.FIELD_NAME; in.nextToken()) {
+      Object key = keyOf(in.currentName());
+      in.nextToken();
+      entries.add(new AbstractMap.SimpleEntry<>(key, values.readNullable(in)));
+    }
+    return entries;
+  }
+
+  private Object keyOf(String name) {
+    if (keys instanceof ScalarFormat names) {
+      return names.valueOf(name);
+    }
+    throw CodecException.changedType(name, keyClass);
+  }
+
+  private List<Object> readArray(JsonParser in) throws IOException {
+    JsonFormat.expect(JsonToken.START_ARRAY, in, declared);
+    List<Object> elements = new ArrayList<>();
+    while (in.nextToken() != JsonToken.END_ARRAY) {
+      elements.add(values == null ? keys.readNullable(in) : readPair(in));
+    }
+    return elements;
+  }
+
+  private Object readPair(JsonParser in) throws IOException {
+    JsonFormat.expect(JsonToken.START_ARRAY, in, declared);
+    in.nextToken();
+    Object key = keys.readNullable(in);
+    in.nextToken();
+    Object entry = new AbstractMap.SimpleEntry<>(key, values.readNullable(in));
+    JsonFormat.expectNext(JsonToken.END_ARRAY, in, declared);
+    return entry;
+  }
+
+  @SuppressWarnings("unchecked") // A comparator that does not fit throws.
+  private Object create(ContainerType container, Comparator<?> comparator, List<Object> elements) {
+    Object value =
+        container
+            .create()
+            .apply(new ContainerType.Content(elements, (Comparator<Object>) comparator, keyClass));
+    if (ContainerType.elementsOf(value).size() != elements.size()
+        || container.order() == ContainerType.Order.SORTED
+            && !ContainerType.hasOrder(value, elements)) {
+      throw new CodecException(
+          "a %s would drop or reorder the stored elements; declare a changed type or order with Migration.convert",
+          container.type().getSimpleName());
+    }
+    return value;
+  }
+}

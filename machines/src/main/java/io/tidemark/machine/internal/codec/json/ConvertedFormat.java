@@ -1,0 +1,112 @@
+package io.tidemark.machine.internal.codec.json;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import io.tidemark.machine.internal.codec.schema.JsonFormat;
+import io.tidemark.machine.internal.codec.schema.ScalarFormat;
+import io.tidemark.machine.internal.codec.schema.SchemaChangeStep;
+import io.tidemark.machine.internal.codec.schema.StructuralEquality;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Objects;
+
+/**
+ * A class in a version in which another class stood for it.
+ *
+ * @param unconverted how code without this step would read it; null if that always fails
+ */
+public record ConvertedFormat(
+    SchemaChangeStep.Converted change, JsonFormat former, JsonFormat unconverted)
+    implements JsonFormat {
+  /** A key of a map must stay a key of an object. */
+  static JsonFormat of(
+      SchemaChangeStep.Converted change, JsonFormat former, JsonFormat unconverted) {
+    ConvertedFormat converted =
+        new ConvertedFormat(
+            change, former, haveOtherNames(former, unconverted) ? null : unconverted);
+    return former instanceof ScalarFormat text
+        ? new ScalarFormat(
+            change.type(),
+            text.token(),
+            it -> converted.textOf(it, text),
+            it -> converted.up(text.valueOf(it)))
+        : converted;
+  }
+
+  /** Then neither reads a value of the other. */
+  public static boolean haveOtherNames(JsonFormat former, JsonFormat present) {
+    ObjectFormat one = fieldsOf(former);
+    ObjectFormat other = fieldsOf(present);
+    return one != null && other != null
+        ? !one.names().equals(other.names())
+        : (one != null && present instanceof ScalarFormat)
+            || (other != null && former instanceof ScalarFormat);
+  }
+
+  public static ObjectFormat fieldsOf(JsonFormat format) {
+    if (format instanceof ConvertedFormat it) {
+      return fieldsOf(it.former());
+    }
+    return format instanceof ObjectFormat it ? it : null;
+  }
+
+  private Object up(Object old) {
+    return Objects.requireNonNull(change.up().apply(old), "Migration.convert has returned null");
+  }
+
+  private Object down(Object value) {
+    Object old;
+    try {
+      old = change.down().apply(value);
+    } catch (RuntimeException doesNotFit) {
+      old = null;
+    }
+    if (old == null || !StructuralEquality.CLASSES.match(value, up(old))) {
+      throw new NeedsNewerVersionException();
+    }
+    return old;
+  }
+
+  private String textOf(Object value, ScalarFormat text) {
+    Object old = down(value);
+    if (unconverted != null) {
+      unmistakable(value, old);
+    }
+    return text.textOf(old);
+  }
+
+  /** Returns the former JSON. The samples at the start can miss a rare value. */
+  private String unmistakable(Object value, Object old) {
+    String json;
+    try {
+      json = new String(JsonFormatRunner.write(former, old), UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    if (JsonFormatRunner.misreads(unconverted, json, value)) {
+      throw new NeedsNewerVersionException();
+    }
+    return json;
+  }
+
+  @Override
+  public String sample(Sampler samples) {
+    return former.sample(samples);
+  }
+
+  @Override
+  public void write(Object value, JsonGenerator out) throws IOException {
+    if (unconverted == null) {
+      former.write(down(value), out);
+    } else {
+      out.writeRawValue(unmistakable(value, down(value)));
+    }
+  }
+
+  @Override
+  public Object read(JsonParser in) throws IOException {
+    return up(former.read(in));
+  }
+}

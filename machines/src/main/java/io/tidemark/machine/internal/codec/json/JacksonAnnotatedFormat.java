@@ -1,0 +1,121 @@
+package io.tidemark.machine.internal.codec.json;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonValue;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import com.fasterxml.jackson.databind.annotation.JsonSerialize;
+import com.fasterxml.jackson.databind.jsontype.BasicPolymorphicTypeValidator;
+import io.tidemark.machine.internal.codec.schema.CodecException;
+import io.tidemark.machine.internal.codec.schema.JsonFormat;
+import io.tidemark.machine.internal.codec.schema.StructuralEquality;
+import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
+import io.tidemark.serialization.internal.JsonMappers;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.lang.reflect.AnnotatedElement;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * A class that tells Jackson how to write it. Its declaration then proves nothing, so each value
+ * makes a round trip.
+ */
+record JacksonAnnotatedFormat(JavaType type) implements JsonFormat {
+  /** It takes long to load, and few applications need it. */
+  private static final class Mapper {
+    static final ObjectMapper JSON =
+        JsonMappers.create()
+            .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+            .enable(com.fasterxml.jackson.databind.SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
+            // It allows no class, so that the JSON cannot name one.
+            .setPolymorphicTypeValidator(BasicPolymorphicTypeValidator.builder().build());
+  }
+
+  /** Whether the class has serializers of its own, or leaves out a field. */
+  static boolean isChosenBy(Class<?> type) {
+    return hasSerializer(type)
+        || TypeIntrospection.fieldsOf(type).stream()
+            .anyMatch(it -> hasSerializer(it) || it.isAnnotationPresent(JsonIgnore.class))
+        || Stream.of(type.getDeclaredMethods())
+            .anyMatch(
+                it ->
+                    it.isAnnotationPresent(JsonValue.class)
+                        || it.isAnnotationPresent(JsonCreator.class));
+  }
+
+  private static boolean hasSerializer(AnnotatedElement it) {
+    return it.isAnnotationPresent(JsonSerialize.class)
+        || it.isAnnotationPresent(JsonDeserialize.class)
+        || it.isAnnotationPresent(JsonValue.class);
+  }
+
+  @Override
+  public String sample(Sampler samples) {
+    return samples.guess(type);
+  }
+
+  @Override
+  public void write(Object value, JsonGenerator out) throws IOException {
+    byte[] json = bytesOf(value);
+    StructuralEquality.requireCopy(value, valueOf(json), "check its annotations for Jackson");
+    out.writeRawValue(new String(json, UTF_8));
+  }
+
+  @Override
+  public Object read(JsonParser in) throws IOException {
+    ByteArrayOutputStream json = new ByteArrayOutputStream();
+    try (JsonGenerator copy = Mapper.JSON.createGenerator(json)) {
+      do {
+        if (in.currentToken().isNumeric()) {
+          copy.writeNumber(in.getText());
+        } else {
+          copy.copyCurrentEvent(in);
+        }
+      } while (!copy.getOutputContext().inRoot() && in.nextToken() != null);
+    }
+    return valueOf(json.toByteArray());
+  }
+
+  private byte[] bytesOf(Object value) throws IOException {
+    return Mapper.JSON.writerFor(type).writeValueAsBytes(value);
+  }
+
+  /** The class has understood the JSON if it writes the same again. */
+  private Object valueOf(byte[] json) throws IOException {
+    Object value = Mapper.JSON.readValue(json, type);
+    Map<String, Integer> balance = new TreeMap<>();
+    count(json, 1, balance);
+    count(bytesOf(value), -1, balance);
+    balance.values().removeIf(it -> it == 0);
+    if (!balance.isEmpty()) {
+      throw new CodecException(
+          "%s differs from its stored form in %.200s; declare that with Migration.convert",
+          type.getRawClass().getSimpleName(), balance.keySet());
+    }
+    return value;
+  }
+
+  /** Positions in arrays do not count, because a set may have another order in each JVM. */
+  private static void count(byte[] json, int sign, Map<String, Integer> balance)
+      throws IOException {
+    try (JsonParser in = Mapper.JSON.createParser(json)) {
+      while (in.nextToken() != null) {
+        if (in.currentToken() != JsonToken.FIELD_NAME) {
+          balance.merge(
+              Objects.toString(in.currentName(), "") + '=' + in.getText(), sign, Integer::sum);
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,170 @@
+package io.tidemark.machine.internal.codec.json;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.JavaType;
+import io.tidemark.machine.internal.codec.schema.CodecException;
+import io.tidemark.machine.internal.codec.schema.ContainerTypes;
+import io.tidemark.machine.internal.codec.schema.EnumConstants;
+import io.tidemark.machine.internal.codec.schema.JsonFormat;
+import io.tidemark.machine.internal.codec.schema.ObjectInstantiator;
+import io.tidemark.machine.internal.codec.schema.ScalarFormat;
+import io.tidemark.machine.internal.codec.schema.SchemaChangeStep;
+import io.tidemark.machine.internal.codec.schema.SchemaHistory;
+import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+
+/** Finds the format of each declared type in one version, or refuses the type. Thread-safe. */
+public final class JsonFormatResolver {
+  /**
+   * @param isCase whether the class is known already, and not one of its subclasses
+   */
+  private record Key(JavaType type, boolean isCase) {}
+
+  private final SchemaHistory later;
+  private final PolymorphicFormat.Others ofObject;
+  private final ClassLoader loader;
+  private final Map<Key, JsonFormat> ready = new ConcurrentHashMap<>();
+
+  /** The types that are being examined. A type may contain itself. */
+  private final Set<Key> path = new HashSet<>();
+
+  /**
+   * @param later the changes since that version
+   * @param ofObject what a field of type {@code Object} may hold
+   */
+  public JsonFormatResolver(
+      SchemaHistory later, PolymorphicFormat.Others ofObject, ClassLoader loader) {
+    this.later = later;
+    this.ofObject = ofObject;
+    this.loader = loader;
+  }
+
+  public JsonFormat of(JavaType declared) {
+    return find(new Key(declared, false));
+  }
+
+  public JsonFormat ofCase(JavaType type) {
+    return find(new Key(type, true));
+  }
+
+  public JsonFormat ofClass(Class<?> type) {
+    return find(new Key(TypeIntrospection.of(type), !TypeIntrospection.isAbstract(type)));
+  }
+
+  public PolymorphicFormat cases(JavaType declared, PolymorphicFormat.Others others) {
+    return new PolymorphicFormat(declared, others, later, loader, this::ofCase);
+  }
+
+  private JsonFormat find(Key key) {
+    JsonFormat known = ready.get(key);
+    return known != null ? known : examine(key);
+  }
+
+  private synchronized JsonFormat examine(Key key) {
+    if (!path.add(key)) {
+      return new Recursive(() -> find(key));
+    }
+    try {
+      JsonFormat format = converted(key, later.ofKind(SchemaChangeStep.Converted.class));
+      ready.put(key, format);
+      return format;
+    } finally {
+      path.remove(key);
+    }
+  }
+
+  private record Recursive(Supplier<JsonFormat> whole) implements JsonFormat {
+    @Override
+    public void write(Object value, JsonGenerator out) throws IOException {
+      whole.get().write(value, out);
+    }
+
+    @Override
+    public Object read(JsonParser in) throws IOException {
+      return whole.get().read(in);
+    }
+  }
+
+  private JsonFormat converted(Key key, List<SchemaChangeStep.Converted> changes) {
+    for (int i = changes.size() - 1; i >= 0; i--) {
+      SchemaChangeStep.Converted it = changes.get(i);
+      if (key.type().hasRawClass(it.type())) {
+        return ConvertedFormat.of(
+            it,
+            converted(new Key(TypeIntrospection.of(it.from()), false), changes.subList(0, i)),
+            create(key.type(), key.isCase()));
+      }
+    }
+    return create(key.type(), key.isCase());
+  }
+
+  private JsonFormat create(JavaType type, boolean isCase) {
+    Class<?> raw = TypeIntrospection.boxed(type.getRawClass());
+    if (ScalarFormat.ALL.containsKey(raw)) {
+      return ScalarFormat.ALL.get(raw);
+    } else if (raw.isEnum() || isCase && EnumConstants.isEnum(raw)) {
+      return ofEnum(raw);
+    } else if (!isCase && TypeIntrospection.isVague(raw)) {
+      return cases(type, ofObject);
+    } else if (!ContainerTypes.within(raw).isEmpty() && raw != Object.class) {
+      return new ContainerFormat(type, this::of);
+    } else if (!TypeIntrospection.isOfLibrary(raw) && JacksonAnnotatedFormat.isChosenBy(raw)) {
+      later.requireNoConversionIn(type);
+      return new JacksonAnnotatedFormat(type);
+    } else if (!isCase
+        && (EnumConstants.isEnum(raw) || !TypeIntrospection.casesOf(raw).equals(List.of(raw)))) {
+      // An enum of Scala keeps its format when it gets its first case with parameters.
+      PolymorphicFormat cases = cases(type, PolymorphicFormat.Others.NONE);
+      TypeIntrospection.casesOf(raw).forEach(it -> ofCase(cases.declare(it).type()));
+      return cases;
+    } else if (TypeIntrospection.isOfLibrary(raw)) {
+      throw new CodecException(
+          "%s cannot be stored as JSON; use a plain value, such as a text, or bind the message to one of Akka's serializers",
+          raw.getName());
+    } else if (TypeIntrospection.isAbstract(raw)) {
+      throw new CodecException(
+          "%s is abstract, so its classes are unknown; seal it", raw.getName());
+    }
+    ObjectInstantiator creator = ObjectInstantiator.of(raw);
+    if (creator == null) {
+      throw new CodecException(
+          "%s cannot be created from its fields; make it a record in an open package, or bind it to one of Akka's serializers",
+          raw.getName());
+    }
+    return new ObjectFormat(type, creator, later.ofFields(raw), this::of);
+  }
+
+  private ScalarFormat ofEnum(Class<?> type) {
+    Map<String, Object> byName = EnumConstants.constantsOf(type);
+    for (SchemaChangeStep change : later.ofFields(type)) {
+      if (!(change instanceof SchemaChangeStep.RenamedField it)
+          || !byName.containsKey(it.to())
+          || byName.put(it.from(), byName.remove(it.to())) != null) {
+        throw new CodecException(
+            "%s does not fit the constants of that enum; use renameField or convert", change);
+      }
+    }
+    Map<Object, String> names = new HashMap<>();
+    byName.forEach((name, constant) -> names.put(constant, name));
+    return new ScalarFormat(
+        type,
+        ScalarFormat.Token.STRING,
+        names::get,
+        name -> {
+          if (!byName.containsKey(name)) {
+            throw new CodecException(
+                "%s has no constant '%.100s'; run the release that wrote it, or declare Migration.renameField",
+                type.getSimpleName(), name);
+          }
+          return byName.get(name);
+        });
+  }
+}

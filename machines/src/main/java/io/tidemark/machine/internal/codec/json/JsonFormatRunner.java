@@ -1,0 +1,106 @@
+package io.tidemark.machine.internal.codec.json;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonFactoryBuilder;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.util.ByteArrayBuilder;
+import io.tidemark.machine.internal.codec.schema.JsonFormat;
+import io.tidemark.machine.internal.codec.schema.StructuralEquality;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/**
+ * Runs a format on one whole value. A new parser or generator costs more than a small value, so
+ * each thread keeps one of each.
+ */
+public final class JsonFormatRunner {
+  /** All that was written must be readable, and the keys of maps are the application's data. */
+  public static final JsonFactory FACTORY =
+      new JsonFactoryBuilder()
+          .rootValueSeparator((String) null)
+          .disable(JsonFactory.Feature.CHARSET_DETECTION)
+          .disable(JsonFactory.Feature.FAIL_ON_SYMBOL_HASH_OVERFLOW)
+          .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
+          .streamReadConstraints(
+              StreamReadConstraints.builder()
+                  .maxStringLength(Integer.MAX_VALUE)
+                  .maxNameLength(Integer.MAX_VALUE)
+                  .build())
+          .build();
+
+  /**
+   * A parser remembers names, and buffers grow. Replacing them after this many bytes bounds both.
+   */
+  private static final int REUSED_BYTES = 64 << 10;
+
+  private static final ThreadLocal<JsonFormatRunner> OF_THREAD =
+      ThreadLocal.withInitial(JsonFormatRunner::new);
+
+  // Each is null while it is in use, because a format or a constructor may call this class again.
+  private ReusableJsonParser parser;
+  private JsonGenerator generator;
+  private long writtenBytes;
+
+  private JsonFormatRunner() {}
+
+  public static byte[] write(JsonFormat format, Object value) throws IOException {
+    JsonFormatRunner idle = OF_THREAD.get();
+    JsonGenerator out =
+        idle.generator == null ? FACTORY.createGenerator(new ByteArrayBuilder()) : idle.generator;
+    idle.generator = null;
+    boolean isReusable = false;
+    try {
+      format.write(value, out);
+      out.flush();
+      ByteArrayBuilder target = (ByteArrayBuilder) out.getOutputTarget();
+      byte[] json = target.toByteArray();
+      target.reset();
+      idle.writtenBytes += json.length;
+      isReusable = idle.writtenBytes < REUSED_BYTES;
+      return json;
+    } finally {
+      if (isReusable) {
+        idle.generator = out;
+      } else {
+        idle.writtenBytes = 0;
+        out.close();
+      }
+    }
+  }
+
+  /** Throws unless the bytes are exactly one value. It does not change their position. */
+  public static Object read(JsonFormat format, ByteBuffer json) throws IOException {
+    JsonFormatRunner idle = OF_THREAD.get();
+    ReusableJsonParser in = idle.parser == null ? new ReusableJsonParser(FACTORY) : idle.parser;
+    idle.parser = null;
+    boolean isReusable = false;
+    try {
+      Object value = in.read(format, json);
+      isReusable = in.bytes() < REUSED_BYTES;
+      return value;
+    } finally {
+      if (isReusable) {
+        idle.parser = in;
+      } else {
+        in.close();
+      }
+    }
+  }
+
+  public static boolean misreads(JsonFormat format, String json, Object value) {
+    Object read = tryRead(format, json);
+    return read != null && !StructuralEquality.same(value, read);
+  }
+
+  /** Returns null for JSON that the format refuses. */
+  public static Object tryRead(JsonFormat format, String json) {
+    try (JsonParser in = FACTORY.createParser(json)) {
+      in.nextToken();
+      return format.read(in);
+    } catch (IOException | RuntimeException e) {
+      return null;
+    }
+  }
+}

@@ -1,0 +1,291 @@
+package io.tidemark.machine.internal.codec.json;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.io.SerializedString;
+import com.fasterxml.jackson.databind.JavaType;
+import io.tidemark.machine.internal.codec.schema.CodecException;
+import io.tidemark.machine.internal.codec.schema.ContainerType;
+import io.tidemark.machine.internal.codec.schema.JsonFormat;
+import io.tidemark.machine.internal.codec.schema.ObjectInstantiator;
+import io.tidemark.machine.internal.codec.schema.ScalarFormat;
+import io.tidemark.machine.internal.codec.schema.SchemaChangeStep;
+import io.tidemark.machine.internal.codec.schema.StructuralEquality;
+import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** A record, a case class or a plain class: an object with exactly the fields of one version. */
+public final class ObjectFormat implements JsonFormat {
+  private static final int REMOVED = -1;
+
+  /**
+   * A field.
+   *
+   * @param index among today's fields, or {@link #REMOVED}
+   * @param fixed its value on the side that lacks it
+   */
+  private record Slot(SerializedString encodedName, int index, JsonFormat format, Object fixed) {
+    Slot(String name, int index, JsonFormat format, Object fixed) {
+      this(new SerializedString(name), index, format, fixed);
+    }
+
+    String name() {
+      return encodedName.getValue();
+    }
+  }
+
+  private final Class<?> type;
+  private final ObjectInstantiator creator;
+  private final List<Slot> stored = new ArrayList<>();
+  private final List<Slot> addedLater = new ArrayList<>();
+
+  /** The fields that are not stored, because the constructor computes them. */
+  private final List<Field> derived;
+
+  /**
+   * Whether a release between that version and today would not get a removed field's substitute.
+   */
+  private boolean lacksSubstitute;
+
+  /**
+   * @param later the changes of its fields since that version, newest first
+   */
+  ObjectFormat(
+      JavaType declared,
+      ObjectInstantiator creator,
+      List<SchemaChangeStep> later,
+      Function<JavaType, JsonFormat> formats) {
+    this.type = declared.getRawClass();
+    this.creator = creator;
+    this.derived =
+        TypeIntrospection.fieldsOf(type).stream()
+            .filter(it -> !creator.fields().contains(it) && it.trySetAccessible())
+            .toList();
+    for (Field field : creator.fields()) {
+      try {
+        stored.add(
+            new Slot(
+                unused(ObjectInstantiator.nameOf(field, field.getName())),
+                stored.size(),
+                formats.apply(TypeIntrospection.typeOf(field, declared)),
+                null));
+      } catch (IllegalArgumentException e) {
+        throw CodecException.inField(type, field.getName(), e);
+      }
+    }
+    later.forEach(it -> undo(it, formats));
+  }
+
+  private void undo(SchemaChangeStep change, Function<JavaType, JsonFormat> formats) {
+    if (change instanceof SchemaChangeStep.RenamedField it) {
+      int at = existing(it.to());
+      Slot slot = stored.get(at);
+      stored.set(at, new Slot(unused(it.from()), slot.index(), slot.format(), slot.fixed()));
+    } else if (change instanceof SchemaChangeStep.AddedField it) {
+      Slot slot = stored.remove(existing(it.name()));
+      if (slot.index() != REMOVED) {
+        requireFits(it.name(), creator.fields().get(slot.index()).getType(), it.value());
+        addedLater.add(new Slot(it.name(), slot.index(), slot.format(), it.value()));
+      } else {
+        lacksSubstitute |= !StructuralEquality.same(slot.fixed(), it.value());
+      }
+    } else {
+      SchemaChangeStep.RemovedField it = (SchemaChangeStep.RemovedField) change;
+      requireFits(it.name(), it.declared(), it.value());
+      Collection<?> elements =
+          it.value() == null ? List.of() : ContainerType.elementsOf(it.value());
+      if (it.declared().getTypeParameters().length > 0
+          && (elements == null || !elements.isEmpty())) {
+        throw CodecException.inField(
+            type, it.name(), "its type is generic, so give removeField an empty value or null");
+      }
+      stored.add(
+          new Slot(
+              unused(it.name()),
+              REMOVED,
+              formats.apply(TypeIntrospection.of(it.declared())),
+              it.value()));
+    }
+  }
+
+  private void requireFits(String name, Class<?> declared, Object value) {
+    if (value == null
+        ? declared.isPrimitive()
+        : !TypeIntrospection.boxed(declared).isInstance(value)) {
+      throw CodecException.inField(
+          type,
+          name,
+          "the migration's value %s is no %s".formatted(value, declared.getSimpleName()));
+    }
+  }
+
+  private int existing(String name) {
+    int at = find(name);
+    if (at < 0) {
+      throw CodecException.inField(
+          type, name, "a migration names it, but the class does not have it in that version");
+    }
+    return at;
+  }
+
+  private String unused(String name) {
+    if (find(name) >= 0) {
+      throw CodecException.inField(
+          type, name, "it would be stored twice; check the class and its migrations");
+    }
+    return name;
+  }
+
+  private int find(String name) {
+    for (int at = 0; at < stored.size(); at++) {
+      if (stored.get(at).name().equals(name)) {
+        return at;
+      }
+    }
+    return -1;
+  }
+
+  @Override
+  public String sample(Sampler samples) {
+    return stored.stream()
+        .map(it -> '"' + it.name() + "\":" + samples.of(it.format()))
+        .collect(Collectors.joining(",", "{", "}"));
+  }
+
+  Set<String> names() {
+    return stored.stream().map(Slot::name).collect(Collectors.toSet());
+  }
+
+  /** Whether a later form with the same names would put a stored value into another field. */
+  public boolean isMistakenFor(ObjectFormat later) {
+    boolean hasMoved = false;
+    for (Slot slot : stored) {
+      Slot other = later.stored.get(later.existing(slot.name()));
+      if (other.index() != slot.index()) {
+        if (slot.format() instanceof ScalarFormat one
+            && other.format() instanceof ScalarFormat two
+            && one.token() != two.token()) {
+          return false;
+        }
+        hasMoved = true;
+      }
+    }
+    return hasMoved;
+  }
+
+  @Override
+  public void write(Object value, JsonGenerator out) throws IOException {
+    if (lacksSubstitute) {
+      throw new NeedsNewerVersionException();
+    }
+    Object[] values = valuesOf(value);
+    for (int i = 0; i < addedLater.size(); i++) {
+      Slot slot = addedLater.get(i);
+      if (!StructuralEquality.CLASSES.match(values[slot.index()], slot.fixed())) {
+        throw new NeedsNewerVersionException();
+      }
+    }
+    out.writeStartObject();
+    for (int i = 0; i < stored.size(); i++) {
+      Slot slot = stored.get(i);
+      out.writeFieldName(slot.encodedName());
+      try {
+        slot.format()
+            .writeNullable(slot.index() == REMOVED ? slot.fixed() : values[slot.index()], out);
+      } catch (IllegalArgumentException | IOException e) {
+        throw CodecException.inField(type, slot.name(), e);
+      }
+    }
+    out.writeEndObject();
+  }
+
+  /** No declaration proves that a constructor keeps its arguments, so this tries it. */
+  private Object[] valuesOf(Object value) {
+    if (TypeIntrospection.classOf(value) != type) {
+      throw new CodecException(
+          "a %s would come back as a %s; declare a sealed type",
+          value.getClass().getName(), type.getSimpleName());
+    }
+    Object[] values = new Object[creator.fields().size()];
+    for (int i = 0; i < values.length; i++) {
+      values[i] = TypeIntrospection.get(creator.fields().get(i), value);
+    }
+    Object copy = creator.create(type, values);
+    for (int i = 0; i < derived.size(); i++) {
+      Field field = derived.get(i);
+      if (!StructuralEquality.same(
+          TypeIntrospection.get(field, value), TypeIntrospection.get(field, copy))) {
+        throw CodecException.inField(
+            type,
+            field.getName(),
+            "the constructor does not restore it; make it a parameter, or transient");
+      }
+    }
+    return values;
+  }
+
+  @Override
+  public Object read(JsonParser in) throws IOException {
+    JsonFormat.expect(JsonToken.START_OBJECT, in, type);
+    Object[] values = new Object[creator.fields().size()];
+    int count = 0;
+    while (count < stored.size() && in.nextFieldName(stored.get(count).encodedName())) {
+      in.nextToken();
+      readInto(values, stored.get(count++), in);
+    }
+    if (count < stored.size() || in.nextToken() != JsonToken.END_OBJECT) {
+      readInAnyOrder(values, count, in);
+    }
+    for (int i = 0; i < addedLater.size(); i++) {
+      values[addedLater.get(i).index()] = addedLater.get(i).fixed();
+    }
+    return creator.create(type, values);
+  }
+
+  /** Continues at the current token, after the fields that came in the order of this code. */
+  private void readInAnyOrder(Object[] values, int inOrder, JsonParser in) throws IOException {
+    boolean[] seen = new boolean[stored.size()];
+    Arrays.fill(seen, 0, inOrder, true);
+    for (; in.currentToken() == JsonToken.FIELD_NAME; in.nextToken()) {
+      int at = find(in.currentName());
+      if (at < 0 || seen[at]) {
+        throw CodecException.inField(
+            type,
+            in.currentName(),
+            "this code does not know it; run the release that wrote it, or declare Migration.renameField or removeField");
+      }
+      seen[at] = true;
+      in.nextToken();
+      readInto(values, stored.get(at), in);
+    }
+    for (int i = 0; i < seen.length; i++) {
+      if (!seen[i]) {
+        throw CodecException.inField(
+            type, stored.get(i).name(), "it was not stored; declare Migration.addField");
+      }
+    }
+  }
+
+  private void readInto(Object[] values, Slot slot, JsonParser in) {
+    try {
+      if (slot.index() == REMOVED) {
+        in.skipChildren();
+      } else if (creator.fields().get(slot.index()).getType().isPrimitive()) {
+        values[slot.index()] = slot.format().read(in);
+      } else {
+        values[slot.index()] = slot.format().readNullable(in);
+      }
+    } catch (RuntimeException | IOException e) {
+      throw CodecException.inField(type, slot.name(), e);
+    }
+  }
+}

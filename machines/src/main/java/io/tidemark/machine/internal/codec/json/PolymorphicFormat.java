@@ -1,0 +1,209 @@
+package io.tidemark.machine.internal.codec.json;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.JavaType;
+import io.tidemark.machine.internal.codec.schema.CodecException;
+import io.tidemark.machine.internal.codec.schema.ContainerType;
+import io.tidemark.machine.internal.codec.schema.ContainerTypes;
+import io.tidemark.machine.internal.codec.schema.JsonFormat;
+import io.tidemark.machine.internal.codec.schema.ScalarFormat;
+import io.tidemark.machine.internal.codec.schema.SchemaChangeStep;
+import io.tidemark.machine.internal.codec.schema.SchemaHistory;
+import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The classes that a place can hold, and their stored names in one version. A declared case has its
+ * simple name, so it can move. In a field, the name is around the value: {@code {"Card":{…}}}.
+ */
+public final class PolymorphicFormat implements JsonFormat {
+  /** Which classes a place holds besides the declared ones. */
+  public enum Others {
+    NONE,
+
+    /** Numbers, texts, times and collections. */
+    STANDARD,
+
+    /** Also each other class, by its full name. Never for bytes that a caller has written. */
+    ALL
+  }
+
+  /** A class and its stored name. */
+  public final class Case {
+    private final String name;
+    private final JavaType type;
+
+    /** Found at its first use, because a class with a serializer of its own may have none. */
+    private volatile JsonFormat format;
+
+    private Case(String name, JavaType type) {
+      this.name = name;
+      this.type = type;
+    }
+
+    public String name() {
+      return name;
+    }
+
+    public JavaType type() {
+      return type;
+    }
+
+    public JsonFormat format() {
+      if (format == null) {
+        format = formats.apply(type);
+      }
+      return format;
+    }
+  }
+
+  private static final Map<String, Class<?>> STANDARD =
+      Stream.concat(
+              ScalarFormat.ALL.keySet().stream(),
+              ContainerTypes.ALL.stream().map(ContainerType::type))
+          .collect(Collectors.toMap(PolymorphicFormat::standardName, it -> it));
+
+  private static final Pattern AROUND_NAME = Pattern.compile("\\$$|^.*[.$](?=.)");
+
+  private final JavaType declared;
+  private final Others others;
+  private final SchemaHistory later;
+  private final ClassLoader loader;
+  private final Function<JavaType, JsonFormat> formats;
+  private final Map<Class<?>, Case> byClass = new ConcurrentHashMap<>();
+  private final Map<String, Case> byName = new ConcurrentHashMap<>();
+
+  PolymorphicFormat(
+      JavaType declared,
+      Others others,
+      SchemaHistory later,
+      ClassLoader loader,
+      Function<JavaType, JsonFormat> formats) {
+    this.declared = declared;
+    this.others = others;
+    this.later = later;
+    this.loader = loader;
+    this.formats = formats;
+  }
+
+  private static String standardName(Class<?> type) {
+    return (type.getName().startsWith("scala.") ? "scala." : "") + type.getSimpleName();
+  }
+
+  private static String simple(String name) {
+    return AROUND_NAME.matcher(name).replaceAll("");
+  }
+
+  /** Call it before the first use. */
+  public Case declare(Class<?> type) {
+    String name = simple(later.namesOf(type).findFirst().orElse(type.getSimpleName()));
+    Case added = new Case(name, TypeIntrospection.narrow(declared, type));
+    Case other = byName.put(name, added);
+    if (other != null) {
+      throw new CodecException(
+          "%s and %s have the same stored name '%s'; rename one",
+          other.type().getRawClass().getName(), type.getName(), name);
+    }
+    byClass.forEach(
+        (each, known) -> {
+          if (name.equals(simple(each.getSimpleName()))
+              || known.name().equals(simple(type.getSimpleName()))) {
+            throw new CodecException(
+                "code without the migration would mix up %s and %s; give a renamed class a new name",
+                each.getName(), type.getName());
+          }
+        });
+    byClass.put(type, added);
+    return added;
+  }
+
+  public Case of(Class<?> type) {
+    Case known = byClass.get(type);
+    return known != null ? known : byClass.computeIfAbsent(type, this::undeclared);
+  }
+
+  private Case undeclared(Class<?> type) {
+    return Stream.concat(
+            later.namesOf(type).limit(1), Stream.of(standardName(type), type.getName()))
+        .map(this::find)
+        .filter(it -> it != null && it.type().hasRawClass(type))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new CodecException(
+                    "%s does not declare the class %s; use that class, or a sealed type with it",
+                    declared.getRawClass().getSimpleName(), type.getName()));
+  }
+
+  public Case named(String name) {
+    Case found = find(name);
+    if (found == null) {
+      throw new CodecException(
+          "this code has no handler or class for '%.200s'; run the release that wrote it, or declare Migration.renameClass",
+          name);
+    }
+    return found;
+  }
+
+  private Case find(String name) {
+    Case known = byName.get(name);
+    if (known != null || others == Others.NONE) {
+      return known;
+    }
+    Class<?> type =
+        STANDARD.containsKey(name) || others == Others.STANDARD ? STANDARD.get(name) : load(name);
+    return type == null || !declared.isTypeOrSuperTypeOf(type)
+        ? null
+        : byName.computeIfAbsent(
+            name, it -> new Case(name, TypeIntrospection.narrow(declared, type)));
+  }
+
+  private Class<?> load(String name) {
+    for (SchemaChangeStep.RenamedClass it : later.ofKind(SchemaChangeStep.RenamedClass.class)) {
+      if (it.from().equals(name)) {
+        return it.type();
+      }
+    }
+    try {
+      return Class.forName(name, false, loader);
+    } catch (ClassNotFoundException e) {
+      return null;
+    }
+  }
+
+  @Override
+  public String sample(Sampler samples) {
+    return samples
+        .oneOf(byName.keySet().stream().sorted())
+        .map(it -> "{\"%s\":%s}".formatted(it, samples.of(named(it).format())))
+        .orElse("null");
+  }
+
+  @Override
+  public void write(Object value, JsonGenerator out) throws IOException {
+    Case found = of(TypeIntrospection.classOf(value));
+    out.writeStartObject();
+    out.writeFieldName(found.name());
+    found.format().write(value, out);
+    out.writeEndObject();
+  }
+
+  @Override
+  public Object read(JsonParser in) throws IOException {
+    JsonFormat.expect(JsonToken.START_OBJECT, in, declared.getRawClass());
+    JsonFormat.expectNext(JsonToken.FIELD_NAME, in, declared.getRawClass());
+    JsonFormat format = named(in.currentName()).format();
+    in.nextToken();
+    Object value = format.read(in);
+    JsonFormat.expectNext(JsonToken.END_OBJECT, in, declared.getRawClass());
+    return value;
+  }
+}

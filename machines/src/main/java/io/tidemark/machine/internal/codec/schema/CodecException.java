@@ -1,0 +1,40 @@
+package io.tidemark.machine.internal.codec.schema;
+
+import com.fasterxml.jackson.core.JsonParseException;
+
+/** A type or a value has no exact form, or stored JSON does not fit its class. */
+public final class CodecException extends IllegalArgumentException {
+  private boolean namesField;
+
+  public CodecException(String format, Object... arguments) {
+    super(format.formatted(arguments));
+  }
+
+  /** Names the innermost field in which something has failed. */
+  public static CodecException inField(Class<?> owner, String field, Exception cause) {
+    return cause instanceof CodecException it && it.namesField
+        ? it
+        : inField(owner, field, reasonOf(cause));
+  }
+
+  public static CodecException inField(Class<?> owner, String field, String reason) {
+    CodecException refusal =
+        new CodecException("field '%.100s' of %s: %s", field, owner.getSimpleName(), reason);
+    refusal.namesField = true;
+    return refusal;
+  }
+
+  public static CodecException changedType(String stored, Class<?> declared) {
+    return new CodecException(
+        "the stored '%.40s' is no %s; declare a changed type with Migration.convert",
+        stored, declared.getSimpleName());
+  }
+
+  public static String reasonOf(Exception failure) {
+    if (failure instanceof JsonParseException it) {
+      // Its line and column count from the first value of a reused parser.
+      return "invalid JSON: " + it.getOriginalMessage();
+    }
+    return failure instanceof CodecException ? failure.getMessage() : failure.toString();
+  }
+}

@@ -1,0 +1,129 @@
+package io.tidemark.machine.internal.codec.schema;
+
+import java.lang.reflect.Array;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.Spliterator;
+import java.util.Spliterators;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import scala.jdk.javaapi.CollectionConverters;
+
+/**
+ * One class of collection, map or optional, and how to create it again. The elements of a map are
+ * its entries.
+ */
+public record ContainerType(Class<?> type, Order order, Function<Content, Object> create) {
+  public enum Order {
+    /** Equal values may have different orders, for example in two JVMs. */
+    NONE,
+    INSERTED,
+    SORTED
+  }
+
+  /**
+   * @param comparator null for the natural order, and for a container that is not sorted
+   * @param declared the class of the elements or keys
+   */
+  public record Content(List<Object> elements, Comparator<Object> comparator, Class<?> declared) {
+    <C extends Collection<Object>> C addTo(C collection) {
+      collection.addAll(elements);
+      return collection;
+    }
+
+    <M extends Map<Object, Object>> M putInto(M map) {
+      for (Object element : elements) {
+        Map.Entry<?, ?> entry = (Map.Entry<?, ?>) element;
+        map.put(entry.getKey(), entry.getValue());
+      }
+      return map;
+    }
+
+    Map<Object, Object> asMap() {
+      return putInto(new LinkedHashMap<>());
+    }
+
+    Content reversed() {
+      List<Object> copy = new ArrayList<>(elements);
+      Collections.reverse(copy);
+      return new Content(copy, comparator, declared);
+    }
+  }
+
+  static boolean isMap(Class<?> type) {
+    return Map.class.isAssignableFrom(type) || scala.collection.Map.class.isAssignableFrom(type);
+  }
+
+  /** Returns null for a value that is no container. Its class need not be one that is stored. */
+  public static Collection<?> elementsOf(Object value) {
+    if (value instanceof Collection<?> it) {
+      return it;
+    } else if (value instanceof Map<?, ?> it) {
+      return it.entrySet();
+    } else if (value instanceof Optional<?> it) {
+      return it.isEmpty() ? List.of() : List.of(it.get());
+    } else if (value instanceof OptionalInt it) {
+      return it.stream().boxed().toList();
+    } else if (value instanceof OptionalLong it) {
+      return it.stream().boxed().toList();
+    } else if (value instanceof OptionalDouble it) {
+      return it.stream().boxed().toList();
+    } else if (value instanceof scala.collection.Map<?, ?> it) {
+      return CollectionConverters.asJava(it).entrySet();
+    } else if (value instanceof scala.collection.Iterable<?> it) {
+      return CollectionConverters.asJavaCollection(it);
+    } else if (value instanceof scala.Option<?> it) {
+      return CollectionConverters.asJava(it.toList());
+    } else if (value.getClass().isArray()) {
+      return IntStream.range(0, Array.getLength(value)).mapToObj(i -> Array.get(value, i)).toList();
+    }
+    return null;
+  }
+
+  /** Returns null for a value that is not sorted. */
+  public static Comparator<?> comparatorOf(Object value) {
+    if (value instanceof SortedSet<?> it) {
+      return it.comparator() == null ? Comparator.naturalOrder() : it.comparator();
+    } else if (value instanceof SortedMap<?, ?> it) {
+      return it.comparator() == null ? Comparator.naturalOrder() : it.comparator();
+    }
+    return value instanceof scala.collection.SortedOps<?, ?> it ? it.ordering() : null;
+  }
+
+  /** A view such as {@code unmodifiableSet} shows only here which order it hides. */
+  public static Spliterator<?> viewedBy(Object value) {
+    Object keys = value instanceof Map<?, ?> map ? map.keySet() : value;
+    return keys instanceof Set<?> set
+            && value.getClass().getName().startsWith("java.util.Collections$Unmodifiable")
+        ? set.spliterator()
+        : Spliterators.emptySpliterator();
+  }
+
+  /** Whether a new container has these very elements or keys, in this order. */
+  public static boolean hasOrder(Object created, Collection<?> elements) {
+    boolean isMap = isMap(created.getClass());
+    Iterator<?> expected = elements.iterator();
+    for (Object each : elementsOf(created)) {
+      Object other = expected.next();
+      if (isMap
+          ? ((Map.Entry<?, ?>) each).getKey() != ((Map.Entry<?, ?>) other).getKey()
+          : each != other) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

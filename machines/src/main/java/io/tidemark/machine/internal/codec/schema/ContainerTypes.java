@@ -1,0 +1,252 @@
+package io.tidemark.machine.internal.codec.schema;
+
+import static io.tidemark.machine.internal.codec.schema.ContainerType.Order.INSERTED;
+import static io.tidemark.machine.internal.codec.schema.ContainerType.Order.NONE;
+import static io.tidemark.machine.internal.codec.schema.ContainerType.Order.SORTED;
+
+import io.tidemark.machine.internal.codec.schema.ContainerType.Content;
+import java.lang.reflect.Array;
+import java.lang.reflect.Modifier;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.LinkedList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.pcollections.AmortizedPQueue;
+import org.pcollections.ConsPStack;
+import org.pcollections.HashPMap;
+import org.pcollections.HashTreePBag;
+import org.pcollections.HashTreePMap;
+import org.pcollections.HashTreePSet;
+import org.pcollections.IntTreePMap;
+import org.pcollections.MapPBag;
+import org.pcollections.MapPSet;
+import org.pcollections.OrderedPMap;
+import org.pcollections.OrderedPSet;
+import org.pcollections.TreePMap;
+import org.pcollections.TreePSet;
+import org.pcollections.TreePVector;
+
+/** The collections, maps, optionals and comparators that can be stored. */
+@SuppressWarnings({"unchecked", "rawtypes", "JdkObsolete"}) // It creates what applications have.
+public final class ContainerTypes {
+  /**
+   * A declared type stands for the first one that it can hold. So the order is part of the format.
+   */
+  public static final List<ContainerType> ALL =
+      Stream.concat(
+              Stream.of(
+                  new ContainerType(
+                      List.class, INSERTED, it -> Collections.unmodifiableList(it.elements())),
+                  new ContainerType(
+                      Set.class,
+                      NONE,
+                      it -> Collections.unmodifiableSet(new LinkedHashSet<>(it.elements()))),
+                  new ContainerType(Map.class, NONE, it -> Collections.unmodifiableMap(it.asMap())),
+                  new ContainerType(
+                      NavigableSet.class,
+                      SORTED,
+                      it -> Collections.unmodifiableNavigableSet(treeSet(it))),
+                  new ContainerType(
+                      NavigableMap.class,
+                      SORTED,
+                      it -> Collections.unmodifiableNavigableMap(treeMap(it))),
+                  new ContainerType(
+                      Collection.class,
+                      INSERTED,
+                      it -> Collections.unmodifiableCollection(it.elements())),
+                  new ContainerType(
+                      ArrayList.class, INSERTED, it -> new ArrayList<>(it.elements())),
+                  new ContainerType(
+                      ArrayDeque.class, INSERTED, it -> new ArrayDeque<>(it.elements())),
+                  new ContainerType(
+                      LinkedList.class, INSERTED, it -> new LinkedList<>(it.elements())),
+                  new ContainerType(
+                      HashSet.class,
+                      NONE,
+                      it ->
+                          hashed(
+                              it,
+                              n -> it.addTo(new HashSet<>(n)),
+                              () -> new LinkedHashSet<>(it.elements()))),
+                  new ContainerType(
+                      HashMap.class,
+                      NONE,
+                      it -> hashed(it, n -> it.putInto(new HashMap<>(n)), it::asMap)),
+                  new ContainerType(
+                      LinkedHashSet.class, INSERTED, it -> new LinkedHashSet<>(it.elements())),
+                  new ContainerType(LinkedHashMap.class, INSERTED, Content::asMap),
+                  new ContainerType(TreeSet.class, SORTED, ContainerTypes::treeSet),
+                  new ContainerType(TreeMap.class, SORTED, ContainerTypes::treeMap),
+                  new ContainerType(
+                      EnumSet.class,
+                      NONE,
+                      it -> it.addTo((Set) EnumSet.noneOf((Class) it.declared()))),
+                  new ContainerType(
+                      EnumMap.class, NONE, it -> it.putInto((Map) new EnumMap(it.declared()))),
+                  new ContainerType(
+                      Optional.class, INSERTED, it -> it.elements().stream().findFirst()),
+                  new ContainerType(
+                      OptionalInt.class,
+                      INSERTED,
+                      it -> it.elements().stream().mapToInt(n -> (int) n).findFirst()),
+                  new ContainerType(
+                      OptionalLong.class,
+                      INSERTED,
+                      it -> it.elements().stream().mapToLong(n -> (long) n).findFirst()),
+                  new ContainerType(
+                      OptionalDouble.class,
+                      INSERTED,
+                      it -> it.elements().stream().mapToDouble(n -> (double) n).findFirst()),
+                  new ContainerType(
+                      TreePVector.class, INSERTED, it -> TreePVector.from(it.elements())),
+                  new ContainerType(
+                      ConsPStack.class,
+                      INSERTED,
+                      it -> ConsPStack.empty().plusAll(it.reversed().elements())),
+                  new ContainerType(
+                      AmortizedPQueue.class,
+                      INSERTED,
+                      it -> AmortizedPQueue.empty().plusAll(it.elements())),
+                  // Among keys with the same hash code, these put the newest one first.
+                  new ContainerType(
+                      HashPMap.class, NONE, it -> HashTreePMap.from(it.reversed().asMap())),
+                  new ContainerType(
+                      MapPSet.class, NONE, it -> HashTreePSet.from(it.reversed().elements())),
+                  new ContainerType(
+                      MapPBag.class, NONE, it -> HashTreePBag.from(it.reversed().elements())),
+                  new ContainerType(
+                      OrderedPSet.class, INSERTED, it -> OrderedPSet.from(it.elements())),
+                  new ContainerType(
+                      OrderedPMap.class, INSERTED, it -> OrderedPMap.from(it.asMap())),
+                  new ContainerType(
+                      IntTreePMap.class, INSERTED, it -> IntTreePMap.from((Map) it.asMap())),
+                  new ContainerType(
+                      TreePSet.class, SORTED, it -> TreePSet.fromSortedSet(treeSet(it))),
+                  new ContainerType(
+                      TreePMap.class, SORTED, it -> TreePMap.fromSortedMap(treeMap(it)))),
+              ScalaContainerTypes.ALL.stream())
+          .toList();
+
+  private static final Map<Class<?>, ContainerType> BY_CLASS =
+      ALL.stream().collect(Collectors.toMap(ContainerType::type, it -> it));
+
+  /** The JDK's private classes, such as those of views, come back as unmodifiable ones. */
+  private static final ClassValue<Class<?>> PUBLIC =
+      new ClassValue<>() {
+        @Override
+        protected Class<?> computeValue(Class<?> type) {
+          if (Modifier.isPublic(type.getModifiers())
+              || !type.getPackageName().matches("java\\.util|org\\.pcollections")) {
+            return type;
+          } else if (EnumSet.class.isAssignableFrom(type)) {
+            return EnumSet.class;
+          } else if (Set.class.isAssignableFrom(type)) {
+            return SortedSet.class.isAssignableFrom(type) ? NavigableSet.class : Set.class;
+          } else if (Map.class.isAssignableFrom(type)) {
+            return SortedMap.class.isAssignableFrom(type) ? NavigableMap.class : Map.class;
+          } else if (List.class.isAssignableFrom(type)) {
+            return List.class;
+          }
+          return Collection.class.isAssignableFrom(type) ? Collection.class : type;
+        }
+      };
+
+  /** By their stored names. The natural order has none. */
+  public static final Map<String, Comparator<?>> COMPARATORS = comparators();
+
+  private ContainerTypes() {}
+
+  private static Map<String, Comparator<?>> comparators() {
+    Map<String, Comparator<?>> all = new HashMap<>();
+    all.put("reverse", Comparator.reverseOrder());
+    all.put("ignoreCase", String.CASE_INSENSITIVE_ORDER);
+    all.put("ignoreCase.reverse", String.CASE_INSENSITIVE_ORDER.reversed());
+    all.putAll(ScalaContainerTypes.ORDERINGS);
+    ScalaContainerTypes.ORDERINGS.forEach((name, it) -> all.put(name + ".reverse", it.reverse()));
+    return Map.copyOf(all);
+  }
+
+  /** Returns null unless the value is a container that can be stored. */
+  public static ContainerType of(Object value) {
+    return BY_CLASS.get(
+        value instanceof scala.collection.IterableOnce
+            ? ScalaContainerTypes.classOf(value)
+            : PUBLIC.get(value.getClass()));
+  }
+
+  /** Those that a declared type can hold. */
+  public static List<ContainerType> within(Class<?> declared) {
+    if (declared.isArray()) {
+      return List.of(new ContainerType(declared, INSERTED, ContainerTypes::array));
+    }
+    return ALL.stream()
+        .filter(
+            it ->
+                declared.isAssignableFrom(it.type())
+                    && ContainerType.isMap(declared) == ContainerType.isMap(it.type()))
+        .toList();
+  }
+
+  private static Object array(Content content) {
+    Object array = Array.newInstance(content.declared(), content.elements().size());
+    for (int i = 0; i < content.elements().size(); i++) {
+      Array.set(array, i, content.elements().get(i));
+    }
+    return array;
+  }
+
+  private static NavigableSet<Object> treeSet(Content content) {
+    return content.addTo(new TreeSet<>(content.comparator()));
+  }
+
+  private static NavigableMap<Object, Object> treeMap(Content content) {
+    return content.putInto(new TreeMap<>(content.comparator()));
+  }
+
+  /**
+   * The order of a hash table depends on its capacity, which it hides, and for enums on the JVM. If
+   * no likely capacity gives the stored order, its linked subclass does.
+   */
+  private static Object hashed(
+      Content content, IntFunction<Object> withCapacity, Supplier<Object> linked) {
+    Object usual = withCapacity.apply(16);
+    if (ContainerType.hasOrder(usual, content.elements())) {
+      return usual;
+    }
+    // The bound keeps few bytes from taking much memory.
+    int size = content.elements().size();
+    int limit = Math.max(8 * size, (int) Math.min(64L * size, 1 << 16));
+    for (int capacity = Integer.highestOneBit(size); capacity <= limit; capacity *= 2) {
+      Object table = withCapacity.apply(capacity);
+      if (ContainerType.hasOrder(table, content.elements())) {
+        return table;
+      }
+    }
+    return linked.get();
+  }
+}

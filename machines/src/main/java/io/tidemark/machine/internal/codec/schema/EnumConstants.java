@@ -1,0 +1,53 @@
+package io.tidemark.machine.internal.codec.schema;
+
+import java.lang.reflect.Field;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * The constants of enums. In Scala 3, these are the cases without parameters. Its other cases are
+ * ordinary subclasses.
+ */
+public final class EnumConstants {
+  private EnumConstants() {}
+
+  public static boolean isEnum(Class<?> type) {
+    return type.isEnum() || !constantsOf(type).isEmpty();
+  }
+
+  /** Whether it is the anonymous class of some constants. */
+  static boolean isOfConstant(Class<?> type) {
+    return type.getSuperclass() != null && type.getSuperclass().isEnum()
+        || has(type, "scala.runtime.EnumValue");
+  }
+
+  /** By their names. Empty for any other class. */
+  public static Map<String, Object> constantsOf(Class<?> type) {
+    Map<String, Object> all = new LinkedHashMap<>();
+    if (type.isEnum()) {
+      Stream.of(type.getEnumConstants()).forEach(it -> all.put(((Enum<?>) it).name(), it));
+    } else if (has(type, "scala.reflect.Enum")) {
+      addScalaConstants(type, all);
+    }
+    return all;
+  }
+
+  /** By name, because the library of Scala 2 lacks these traits. */
+  private static boolean has(Class<?> type, String trait) {
+    return Stream.of(type.getInterfaces()).anyMatch(it -> it.getName().equals(trait));
+  }
+
+  private static void addScalaConstants(Class<?> type, Map<String, Object> all) {
+    try {
+      Class<?> companion = Class.forName(type.getName() + '$', false, type.getClassLoader());
+      for (Field field : companion.getFields()) {
+        if (field.getType() == type) {
+          all.put(field.getName(), field.get(null));
+        }
+      }
+    } catch (ReflectiveOperationException e) {
+      throw new CodecException("the enum %s is hidden; move it into an object", type.getName());
+    }
+  }
+}

@@ -1,0 +1,291 @@
+package io.tidemark.machine.internal.codec.schema;
+
+import akka.Done;
+import akka.util.ByteString;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.io.NumberOutput;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.math.MathContext;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.MonthDay;
+import java.time.OffsetDateTime;
+import java.time.OffsetTime;
+import java.time.Period;
+import java.time.Year;
+import java.time.YearMonth;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.util.Base64;
+import java.util.BitSet;
+import java.util.Currency;
+import java.util.Date;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** A value that is one token of JSON. Its text can also be a key in an object. */
+public record ScalarFormat(
+    Class<?> type, Token token, Function<Object, String> print, Function<String, ?> parse)
+    implements JsonFormat {
+  public enum Token {
+    STRING,
+    NUMBER,
+    BOOLEAN
+  }
+
+  /** Jackson refuses to read a longer one, because that takes quadratic time. */
+  private static final int MAX_NUMBER_LENGTH = StreamReadConstraints.DEFAULT_MAX_NUM_LEN;
+
+  private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
+
+  @SuppressWarnings("JavaUtilDate") // Applications still have them.
+  public static final Map<Class<?>, ScalarFormat> ALL =
+      Stream.of(
+              text(String.class, it -> it),
+              canonical(Character.class, Token.STRING, it -> it.charAt(0)),
+              canonical(Boolean.class, Token.BOOLEAN, Boolean::valueOf),
+              canonical(Byte.class, Token.NUMBER, Byte::valueOf),
+              canonical(Short.class, Token.NUMBER, Short::valueOf),
+              canonical(Integer.class, Token.NUMBER, Integer::valueOf),
+              canonical(Long.class, Token.NUMBER, Long::valueOf),
+              canonical(BigInteger.class, Token.NUMBER, BigInteger::new),
+              canonical(scala.math.BigInt.class, Token.NUMBER, scala.math.BigInt::apply),
+              // Unlike the JDK's digits, Jackson's are the same in each release of Java.
+              floating(
+                  Double.class, it -> NumberOutput.toString((double) it, true), Double::valueOf),
+              floating(Float.class, it -> NumberOutput.toString((float) it, true), Float::valueOf),
+              new ScalarFormat(BigDecimal.class, Token.NUMBER, Object::toString, BigDecimal::new),
+              text(
+                  scala.math.BigDecimal.class,
+                  ScalarFormat::printDecimal,
+                  ScalarFormat::parseDecimal),
+              text(UUID.class, UUID::fromString),
+              text(Currency.class, Currency::getInstance),
+              text(URI.class, URI::create).checked(),
+              text(Locale.class, Locale::toLanguageTag, Locale::forLanguageTag).checked(),
+              text(Instant.class, Instant::parse),
+              text(Duration.class, Duration::parse),
+              text(Period.class, Period::parse),
+              text(LocalDate.class, LocalDate::parse),
+              text(LocalTime.class, LocalTime::parse),
+              text(LocalDateTime.class, LocalDateTime::parse),
+              text(OffsetTime.class, OffsetTime::parse),
+              text(OffsetDateTime.class, OffsetDateTime::parse),
+              // Its text changes with the rules of its zone, and it must stay readable then.
+              new ScalarFormat(
+                      ZonedDateTime.class, Token.STRING, Object::toString, ZonedDateTime::parse)
+                  .checked(),
+              text(ZoneId.class, ZoneId::of),
+              text(ZoneOffset.class, ZoneOffset::of),
+              text(Year.class, it -> Year.of(Integer.parseInt(it))),
+              text(YearMonth.class, YearMonth::parse).checked(),
+              text(MonthDay.class, MonthDay::parse),
+              text(
+                      Date.class,
+                      it -> Instant.ofEpochMilli(it.getTime()).toString(),
+                      it -> Date.from(Instant.parse(it)))
+                  .checked(),
+              text(
+                  scala.concurrent.duration.FiniteDuration.class,
+                  it ->
+                      scala.concurrent.duration.FiniteDuration.apply(
+                          Long.parseLong(it.split(" ")[0]), it.split(" ")[1])),
+              binary(byte[].class, it -> it, it -> it),
+              binary(ByteBuffer.class, ScalarFormat::bytesOf, ByteBuffer::wrap),
+              binary(ByteString.class, it -> bytesOf(it.asByteBuffer()), ByteString::fromArray),
+              binary(BitSet.class, BitSet::toByteArray, BitSet::valueOf),
+              canonical(Done.class, Token.STRING, it -> Done.done()),
+              canonical(
+                  scala.runtime.BoxedUnit.class, Token.STRING, it -> scala.runtime.BoxedUnit.UNIT))
+          .collect(Collectors.toUnmodifiableMap(ScalarFormat::type, it -> it));
+
+  private static <T> ScalarFormat text(Class<T> type, Function<String, T> parse) {
+    return text(type, Object::toString, parse);
+  }
+
+  private static <T> ScalarFormat text(
+      Class<T> type, Function<T, String> print, Function<String, T> parse) {
+    return canonical(type, Token.STRING, it -> print.apply(type.cast(it)), parse);
+  }
+
+  private static <T> ScalarFormat binary(
+      Class<T> type, Function<T, byte[]> get, Function<byte[], T> create) {
+    return text(
+        type,
+        it -> Base64.getEncoder().encodeToString(get.apply(it)),
+        it -> create.apply(Base64.getDecoder().decode(it)));
+  }
+
+  private static ScalarFormat canonical(Class<?> type, Token token, Function<String, ?> parse) {
+    return canonical(type, token, Object::toString, parse);
+  }
+
+  /** Most parsers also accept texts that they do not fully use, such as those of another type. */
+  private static ScalarFormat canonical(
+      Class<?> type, Token token, Function<Object, String> print, Function<String, ?> parse) {
+    return new ScalarFormat(
+        type,
+        token,
+        print,
+        text -> {
+          Object value = parse.apply(text);
+          return print.apply(value).equals(text) ? value : null;
+        });
+  }
+
+  private static ScalarFormat floating(
+      Class<?> type, Function<Object, String> print, Function<String, ?> parse) {
+    return new ScalarFormat(
+        type,
+        Token.NUMBER,
+        print,
+        text -> {
+          Object value = parse.apply(text);
+          String kept = print.apply(value);
+          return kept.equals(text) || new BigDecimal(kept).compareTo(new BigDecimal(text)) == 0
+              ? value
+              : null;
+        });
+  }
+
+  /** For a class with rare values whose text says less than they do. */
+  private ScalarFormat checked() {
+    return new ScalarFormat(
+        type,
+        token,
+        value -> {
+          String text = print.apply(value);
+          if (value.getClass() != type || !value.equals(parse.apply(text))) {
+            throw new CodecException(
+                "the %s %s has no exact text; store its parts", value.getClass().getName(), value);
+          }
+          return text;
+        },
+        parse);
+  }
+
+  /** Scala's decimal carries the precision of later calculations. */
+  private static String printDecimal(scala.math.BigDecimal it) {
+    return bounded(it.mc().equals(MathContext.DECIMAL128) ? it.toString() : it + " " + it.mc());
+  }
+
+  private static scala.math.BigDecimal parseDecimal(String text) {
+    String[] parts = bounded(text).split(" ", 2);
+    return new scala.math.BigDecimal(
+        new BigDecimal(parts[0]),
+        parts.length == 1 ? MathContext.DECIMAL128 : new MathContext(parts[1]));
+  }
+
+  private static String bounded(String number) {
+    if (number.length() > MAX_NUMBER_LENGTH) {
+      throw new CodecException(
+          "a number has %s digits; allowed: %s", number.length(), MAX_NUMBER_LENGTH);
+    }
+    return number;
+  }
+
+  public static byte[] bytesOf(ByteBuffer buffer) {
+    byte[] bytes = new byte[buffer.remaining()];
+    buffer.get(buffer.position(), bytes);
+    return bytes;
+  }
+
+  public String textOf(Object value) {
+    if (!type.isInstance(value)) {
+      throw new CodecException(
+          "a %s is declared as %s", value.getClass().getName(), type.getName());
+    }
+    return token == Token.NUMBER ? bounded(print.apply(value)) : print.apply(value);
+  }
+
+  public Object valueOf(String text) {
+    Object value;
+    try {
+      value = parse.apply(token == Token.NUMBER ? bounded(text) : text);
+    } catch (CodecException e) {
+      throw e;
+    } catch (RuntimeException e) {
+      value = null;
+    }
+    if (value == null) {
+      throw CodecException.changedType(text, type);
+    }
+    return value;
+  }
+
+  @Override
+  public String sample(Sampler samples) {
+    return samples
+        .oneOf(samples.textsFor(type).filter(this::accepts))
+        .map(it -> token == Token.STRING ? '"' + it + '"' : it)
+        .orElse("null");
+  }
+
+  private boolean accepts(String text) {
+    try {
+      return parse.apply(text) != null;
+    } catch (RuntimeException e) {
+      return false;
+    }
+  }
+
+  @Override
+  public void write(Object value, JsonGenerator out) throws IOException {
+    if (type == String.class && value instanceof String text) {
+      out.writeString(text);
+    } else if (type == Long.class && value instanceof Long number) {
+      out.writeNumber(number);
+    } else if (type == Integer.class && value instanceof Integer number) {
+      out.writeNumber(number);
+    } else {
+      String text = textOf(value);
+      if (token == Token.STRING || NOT_FINITE.contains(text)) {
+        out.writeString(text);
+      } else {
+        out.writeRawValue(text);
+      }
+    }
+  }
+
+  @Override
+  public Object read(JsonParser in) throws IOException {
+    JsonToken found = in.currentToken();
+    if (found == JsonToken.VALUE_STRING && type == String.class) {
+      return in.getText();
+    }
+    if (found == JsonToken.VALUE_NUMBER_INT) {
+      if (type == Long.class && in.getNumberType() != JsonParser.NumberType.BIG_INTEGER) {
+        return in.getLongValue();
+      }
+      if (type == Integer.class && in.getNumberType() == JsonParser.NumberType.INT) {
+        return in.getIntValue();
+      }
+    }
+    boolean fits =
+        switch (token) {
+          case STRING -> found == JsonToken.VALUE_STRING;
+          case NUMBER -> found.isNumeric() || NOT_FINITE.contains(in.getText());
+          case BOOLEAN -> found.isBoolean();
+        };
+    if (!fits) {
+      throw CodecException.changedType(in.getText(), type);
+    }
+    return valueOf(in.getText());
+  }
+}

@@ -1,0 +1,32 @@
+package io.tidemark.machine.internal.codec.schema;
+
+import java.util.function.UnaryOperator;
+
+/** One step of a {@code Migration}, which describes them. */
+public sealed interface SchemaChangeStep {
+  /** The first version that has it. */
+  int version();
+
+  Class<?> type();
+
+  record AddedField(int version, Class<?> type, String name, Object value)
+      implements SchemaChangeStep {}
+
+  record RenamedField(int version, Class<?> type, String from, String to)
+      implements SchemaChangeStep {}
+
+  record RemovedField(int version, Class<?> type, String name, Class<?> declared, Object value)
+      implements SchemaChangeStep {}
+
+  record RenamedClass(int version, Class<?> type, String from) implements SchemaChangeStep {}
+
+  record Converted(
+      int version,
+      Class<?> type,
+      Class<?> from,
+      UnaryOperator<Object> up,
+      UnaryOperator<Object> down)
+      implements SchemaChangeStep {}
+
+  record EmptyState(int version, Class<?> type, Object former) implements SchemaChangeStep {}
+}

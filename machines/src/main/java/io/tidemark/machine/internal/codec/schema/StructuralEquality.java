@@ -1,0 +1,199 @@
+package io.tidemark.machine.internal.codec.schema;
+
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.Spliterator;
+import java.util.stream.Stream;
+
+/**
+ * Compares values by their fields. The application's {@code equals} may be missing, and ignores the
+ * order of sets and maps.
+ */
+public enum StructuralEquality {
+  /** Collections may have different classes. Their order counts if both keep one. */
+  CONTENT,
+
+  /** Like {@link #CONTENT}, but the order of sets and maps never counts. */
+  ANY_ORDER,
+
+  /** The second value is a copy, and must also keep each order that the first one keeps. */
+  COPY,
+
+  /** Collections must have the same classes, too. */
+  CLASSES;
+
+  /** Protocol Buffers cache sizes and texts in ordinary fields, and have an exact equals. */
+  private static final ClassValue<Boolean> OPAQUE =
+      new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> type) {
+          return TypeIntrospection.isOfLibrary(type)
+              || EnumConstants.isEnum(type)
+              || Stream.<Class<?>>iterate(type, Objects::nonNull, Class::getSuperclass)
+                  .anyMatch(it -> it.getName().contains(".protobuf"))
+              || !TypeIntrospection.fieldsOf(type).stream().allMatch(Field::trySetAccessible);
+        }
+      };
+
+  /** Whether both have the same {@link #CONTENT}. */
+  public static boolean same(Object one, Object other) {
+    return CONTENT.match(one, other);
+  }
+
+  /** For the values of two callers, which may have filled their sets in different orders. */
+  public static boolean sameInAnyOrder(Object one, Object other) {
+    return ANY_ORDER.match(one, other);
+  }
+
+  /** Throws unless a serializer has returned a {@link #COPY}. */
+  public static void requireCopy(Object value, Object copy, String remedy) {
+    if (!COPY.match(value, copy)) {
+      throw new CodecException(
+          "The serializer changes %s; %s.%nWritten: %.200s%nRead:    %.200s",
+          value.getClass().getSimpleName(), remedy, value, copy);
+    }
+  }
+
+  public boolean match(Object one, Object other) {
+    if (one == other || one == null || other == null) {
+      return one == other;
+    }
+    if (one instanceof Long
+        || one instanceof Integer
+        || one instanceof String
+        || one instanceof Enum) {
+      return one.equals(other);
+    }
+    Class<?> type = TypeIntrospection.classOf(one);
+    boolean isSameClass = type == TypeIntrospection.classOf(other);
+    ScalarFormat scalar = ScalarFormat.ALL.get(type);
+    if (scalar != null) {
+      return isSameClass
+          && Objects.deepEquals(one, other)
+          && (type != scala.math.BigDecimal.class || one.toString().equals(other.toString()));
+    }
+    Collection<?> elements = one instanceof Record ? null : ContainerType.elementsOf(one);
+    if (elements != null) {
+      return (isSameClass || this != CLASSES) && matchContainers(one, elements, other);
+    }
+    if (OPAQUE.get(type)) {
+      return one.equals(other);
+    }
+    return isSameClass && matchFields(TypeIntrospection.fieldsOf(type), one, other);
+  }
+
+  private boolean matchFields(List<Field> fields, Object one, Object other) {
+    for (Field field : fields) {
+      if (!match(TypeIntrospection.get(field, one), TypeIntrospection.get(field, other))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean matchContainers(Object one, Collection<?> elements, Object other) {
+    Collection<?> others = ContainerType.elementsOf(other);
+    boolean isMap = ContainerType.isMap(one.getClass());
+    if (others == null
+        || elements.size() != others.size()
+        || isMap != ContainerType.isMap(other.getClass())
+        || isSet(one) != isSet(other)) {
+      return false;
+    }
+    boolean isOrdered = keepsOrder(one) && keepsOrder(other);
+    if (isOrdered ? !sortAlike(one, other) : this == COPY && keepsOrder(one)) {
+      return false;
+    }
+    Iterator<?> next = others.iterator();
+    for (Object each : elements) {
+      if (!matchElements(each, next.next(), isMap)) {
+        return !isOrdered && matchInAnyOrder(elements, others, isMap);
+      }
+    }
+    return true;
+  }
+
+  /** A comparator without equals is known only by its class, and by the order that it gives. */
+  private static boolean sortAlike(Object one, Object other) {
+    Comparator<?> first = ContainerType.comparatorOf(one);
+    Comparator<?> second = ContainerType.comparatorOf(other);
+    return first == null || second == null
+        ? first == second
+        : first.getClass() == second.getClass();
+  }
+
+  private static boolean isSet(Object value) {
+    return value instanceof Set || value instanceof scala.collection.Set;
+  }
+
+  private boolean keepsOrder(Object value) {
+    if (this == ANY_ORDER && (isSet(value) || ContainerType.isMap(value.getClass()))) {
+      return false;
+    }
+    // Only for a copy, because the codec itself returns each Set.of as such a view.
+    if (this == COPY && ContainerType.viewedBy(value).hasCharacteristics(Spliterator.ORDERED)) {
+      return true;
+    }
+    ContainerType container = ContainerTypes.of(value);
+    return container != null
+        ? container.order() != ContainerType.Order.NONE
+        : ContainerType.comparatorOf(value) != null
+            || !isSet(value) && !ContainerType.isMap(value.getClass());
+  }
+
+  private boolean matchElements(Object one, Object other, boolean isMap) {
+    return match(keyOf(one, isMap), keyOf(other, isMap))
+        && (!isMap
+            || match(((Map.Entry<?, ?>) one).getValue(), ((Map.Entry<?, ?>) other).getValue()));
+  }
+
+  private static Object keyOf(Object element, boolean isMap) {
+    return isMap ? ((Map.Entry<?, ?>) element).getKey() : element;
+  }
+
+  private boolean matchInAnyOrder(Collection<?> elements, Collection<?> others, boolean isMap) {
+    Map<Integer, List<Object>> left = new HashMap<>();
+    for (Object each : others) {
+      left.computeIfAbsent(hashOf(keyOf(each, isMap)), it -> new ArrayList<>(1)).add(each);
+    }
+    for (Object each : elements) {
+      List<Object> similar = left.getOrDefault(hashOf(keyOf(each, isMap)), List.of());
+      int at = 0;
+      while (at < similar.size() && !matchElements(each, similar.get(at), isMap)) {
+        at++;
+      }
+      if (at == similar.size()) {
+        return false;
+      }
+      similar.remove(at);
+    }
+    return true;
+  }
+
+  /** Equal for values that match, also if they have arrays, or no hash code of their own. */
+  private static int hashOf(Object value) {
+    if (value == null) {
+      return 0;
+    }
+    Collection<?> elements = ContainerType.elementsOf(value);
+    if (elements != null) {
+      return elements.stream()
+          .mapToInt(it -> hashOf(keyOf(it, ContainerType.isMap(value.getClass()))))
+          .sum();
+    }
+    Class<?> type = TypeIntrospection.classOf(value);
+    return OPAQUE.get(type)
+        ? value.hashCode()
+        : TypeIntrospection.fieldsOf(type).stream()
+            .mapToInt(it -> hashOf(TypeIntrospection.get(it, value)))
+            .reduce(1, (sum, it) -> 31 * sum + it);
+  }
+}

@@ -1,0 +1,205 @@
+package io.tidemark.machine.internal.codec.schema;
+
+import akka.Done;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.type.TypeFactory;
+import io.tidemark.machine.internal.reflect.DataFields;
+import io.tidemark.serialization.internal.ScalaSupport;
+import java.lang.invoke.MethodType;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+
+/** The facts about classes of Java and Scala that decide how their values are stored. */
+public final class TypeIntrospection {
+  private static final TypeFactory FACTORY = TypeFactory.defaultInstance();
+
+  private static final Map<Class<?>, Class<?>> PRIMITIVE_OPTIONALS =
+      Map.of(
+          OptionalInt.class,
+          int.class,
+          OptionalLong.class,
+          long.class,
+          OptionalDouble.class,
+          double.class);
+
+  private static final ClassValue<Class<?>> VISIBLE =
+      new ClassValue<>() {
+        @Override
+        protected Class<?> computeValue(Class<?> type) {
+          if (EnumConstants.isOfConstant(type) || isTuple(type) && type.getName().endsWith("$sp")) {
+            return type.getSuperclass();
+          }
+          return ScalarFormat.ALL.containsKey(type)
+              ? type
+              : ScalarFormat.ALL.keySet().stream()
+                  .filter(it -> isAbstract(it) && it.isAssignableFrom(type))
+                  .findFirst()
+                  .orElse(type);
+        }
+      };
+
+  private static final ClassValue<List<Field>> FIELDS =
+      new ClassValue<>() {
+        @Override
+        protected List<Field> computeValue(Class<?> type) {
+          List<Field> all =
+              new ArrayList<>(type.getSuperclass() == null ? List.of() : get(type.getSuperclass()));
+          Stream.of(type.getDeclaredFields()).filter(DataFields::holdsData).forEach(all::add);
+          return List.copyOf(all);
+        }
+      };
+
+  private TypeIntrospection() {}
+
+  public static JavaType of(Class<?> type) {
+    return FACTORY.constructType(type);
+  }
+
+  /** The type of the reply of a command, a query or a call: its last type argument. */
+  public static JavaType replyOf(Class<?> type, Class<?> generic) {
+    JavaType erased =
+        of(type)
+            .findSuperType(generic)
+            .containedTypeOrUnknown(generic.getTypeParameters().length - 1);
+    return ScalaSupport.FOUND
+        .map(it -> it.argumentOf(type, generic, erased, FACTORY))
+        .orElse(erased);
+  }
+
+  /** The class that an application would name, and not a subclass that only a library knows. */
+  public static Class<?> classOf(Object value) {
+    if (value instanceof Record) {
+      return value.getClass();
+    }
+    ContainerType container = ContainerTypes.of(value);
+    return container == null ? VISIBLE.get(value.getClass()) : container.type();
+  }
+
+  public static Class<?> boxed(Class<?> type) {
+    return type.isPrimitive() ? MethodType.methodType(type).wrap().returnType() : type;
+  }
+
+  public static boolean isAbstract(Class<?> type) {
+    return Modifier.isAbstract(type.getModifiers())
+        && !EnumConstants.isEnum(type)
+        && !type.isArray();
+  }
+
+  /** Its fields are hidden, or may differ in the library's next release. */
+  public static boolean isOfLibrary(Class<?> type) {
+    String name = type.getName();
+    return type.getClassLoader() == null
+        || name.startsWith("java.")
+        || name.startsWith(Done.class.getPackageName() + '.')
+        || name.startsWith("scala.")
+            && !isTuple(type)
+            && type.getSuperclass() != scala.util.Either.class;
+  }
+
+  private static boolean isTuple(Class<?> type) {
+    return type.getName().startsWith("scala.Tuple");
+  }
+
+  /** Whether it is like {@code Object} or {@code Number}, and says little about its values. */
+  public static boolean isVague(Class<?> type) {
+    return type == Void.class
+        || type == scala.runtime.Nothing$.class
+        || !ScalarFormat.ALL.containsKey(type)
+            && !scala.collection.IterableOnce.class.isAssignableFrom(type)
+            && ScalarFormat.ALL.keySet().stream().anyMatch(type::isAssignableFrom);
+  }
+
+  /** The concrete classes of a sealed type; for any other class, only itself. */
+  public static List<Class<?>> casesOf(Class<?> type) {
+    List<Class<?>> below = subclassesOf(type);
+    Stream<Class<?>> own = below.isEmpty() || !isAbstract(type) ? Stream.of(type) : Stream.empty();
+    return Stream.concat(
+            own, below.stream().filter(it -> it != type).flatMap(it -> casesOf(it).stream()))
+        .distinct()
+        .toList();
+  }
+
+  private static List<Class<?>> subclassesOf(Class<?> type) {
+    JsonSubTypes listed = type.getDeclaredAnnotation(JsonSubTypes.class);
+    if (type == scala.util.Either.class) {
+      return List.of(scala.util.Left.class, scala.util.Right.class);
+    } else if (type.isEnum() || isOfLibrary(type)) {
+      return List.of();
+    } else if (type.isSealed()) {
+      return List.of(type.getPermittedSubclasses());
+    } else if (listed != null) {
+      return Stream.of(listed.value()).<Class<?>>map(JsonSubTypes.Type::value).toList();
+    }
+    return ScalaSupport.FOUND.map(it -> it.casesOf(type)).orElse(List.of()).stream()
+        .filter(it -> it != type)
+        .toList();
+  }
+
+  /** The class, and the other cases of the sealed types that it extends. */
+  public static Stream<Class<?>> familyOf(Class<?> type) {
+    return Stream.concat(
+            casesOf(type).stream().filter(it -> !isAbstract(it) && !isOfLibrary(it)),
+            Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
+                .flatMap(TypeIntrospection::familyOf))
+        .distinct();
+  }
+
+  /** A subclass, with the type arguments that follow from the declared type. */
+  public static JavaType narrow(JavaType declared, Class<?> type) {
+    return declared.hasGenericTypes() && type.getTypeParameters().length > 0
+        ? FACTORY.constructSpecializedType(declared, type, true)
+        : of(type);
+  }
+
+  /** The types of a map's keys and values, or the type of another container's elements. */
+  public static List<JavaType> partsOf(JavaType container) {
+    Class<?> raw = container.getRawClass();
+    if (container.isMapLikeType()) {
+      return List.of(container.getKeyType(), container.getContentType());
+    } else if (ContainerType.isMap(raw)) {
+      return List.of(container.containedTypeOrUnknown(0), container.containedTypeOrUnknown(1));
+    } else if (PRIMITIVE_OPTIONALS.containsKey(raw)) {
+      return List.of(of(PRIMITIVE_OPTIONALS.get(raw)));
+    }
+    return List.of(
+        raw.isArray() ? container.getContentType() : container.containedTypeOrUnknown(0));
+  }
+
+  public static List<Field> fieldsOf(Class<?> type) {
+    return FIELDS.get(type);
+  }
+
+  public static JavaType typeOf(Field field, JavaType owner) {
+    Class<?> declaring = field.getDeclaringClass();
+    JavaType erased =
+        FACTORY.resolveMemberType(
+            field.getGenericType(), owner.findSuperType(declaring).getBindings());
+    return ScalaSupport.FOUND
+        .map(it -> it.typeOfField(declaring, field.getName(), erased, FACTORY))
+        .orElse(erased);
+  }
+
+  /** Reads an accessible field. An accessor could return something else. */
+  public static Object get(Field field, Object owner) {
+    // The first test only saves time: a failing test for an interface is slow.
+    if (!(owner instanceof Record)
+        && owner instanceof scala.Product tuple
+        && isTuple(owner.getClass())) {
+      // A tuple of primitives has them in a subclass.
+      return tuple.productElement(Integer.parseInt(field.getName().substring(1)) - 1);
+    }
+    try {
+      return field.get(owner);
+    } catch (IllegalAccessException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+}

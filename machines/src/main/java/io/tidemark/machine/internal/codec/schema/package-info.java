@@ -1,0 +1,7 @@
+/**
+ * What the codec knows about an application's classes: which scalars, enums and collections can be
+ * stored, how objects are created and compared, and how the classes have changed between versions.
+ * Start with {@code TypeIntrospection} and {@code SchemaHistory}. {@code JsonFormat} is the
+ * contract that every format fulfils.
+ */
+package io.tidemark.machine.internal.codec.schema;

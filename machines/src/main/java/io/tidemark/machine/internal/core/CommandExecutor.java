@@ -1,0 +1,300 @@
+package io.tidemark.machine.internal.core;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.machine.internal.core.DeletedMachineEraser.Deletion;
+import io.tidemark.machine.internal.core.lists.ListRecord;
+import io.tidemark.machine.internal.core.messaging.MessageReceiver;
+import io.tidemark.machine.internal.core.messaging.MessageSender;
+import io.tidemark.machine.internal.core.messaging.ReceivedMessage;
+import io.tidemark.machine.internal.core.model.ExternalCallRecords;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.MachineReply;
+import io.tidemark.machine.internal.core.model.MachineState;
+import io.tidemark.machine.internal.core.model.MessageEnvelope;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.Result;
+import io.tidemark.machine.internal.core.model.TimerRecord;
+import io.tidemark.machine.internal.core.state.MachineStore;
+import io.tidemark.machine.internal.core.state.MachineWriter;
+import io.tidemark.machine.internal.core.timers.TimerScheduler;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Runs commands on a leader, and appends all effects of each in one group (E1). It lives for one
+ * epoch.
+ *
+ * <p>Invariant: all of the application's code for a command runs before its first record is
+ * appended. So a command that fails has changed nothing (M14).
+ */
+public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S> {
+  /** For a tombstone, a mark or the beginning of a snapshot, which follow a command's events. */
+  public static final int RESERVE_BYTES = 4 << 10;
+
+  /** With so much pending or parked work, clients cannot add more. */
+  private static final int MAX_PENDING = 100_000;
+
+  /** The keys of the runtime's own timers begin with it. */
+  private static final String RESERVED = "tidemark.";
+
+  final MachineWriter<S> writer;
+  final TimerScheduler due;
+  final MessageSender sender;
+  final MessageReceiver receiver;
+  final MachineInspector<S> inspections;
+  private final MachineHostComponents<S> parts;
+  private final MachineLogic<S> logic;
+  private final ReplicatedStateContext host;
+  private final MachineStore<S> store;
+  private final ReplicatedStateLog log;
+  private final TimerAndMessageRunner<S> runner;
+  private final DeletedMachineEraser<S> erasure;
+  private final long firstRevision;
+
+  CommandExecutor(MachineHostComponents<S> parts, ReplicatedStateLog log) {
+    this.parts = parts;
+    this.logic = parts.logic;
+    this.host = parts.host;
+    this.store = parts.store;
+    this.log = log;
+    this.firstRevision = host.hosting().firstRevision();
+    this.writer = new MachineWriter<>(logic, host, log, parts.problems);
+    this.erasure = new DeletedMachineEraser<>(parts, writer, log);
+    this.runner = new TimerAndMessageRunner<>(parts, this, erasure, log);
+    this.due = new TimerScheduler(host, log, parts.stopwatch, parts.timers, runner);
+    this.sender = new MessageSender(parts.sender, log);
+    PendingWorkSearch search =
+        new PendingWorkSearch(parts.timers, due, parts.outgoing, sender, log);
+    this.inspections = new MachineInspector<>(host, logic, store, search);
+    this.receiver = new MessageReceiver(host, log, parts.marks, runner);
+  }
+
+  @Override
+  public MachineState<S> newest(String id) {
+    MachineState<S> tip = writer.find(id);
+    if (tip != null && store.isSpoiled(tip)) {
+      // It can be loaded when its records are committed.
+      return null;
+    }
+    tip = tip == null ? store.find(id) : tip;
+    if (tip == null) {
+      store.load(id, null);
+    }
+    return tip;
+  }
+
+  @Override
+  public ByteBuffer run(
+      MachineState<S> tip,
+      Payload command,
+      TimerRecord fired,
+      ReceivedMessage received,
+      ByteBuffer key) {
+    Outcome<S> outcome = store.handle(tip, command, it -> decide(it, command));
+    List<TimerRecord> changes = outcome.timers();
+    if (fired != null) {
+      changes.add(0, fired);
+    }
+    List<MachineLogic.Message> messages = messagesOf(outcome, received);
+    long bytes = bytesOf(tip.id(), outcome, key) + sender.checkedBytesOf(tip.id(), messages);
+    MachineFailure.requireFits(bytes, host.maxBytes() - RESERVE_BYTES, "its effects and its reply");
+    // Clients are refused first. Otherwise, work that fills the memory would never leave it.
+    boolean isOfClient = fired == null && received == null;
+    if (isOfClient && !messages.isEmpty()) {
+      requireRoom();
+      sender.requireRoom(messages.size());
+    } else if (messages.size() > 1) {
+      parts.outgoing.requireOverdraft(sender.size(), "pending");
+    }
+    if (isOfClient && !changes.isEmpty() && changes.stream().anyMatch(due::addsCall)) {
+      requireRoom();
+    }
+    requireIndexRoom(tip, outcome, isOfClient);
+    // A deletion frees more than its key takes.
+    if (key != null && !(outcome.isEmpty() && tip.offset() >= 0)) {
+      parts.keys.requireRoom();
+    }
+    if (!changes.isEmpty()) {
+      due.requireRoom(changes);
+    }
+    MachineState<S> after = append(tip, outcome);
+    sender.append(tip.id(), messages);
+    parts.fullest.ran(tip.id(), after.state());
+    long room = host.maxBytes() - RESERVE_BYTES - bytes;
+    if (key != null) {
+      room = parts.keys.append(key, command, outcome.reply(), room, log);
+    }
+    if (outcome.isEmpty()) {
+      erasure.appendTombstone(tip.id());
+    } else if (outcome.deletion() == Deletion.LATER) {
+      writer.abandonSnapshot(tip.id());
+    } else if (!outcome.events().isEmpty()) {
+      writer.snapshotIfDue(after, room);
+    }
+    parts.commands++;
+    return outcome.reply();
+  }
+
+  /** The result follows the handler's own messages (E5). */
+  private List<MachineLogic.Message> messagesOf(Outcome<S> outcome, ReceivedMessage received) {
+    if (received == null || received.envelope().role() != MessageEnvelope.Role.REQUEST) {
+      return outcome.messages();
+    }
+    MessageEnvelope request = received.envelope();
+    Payload reply = MachineReply.decode(outcome.reply()).value();
+    Payload result =
+        new Result(received.asker(), logic.name(), request.payload(), reply).toCommand();
+    List<MachineLogic.Message> all = new ArrayList<>(outcome.messages());
+    all.add(new MachineLogic.Message(received.type(), request.from(), result, false));
+    return all;
+  }
+
+  private void requireIndexRoom(MachineState<S> tip, Outcome<S> outcome, boolean isOfClient) {
+    boolean isNew = tip.offset() < 0 && !outcome.events().isEmpty() && !outcome.isEmpty();
+    if (isNew) {
+      store.requireRoom(isOfClient);
+    }
+    if (isOfClient) {
+      parts.lists.requireRoom(outcome.entries());
+    }
+  }
+
+  private void requireRoom() {
+    long pending = sender.size() + parts.parkedMessages.size() + parts.timers.callsAndResults();
+    if (pending >= MAX_PENDING) {
+      throw new MachineFailure(
+          ErrorCode.OVERLOADED,
+          "its partition has %s pending or parked messages and calls; allowed: %s. Retry later; 'tidemark status' shows what they wait for"
+              .formatted(pending, MAX_PENDING));
+    }
+  }
+
+  /**
+   * @param states the state after each event
+   */
+  private record Outcome<S>(
+      List<Payload> events,
+      List<MachineState<S>> states,
+      Deletion deletion,
+      List<ListRecord> entries,
+      List<TimerRecord> timers,
+      List<MachineLogic.Message> messages,
+      ByteBuffer reply) {
+    boolean isEmpty() {
+      return deletion == Deletion.NOW;
+    }
+  }
+
+  /** The leader applies the serialized events, as its followers will. */
+  private Outcome<S> decide(MachineState<S> tip, Payload command) {
+    MachineLogic.Context context =
+        new MachineLogic.Context(
+            tip.id(),
+            firstRevision + log.nextRevision(),
+            log.timestamp(),
+            Math.min(log.version(), logic.settings().version()));
+    MachineLogic.Decision<S> decision = logic.decide(tip.state(), command, context);
+    List<MachineState<S>> states = new ArrayList<>(decision.events().size());
+    MachineState<S> after = tip;
+    for (Payload event : decision.events()) {
+      after =
+          after.afterEvent(
+              log.nextOffset() + states.size(), event, logic.apply(after.state(), event));
+      states.add(after);
+    }
+    List<TimerRecord> changes = new ArrayList<>();
+    for (MachineLogic.Timer timer : decision.timers()) {
+      if (MachineCall.checked("key of a timer", timer.key()).startsWith(RESERVED)) {
+        throw new IllegalArgumentException(
+            "the key '%.50s' of a timer must not begin with '%s'".formatted(timer.key(), RESERVED));
+      }
+      changes.add(new TimerRecord(tip.id(), timer, parts.stopwatch.read()));
+    }
+    for (int i = 0; i < decision.calls().size(); i++) {
+      changes.add(
+          ExternalCallRecords.of(tip.id(), decision.calls().get(i), parts.stopwatch.read()));
+    }
+    Deletion deletion = states.isEmpty() ? Deletion.NONE : erasure.plan(after, changes);
+    ByteBuffer reply = MachineReply.of(decision.reply().apply(after.state()));
+    List<ListRecord> entries = List.of();
+    if (!states.isEmpty()) {
+      entries = parts.lists.changes(tip, after);
+      store.requireIntact(after);
+    }
+    return new Outcome<>(
+        decision.events(), states, deletion, entries, changes, decision.messages(), reply);
+  }
+
+  /** A character takes at most 3 bytes. */
+  private long bytesOf(String id, Outcome<S> outcome, ByteBuffer key) {
+    long perRecord = MachineRecords.RECORD_BYTES + 3L * id.length();
+    long bytes = outcome.reply().remaining();
+    bytes += key == null ? 0 : perRecord + key.remaining() + outcome.reply().remaining();
+    for (Payload event : outcome.events()) {
+      bytes += perRecord + 3L * event.type().length() + event.bytes().remaining();
+    }
+    for (TimerRecord timer : outcome.timers()) {
+      ByteBuffer value = timer.value();
+      bytes +=
+          MachineRecords.RECORD_BYTES
+              + timer.key().remaining()
+              + (value == null ? 0 : value.remaining());
+    }
+    for (int i = 0; i < outcome.entries().size(); i++) {
+      bytes += perRecord + 3L * outcome.entries().get(i).list().length();
+    }
+    return bytes;
+  }
+
+  private MachineState<S> append(MachineState<S> before, Outcome<S> outcome) {
+    MachineState<S> tip = before;
+    for (int i = 0; i < outcome.events().size(); i++) {
+      tip = writer.appendEvent(tip, outcome.events().get(i), outcome.states().get(i));
+    }
+    outcome.timers().forEach(due::append);
+    parts.lists.append(outcome.entries());
+    return tip;
+  }
+
+  @Override
+  public void appendTimer(TimerRecord change) {
+    due.append(change);
+  }
+
+  void afterApply() {
+    sender.afterApply();
+    due.afterApply();
+    if (parts.parkedMessages.size() > 0) {
+      // If a queue waited for the tick, a busy sender would never let it end.
+      due.fireDue();
+    }
+    receiver.resume();
+  }
+
+  void timePassed() {
+    sender.timePassed();
+    if (log.isBusy()) {
+      return;
+    }
+    parts.keys.removeExpired(log);
+    receiver.timePassed();
+    if (runner.mayFire()) {
+      due.timePassed();
+      long dueMs = Math.min(due.nextDelayEnd(), parts.keys.nextExpiry());
+      parts.stopwatch.checkpointIfDue(dueMs, log);
+    }
+  }
+
+  void close() {
+    writer.close();
+    due.close();
+    sender.close();
+    receiver.close();
+  }
+}

@@ -1,0 +1,67 @@
+package io.tidemark.machine.internal.core;
+
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.machine.internal.core.idempotency.IdempotencyKeys;
+import io.tidemark.machine.internal.core.lists.MachineLists;
+import io.tidemark.machine.internal.core.messaging.AcceptedMessageIds;
+import io.tidemark.machine.internal.core.messaging.MessageChannel;
+import io.tidemark.machine.internal.core.messaging.ParkedMessages;
+import io.tidemark.machine.internal.core.messaging.PendingMessages;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MonotonicClusterTime;
+import io.tidemark.machine.internal.core.state.FullestMachineTracker;
+import io.tidemark.machine.internal.core.state.LeadershipHandoff;
+import io.tidemark.machine.internal.core.state.MachineProblems;
+import io.tidemark.machine.internal.core.state.MachineStore;
+import io.tidemark.machine.internal.core.timers.ExternalCallAttempts;
+import io.tidemark.machine.internal.core.timers.MachineTimers;
+import io.tidemark.machine.internal.core.timers.TimerCrashGuard;
+import java.util.UUID;
+
+/** The parts of a {@link MachineHost} that outlast a leadership, and that its leaders use. */
+public final class MachineHostComponents<S> {
+  public final MachineLogic<S> logic;
+  public final ReplicatedStateContext host;
+  final MachineProblems problems;
+  public final MachineStore<S> store;
+  final LeadershipHandoff succession;
+  final MonotonicClusterTime stopwatch;
+  final FullestMachineTracker fullest;
+  final MachineTimers timers;
+  final TimerCrashGuard guard;
+  final ExternalCallAttempts attempts;
+  final IdempotencyKeys keys;
+  final MachineLists<S> lists;
+  final PendingMessages outgoing;
+  final AcceptedMessageIds marks = new AcceptedMessageIds();
+  final ParkedMessages parkedMessages;
+  public final MessageChannel.Sender sender;
+
+  long commands;
+  long failedCommands;
+
+  MachineHostComponents(
+      MachineLogic<S> logic,
+      ReplicatedStateContext host,
+      UUID salt,
+      ExternalCallAttempts attempts) {
+    this.attempts = attempts;
+    this.guard = attempts.guard;
+    this.logic = logic;
+    this.host = host;
+    this.problems = new MachineProblems(host);
+    this.store = new MachineStore<>(logic, host, problems, salt);
+    this.succession = new LeadershipHandoff(logic, host, store, problems);
+    this.lists = new MachineLists<>(logic, host, store, problems);
+    this.stopwatch = new MonotonicClusterTime(host);
+    this.fullest = new FullestMachineTracker(host.memory(MemoryCategory.INDEXES));
+    this.timers = new MachineTimers(stopwatch, host.memory(MemoryCategory.TIMERS), salt);
+    this.keys = new IdempotencyKeys(logic, host, stopwatch, salt);
+    this.outgoing = new PendingMessages(host.memory(MemoryCategory.TIMERS));
+    this.parkedMessages =
+        new ParkedMessages(timers, stopwatch, host.memory(MemoryCategory.TIMERS), salt);
+    this.sender =
+        new MessageChannel.Sender(logic.name(), host, outgoing, host.memory(MemoryCategory.WRITES));
+  }
+}

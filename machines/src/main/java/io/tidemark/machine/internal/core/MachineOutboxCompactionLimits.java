@@ -1,0 +1,151 @@
+package io.tidemark.machine.internal.core;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.index.LeaderEpochs;
+import io.tidemark.internal.memory.CapacityLimit;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.MachineReply;
+import io.tidemark.machine.internal.core.model.Payload;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+
+/** How far each outbox has published a partition. The cleaner stays below all of them (E14). */
+final class MachineOutboxCompactionLimits {
+  static final char KIND = 'h';
+
+  private static final int MAX_HOLDS = 1_000;
+
+  /**
+   * @param failsAt the offset of the last event that has failed; −1 for none
+   * @param event a hash of its name, so that the ID leaves the disk with its machine
+   */
+  private record OutboxLimit(long offset, long failsAt, String event, boolean isSkipped) {
+    static final OutboxLimit NEW = new OutboxLimit(0, -1, "", false);
+
+    ByteBuffer value() {
+      return new FieldWriter()
+          .number(offset)
+          .number(failsAt)
+          .text(event)
+          .number(isSkipped ? 1 : 0)
+          .toBuffer();
+    }
+  }
+
+  private final MemoryAccount memory;
+  private final Map<ByteBuffer, OutboxLimit> committed = new HashMap<>();
+
+  /** With uncommitted changes; null unless it leads, as is the log. */
+  private Map<ByteBuffer, OutboxLimit> newest;
+
+  private ReplicatedStateLog log;
+  private LeaderEpochs epochs = LeaderEpochs.EMPTY;
+
+  MachineOutboxCompactionLimits(ReplicatedStateContext host) {
+    this.memory = host.memory(MemoryCategory.INDEXES);
+  }
+
+  void epochAt(int epoch, long offset) {
+    epochs = epoch > epochs.latest() ? epochs.assign(epoch, offset) : epochs;
+  }
+
+  void apply(Record record) {
+    if (record.value() == null) {
+      committed.remove(record.key());
+    } else {
+      FieldReader in = new FieldReader(record.value());
+      committed.put(
+          LengthPrefixedList.copyOf(record.key()),
+          new OutboxLimit(in.number(), in.number(), in.text(), in.number() != 0));
+    }
+    memory.report(CapacityLimit.OUTBOXES, (double) committed.size() / MAX_HOLDS);
+  }
+
+  long compactionLimit(long applied) {
+    return committed.isEmpty()
+        ? applied
+        : committed.values().stream().mapToLong(OutboxLimit::offset).reduce(applied, Math::min);
+  }
+
+  void lead(ReplicatedStateLog leadersLog) {
+    log = leadersLog;
+    newest = new HashMap<>(committed);
+  }
+
+  void stepDown() {
+    log = null;
+    newest = null;
+  }
+
+  ByteBuffer run(MachineCall call) {
+    OutboxRequest asked = MachineFailure.parsed(() -> OutboxRequest.of(call));
+    ByteBuffer key = MachineRecords.key(KIND, "", asked.outbox());
+    OutboxLimit old = newest.getOrDefault(key, OutboxLimit.NEW);
+    String event =
+        UUID.nameUUIDFromBytes(asked.event().getBytes(StandardCharsets.UTF_8)).toString();
+    long offset = Math.min(asked.offset(), log.nextOffset());
+    long reply =
+        switch (asked.action()) {
+          case HOLD -> {
+            long held = Math.max(old.offset(), offset);
+            write(
+                key,
+                offset < 0
+                    ? null
+                    : new OutboxLimit(held, old.failsAt(), old.event(), old.isSkipped()));
+            yield held;
+          }
+          case RESUME -> {
+            write(key, old);
+            // After a loss of records, it continues where the histories part. After a loss of the
+            // group's offsets, the events below the hold are out already.
+            var end = epochs.endOffsetFor(asked.epoch(), offset);
+            yield Math.max(
+                old.offset(), end.isDefined() ? Math.min(offset, end.endOffset()) : offset);
+          }
+          case FAIL -> {
+            boolean isSkipped = old.isSkipped() && old.failsAt() == offset;
+            if (newest.containsKey(key)) {
+              write(key, new OutboxLimit(old.offset(), offset, event, isSkipped));
+            }
+            yield isSkipped ? 1 : 0;
+          }
+          case SKIP -> {
+            boolean fails = old.event().equals(event) && old.failsAt() >= old.offset();
+            if (fails) {
+              write(key, new OutboxLimit(old.offset(), old.failsAt(), event, true));
+            }
+            yield fails ? 1 : 0;
+          }
+        };
+    return MachineReply.of(new Payload("", new FieldWriter().number(reply).toBuffer()));
+  }
+
+  /** Null removes the hold. */
+  private void write(ByteBuffer key, OutboxLimit hold) {
+    if (Objects.equals(hold, newest.get(key))) {
+      return;
+    }
+    if (newest.size() >= MAX_HOLDS && !newest.containsKey(key)) {
+      throw new MachineFailure(
+          ErrorCode.INVALID_REQUEST, "allowed are %s outboxes; remove one".formatted(MAX_HOLDS));
+    }
+    newest.compute(key, (it, old) -> hold);
+    log.append(key.duplicate(), hold == null ? null : hold.value(), List.of(), null);
+  }
+}

@@ -1,0 +1,43 @@
+package io.tidemark.machine.internal.core;
+
+import io.tidemark.machine.internal.core.messaging.MessagesStatus;
+import io.tidemark.machine.internal.core.model.Parked;
+import io.tidemark.machine.internal.core.timers.CallsStatus;
+import java.util.Map;
+
+/**
+ * The machines of one type on one replica.
+ *
+ * @param machines those with events; an empty machine does not count
+ * @param parked timers, calls and messages that have failed (M19); only a leader knows them
+ * @param oldestParked null while none is listed
+ * @param commands run here as the leader since the state was loaded, including failed ones
+ * @param divergences events and snapshots that differed from this replica's own state (M16)
+ * @param unavailable machines that this replica cannot serve (M15)
+ * @param problems the newest faults, by machine ID; at most 20
+ */
+public record MachinesStatus(
+    String type,
+    long machines,
+    int inMemory,
+    int timers,
+    int parked,
+    Parked oldestParked,
+    long commands,
+    long failedCommands,
+    long snapshots,
+    long divergences,
+    int unavailable,
+    Map<String, String> problems,
+    MessagesStatus messages,
+    CallsStatus calls) {
+
+  /** Messages and calls. */
+  public long pending() {
+    return messages.pending() + calls.pending();
+  }
+
+  public long oldestPendingMs() {
+    return Math.max(messages.oldestPendingMs(), calls.oldestPendingMs());
+  }
+}

@@ -1,0 +1,170 @@
+package io.tidemark.machine.internal.core;
+
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.machine.internal.core.messaging.MessageReceiver;
+import io.tidemark.machine.internal.core.messaging.ParkedMessages;
+import io.tidemark.machine.internal.core.messaging.ReceivedMessage;
+import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.MachineState;
+import io.tidemark.machine.internal.core.model.MessageEnvelope;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.TimerRecord;
+import io.tidemark.machine.internal.core.timers.ExternalCallAttempts;
+import io.tidemark.machine.internal.core.timers.TimerCrashGuard;
+import io.tidemark.machine.internal.core.timers.TimerScheduler;
+import java.nio.ByteBuffer;
+
+/** Runs a leader's commands that have no caller: those of timers and messages. */
+final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageReceiver.Runner {
+  /** Decides and appends. */
+  interface Leader<S> {
+    /** Starts to load the machine, and returns null, if it is not in the heap. */
+    MachineState<S> newest(String id);
+
+    /**
+     * @param fired the cancellation of the timer that has sent the command; or null
+     * @param received the message that has the command; or null
+     * @param key of the command's idempotency key; or null
+     */
+    ByteBuffer run(
+        MachineState<S> tip,
+        Payload command,
+        TimerRecord fired,
+        ReceivedMessage received,
+        ByteBuffer key);
+
+    void appendTimer(TimerRecord change);
+  }
+
+  private final MachineHostComponents<S> parts;
+  private final Leader<S> leader;
+  private final DeletedMachineEraser<S> erasure;
+  private final ReplicatedStateLog log;
+  private final ParkedMessages parked;
+
+  TimerAndMessageRunner(
+      MachineHostComponents<S> parts,
+      Leader<S> leader,
+      DeletedMachineEraser<S> erasure,
+      ReplicatedStateLog log) {
+    this.erasure = erasure;
+    this.parts = parts;
+    this.leader = leader;
+    this.log = log;
+    this.parked = parts.parkedMessages;
+  }
+
+  @Override
+  public ExternalCallAttempts attempts() {
+    return parts.attempts;
+  }
+
+  @Override
+  public boolean mayFire() {
+    ReplicatedStateContext host = parts.host;
+    // The locks of the lost cluster must expire in a rehearsal, too.
+    boolean isHeld =
+        host.holdsWork() && !TopicName.LOCKS.equals(TopicName.MACHINES + parts.logic.name());
+    return host.diskFull() == null && !isHeld && !log.isBusy();
+  }
+
+  @Override
+  public boolean prepare(TimerRecord timer) {
+    return prepare(timer.id(), timer.timer().key());
+  }
+
+  @Override
+  public boolean prepare(String id) {
+    return prepare(id, ParkedMessages.NAME);
+  }
+
+  private boolean prepare(String id, String key) {
+    return parts.guard.holds(nameOf(id, key)) || leader.newest(id) != null;
+  }
+
+  @Override
+  public boolean afterLoad(TimerRecord timer, Runnable then) {
+    return afterLoad(timer.id(), then);
+  }
+
+  @Override
+  public boolean afterLoad(String id, Runnable then) {
+    return parts.store.load(id, then);
+  }
+
+  /** The timer is removed in the group of the events that it causes, so it fires once. */
+  @Override
+  public void fire(TimerRecord timer) {
+    String key = timer.timer().key();
+    if (ParkedMessages.isKey(key)) {
+      ReceivedMessage message = ParkedMessages.read(timer);
+      run(timer.id(), key, message.envelope().payload(), timer.cancellation(), message);
+      parked.removeFirst(timer.id(), key, log);
+    } else if (key.equals(DeletedMachineEraser.TIMER)) {
+      parts.guard.requireAllowed(nameOf(timer.id(), key));
+      erasure.finish(leader.newest(timer.id()), timer, leader::appendTimer);
+    } else {
+      run(timer.id(), key, timer.timer().command(), timer.cancellation(), null);
+    }
+  }
+
+  @Override
+  public void cannotAttempt(MachineFailure failure) {
+    parts.succession.seek(failure);
+  }
+
+  @Override
+  public boolean isBehind(String id, String key) {
+    return parked.isBehind(id, key);
+  }
+
+  @Override
+  public void discarded(String id, String key) {
+    if (ParkedMessages.isKey(key)) {
+      parked.removeFirst(id, key, log);
+    }
+  }
+
+  @Override
+  public void accept(ReceivedMessage message) {
+    if (message.isStray(parts.host.partition().topicId())) {
+      return;
+    }
+    if (parked.holdsUp(message) || !tryToRun(message)) {
+      parts.outgoing.requireOverdraft(parked.size(), "parked");
+      parked.park(message, leader::appendTimer, log);
+    }
+  }
+
+  private boolean tryToRun(ReceivedMessage message) {
+    MessageEnvelope it = message.envelope();
+    try {
+      run(it.to(), ParkedMessages.NAME, it.payload(), null, message);
+      return true;
+    } catch (MachineFailure e) {
+      // Its timer tries again at once, and reports the failure.
+      return false;
+    }
+  }
+
+  private void run(
+      String id, String key, Payload command, TimerRecord fired, ReceivedMessage message) {
+    String name = nameOf(id, key);
+    parts.guard.requireAllowed(name);
+    try {
+      parts.guard.run(name, () -> leader.run(leader.newest(id), command, fired, message, null));
+    } catch (MachineFailure e) {
+      parts.commands++;
+      parts.failedCommands++;
+      parts.succession.seek(e);
+      throw e;
+    }
+  }
+
+  private String nameOf(String id, String key) {
+    String shown = ParkedMessages.isKey(key) ? ParkedMessages.NAME : key;
+    return TimerCrashGuard.nameOf(parts.logic.name(), id, shown);
+  }
+}

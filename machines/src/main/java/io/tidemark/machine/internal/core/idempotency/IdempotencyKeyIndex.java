@@ -1,0 +1,154 @@
+package io.tidemark.machine.internal.core.idempotency;
+
+import io.tidemark.internal.log.compaction.KeyHash;
+import io.tidemark.machine.internal.core.model.MachineSettings;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Where the record of an idempotency key may be, in 8 to 9 bytes a key. It keeps only 44 bits of a
+ * hash, so it proves that a key is new, but never that it is used. Keys enter and leave it in the
+ * order of the log.
+ */
+final class IdempotencyKeyIndex {
+  static final int HASH_BITS = MachineSettings.MAX_KEY_HASH_BITS;
+  private static final int BUCKET_BITS = HASH_BITS - Integer.SIZE;
+
+  private static final long MAX_GAP = 0xffff_ffffL;
+  private static final int BUCKET_BYTES = 48;
+
+  /**
+   * An entry's high half is a fingerprint. Its low half is its distance from the entry before. The
+   * fingerprint 0 only bridges a longer distance.
+   */
+  private static final class Bucket {
+    private long[] entries = new long[0];
+    private int size;
+
+    /** The offset from which the first entry counts. */
+    private long start;
+
+    private long last;
+
+    Bucket(long start) {
+      this.start = start;
+      this.last = start;
+    }
+  }
+
+  private final KeyHash hash;
+  private final long mask;
+
+  /** Null without keys, as in most types. An empty bucket is null, too. */
+  private Bucket[] buckets;
+
+  private long bytes;
+  private long removedBelow;
+
+  /**
+   * @param salt secret, so that nobody can choose keys that collide
+   * @param hashBits at most {@link #HASH_BITS}
+   */
+  IdempotencyKeyIndex(UUID salt, int hashBits) {
+    this.hash = new KeyHash(salt);
+    this.mask = (1L << hashBits) - 1;
+  }
+
+  private long hashOf(ByteBuffer key) {
+    hash.hash(key);
+    return hash.first() & mask;
+  }
+
+  private static int bucketOf(long hashed) {
+    return (int) hashed & ((1 << BUCKET_BITS) - 1);
+  }
+
+  private static long fingerprintOf(long hashed) {
+    return Math.max(1, hashed >>> BUCKET_BITS);
+  }
+
+  /**
+   * @param offset above all earlier ones
+   */
+  void add(ByteBuffer key, long offset) {
+    long hashed = hashOf(key);
+    buckets = buckets == null ? new Bucket[1 << BUCKET_BITS] : buckets;
+    if (buckets[bucketOf(hashed)] == null) {
+      buckets[bucketOf(hashed)] = new Bucket(offset);
+      bytes += BUCKET_BYTES;
+    }
+    Bucket bucket = buckets[bucketOf(hashed)];
+    while (offset - bucket.last > MAX_GAP) {
+      append(bucket, 0, MAX_GAP);
+    }
+    append(bucket, fingerprintOf(hashed), offset - bucket.last);
+  }
+
+  private void append(Bucket bucket, long fingerprint, long gap) {
+    if (bucket.size == bucket.entries.length) {
+      resize(bucket, 0, bucket.size + bucket.size / 8 + 1);
+    }
+    bucket.entries[bucket.size++] = (fingerprint << Integer.SIZE) | gap;
+    bucket.last += gap;
+  }
+
+  private void resize(Bucket bucket, int from, int capacity) {
+    bytes += (long) Long.BYTES * (capacity - bucket.entries.length);
+    bucket.entries = Arrays.copyOfRange(bucket.entries, from, from + capacity);
+  }
+
+  /** The offsets of all records that may have this key, the newest first. */
+  List<Long> candidates(ByteBuffer key) {
+    long hashed = hashOf(key);
+    Bucket bucket = buckets == null ? null : buckets[bucketOf(hashed)];
+    List<Long> found = new ArrayList<>(0);
+    if (bucket != null) {
+      long fingerprint = fingerprintOf(hashed);
+      long[] entries = bucket.entries;
+      long offset = bucket.last;
+      for (int i = bucket.size - 1; i >= 0; i--) {
+        if (entries[i] >>> Integer.SIZE == fingerprint) {
+          found.add(offset);
+        }
+        offset -= entries[i] & MAX_GAP;
+      }
+    }
+    return found;
+  }
+
+  void removeBelow(long offset) {
+    removedBelow = Math.max(removedBelow, offset);
+    for (int i = 0; buckets != null && i < buckets.length; i++) {
+      if (buckets[i] != null && trim(buckets[i], offset) == 0) {
+        buckets[i] = null;
+        bytes -= BUCKET_BYTES;
+      }
+    }
+    buckets = bytes == 0 ? null : buckets;
+  }
+
+  /** Returns how many entries are left. */
+  private int trim(Bucket bucket, long offset) {
+    int removed = 0;
+    while (removed < bucket.size && bucket.start + (bucket.entries[removed] & MAX_GAP) < offset) {
+      bucket.start += bucket.entries[removed++] & MAX_GAP;
+    }
+    if (removed > 0) {
+      bucket.size -= removed;
+      resize(bucket, removed, bucket.size);
+    }
+    return bucket.size;
+  }
+
+  long removedBelow() {
+    return removedBelow;
+  }
+
+  /** The heap that it takes. */
+  long bytes() {
+    return buckets == null ? 0 : bytes + (long) Integer.BYTES * buckets.length;
+  }
+}

@@ -1,0 +1,144 @@
+package io.tidemark.machine.internal.core.idempotency;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.replica.ReadStreamRequest;
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.stream.StreamWalk;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+
+/**
+ * Finds the last committed use of an idempotency key. It reads the index's candidates from the log,
+ * and compares their keys. So a collision of hashes only costs a read.
+ */
+final class IdempotencyKeyLookup {
+  private static final int MAX_READS = 8;
+  private static final int MAX_OPEN = 1_024;
+  private static final int MAX_RESULT_BYTES = 1 << 20;
+
+  /** About what a result takes besides its key and its record. */
+  private static final int RESULT_BYTES = 1_500;
+
+  private static final long IDLE_NANOS = 10_000_000_000L;
+
+  /**
+   * @param use null if the key has none, or after an error
+   */
+  record Result(KeyRecord use, ErrorCode error, int bytes) {
+    static final Result UNUSED = new Result(null, ErrorCode.NONE, 0);
+  }
+
+  /** A newer use of the key makes another search, so no result is ever stale. */
+  private record Search(ByteBuffer name, List<Long> candidates) {}
+
+  private record Read(Search search, int candidate) {
+    long offset() {
+      return search.candidates().get(candidate);
+    }
+  }
+
+  private final ReplicatedStateContext host;
+  private final IdempotencyKeyIndex index;
+  private final MemoryAccount memory;
+  private final Set<Search> open = new HashSet<>();
+  private final Queue<Read> queued = new ArrayDeque<>();
+  private final List<Read> paused = new ArrayList<>();
+
+  /** The oldest first. The newest always stays, and waiting commands continue after each read. */
+  private final Map<Search, Result> results = new LinkedHashMap<>();
+
+  private long forgetAt;
+  private int reading;
+
+  IdempotencyKeyLookup(ReplicatedStateContext host, IdempotencyKeyIndex index) {
+    this.host = host;
+    this.index = index;
+    this.memory = host.memory(MemoryCategory.READS);
+  }
+
+  /** Returns null while the caller must wait. */
+  Result find(ByteBuffer name) {
+    Search search = new Search(name, index.candidates(name));
+    Result result = search.candidates().isEmpty() ? Result.UNUSED : results.get(search);
+    if (result == null && open.size() < MAX_OPEN && open.add(search)) {
+      queued.add(new Read(search, 0));
+      readNext();
+    }
+    return result;
+  }
+
+  private void readNext() {
+    while (reading < MAX_READS && !queued.isEmpty()) {
+      Read read = queued.remove();
+      reading++;
+      StreamWalk one = new StreamWalk(read.offset(), 0, 0, 1, Integer.MAX_VALUE);
+      host.askLog(
+          new ReadStreamRequest(host.partition(), one),
+          response -> {
+            reading--;
+            answered(read, response);
+            readNext();
+          });
+    }
+  }
+
+  private void answered(Read read, ReadStreamResponse response) {
+    Search search = read.search();
+    if (read.offset() < index.removedBelow()) {
+      // The candidate has expired meanwhile, and the cleaner may have removed it.
+      open.remove(search);
+    } else if (response.error().isRetriable()) {
+      paused.add(read);
+    } else if (response.error() != ErrorCode.NONE) {
+      end(search, null, response.error(), 0);
+    } else {
+      ByteBuffer value = response.page().records().get(0).value();
+      KeyRecord use = KeyRecord.read(value);
+      if (use.name().equals(search.name())) {
+        end(search, use, ErrorCode.NONE, value.remaining());
+      } else if (read.candidate() + 1 < search.candidates().size()) {
+        queued.add(new Read(search, read.candidate() + 1));
+      } else {
+        end(search, null, ErrorCode.NONE, 0);
+      }
+    }
+  }
+
+  private void end(Search search, KeyRecord use, ErrorCode error, int valueBytes) {
+    Result result = new Result(use, error, RESULT_BYTES + search.name().remaining() + valueBytes);
+    memory.add(result.bytes());
+    Iterator<Result> oldest = results.values().iterator();
+    while (oldest.hasNext() && (memory.bytes() > MAX_RESULT_BYTES || !memory.hasRoom(0))) {
+      memory.add(-oldest.next().bytes());
+      oldest.remove();
+    }
+    open.remove(search);
+    results.put(search, result);
+    forgetAt = host.now() + IDLE_NANOS;
+  }
+
+  void timePassed() {
+    // The broker mends a damaged log, so a later call reads again.
+    for (Iterator<Result> all = results.values().iterator(); all.hasNext(); ) {
+      Result result = all.next();
+      if (result.error() != ErrorCode.NONE || host.now() >= forgetAt) {
+        memory.add(-result.bytes());
+        all.remove();
+      }
+    }
+    queued.addAll(paused);
+    paused.clear();
+    readNext();
+  }
+}

@@ -1,0 +1,220 @@
+package io.tidemark.machine.internal.core.idempotency;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MonotonicClusterTime;
+import io.tidemark.machine.internal.core.model.Payload;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * The replies to commands with an idempotency key (M7). A key belongs to its first command (M20).
+ * Commands and replies stay in the log, and the heap has only a {@link IdempotencyKeyIndex}.
+ *
+ * <p>Invariant: a key leaves the index, and then the log, only by a committed record.
+ */
+public final class IdempotencyKeys {
+  private static final int PERIODS_PER_RETENTION = 64;
+  private static final long MIN_PERIOD_MS = 1_000;
+
+  /** Consecutive keys, which one record removes when all of them have expired. */
+  private static final class Period {
+    private final long firstMs;
+    private long latestMs;
+    private long endOffset;
+
+    Period(long firstMs) {
+      this.firstMs = firstMs;
+    }
+  }
+
+  private final MachineLogic<?> logic;
+  private final ReplicatedStateContext host;
+  private final MonotonicClusterTime stopwatch;
+  private final MemoryAccount memory;
+  private final IdempotencyKeyIndex index;
+  private final IdempotencyKeyLookup searches;
+
+  /** The oldest first. */
+  private final Deque<Period> periods = new ArrayDeque<>();
+
+  /** The values of their records, by name. They do not expire, so a key has at most one. */
+  private final Map<ByteBuffer, ByteBuffer> uncommitted = new HashMap<>();
+
+  private boolean isRemoving;
+
+  public IdempotencyKeys(
+      MachineLogic<?> logic,
+      ReplicatedStateContext host,
+      MonotonicClusterTime stopwatch,
+      UUID salt) {
+    this.logic = logic;
+    this.host = host;
+    this.stopwatch = stopwatch;
+    this.memory = host.memory(MemoryCategory.KEYS);
+    this.index = new IdempotencyKeyIndex(salt, logic.settings().keyHashBits());
+    this.searches = new IdempotencyKeyLookup(host, index);
+  }
+
+  public void apply(Record record) {
+    if (record.value() == null) {
+      long below = KeepFromHeader.of(record);
+      index.removeBelow(below);
+      periods.removeIf(it -> it.endOffset <= below);
+      isRemoving = false;
+    } else {
+      add(KeyRecord.read(record.value()), record.offset());
+    }
+    memory.set(index.bytes());
+  }
+
+  private void add(KeyRecord use, long offset) {
+    stopwatch.applied(use.usedMs());
+    index.add(use.name(), offset);
+    if (!uncommitted.isEmpty()) {
+      uncommitted.remove(use.name());
+    }
+    long periodMs = Math.max(MIN_PERIOD_MS, retentionMs() / PERIODS_PER_RETENTION);
+    if (periods.isEmpty() || use.usedMs() - periods.getLast().firstMs >= periodMs) {
+      periods.add(new Period(use.usedMs()));
+    }
+    Period period = periods.getLast();
+    period.latestMs = Math.max(period.latestMs, use.usedMs());
+    period.endOffset = offset + 1;
+  }
+
+  /**
+   * Returns false if a command with this key may run. Otherwise ask {@link #replyTo}. It starts the
+   * reads that this needs.
+   */
+  public boolean mayBeUsed(ByteBuffer name) {
+    if (uncommitted.containsKey(name)) {
+      return true;
+    }
+    IdempotencyKeyLookup.Result found = searches.find(name);
+    return found == null
+        || found.error() != ErrorCode.NONE
+        || (found.use() != null && !hasExpired(found.use().usedMs()));
+  }
+
+  /**
+   * Returns the first reply of a key that {@link #mayBeUsed}, or null while the call must wait.
+   *
+   * @throws MachineFailure when the key belongs to another command, or its record is unreadable
+   */
+  public ByteBuffer replyTo(MachineCall call, ByteBuffer name) {
+    KeyRecord use = lastUse(name);
+    if (use == null) {
+      return null;
+    }
+    Payload first = use.command();
+    if (use.hasBytesOf(call.message()) || (first != null && isSame(first, call.message()))) {
+      return use.reply();
+    }
+    throw new MachineFailure(
+        ErrorCode.IDEMPOTENCY_KEY_REUSED,
+        "its idempotency key '%s' belongs to a different command, which has run (%s). Give each command its own key, and repeat it unchanged"
+            .formatted(
+                call.key(),
+                first == null
+                    ? "it was too large to keep, so its bytes must be equal"
+                    : first.type()));
+  }
+
+  private KeyRecord lastUse(ByteBuffer name) {
+    if (uncommitted.containsKey(name)) {
+      return KeyRecord.read(uncommitted.get(name));
+    }
+    IdempotencyKeyLookup.Result found = searches.find(name);
+    if (found != null && found.error() != ErrorCode.NONE) {
+      throw new MachineFailure(
+          ErrorCode.MACHINE_UNAVAILABLE,
+          "an earlier command may have run with its idempotency key, and the leader cannot read that from its log: %s. Repeat the command later, with the same key"
+              .formatted(found.error()));
+    }
+    return found == null ? null : found.use();
+  }
+
+  private boolean isSame(Payload first, Payload again) {
+    try {
+      return MachineFailure.guarded(() -> logic.isSameCommand(first, again));
+    } catch (MachineFailure e) {
+      throw e.of(first, logic).of(again, logic);
+    }
+  }
+
+  public void requireRoom() {
+    if (!memory.hasRoom(Long.BYTES * (uncommitted.size() + 1L))) {
+      throw new MachineFailure(ErrorCode.MEMORY_FULL, memory.refusal());
+    }
+  }
+
+  /**
+   * @param room the bytes that the command's group can still take
+   * @return the room that is left
+   */
+  public long append(
+      ByteBuffer name, Payload command, ByteBuffer reply, long room, ReplicatedStateLog log) {
+    long left = room - 3L * command.type().length() - command.bytes().remaining();
+    KeyRecord use = new KeyRecord(name, stopwatch.read(), reply, 0, command);
+    ByteBuffer value = (left < 0 ? use.withDigestOnly() : use).value();
+    log.append(KeyRecord.KEY, value, KeyRecord.HEADERS, null);
+    uncommitted.put(name, value);
+    return left < 0 ? room : left;
+  }
+
+  /** On the stopwatch. */
+  public long nextExpiry() {
+    return periods.isEmpty()
+        ? MonotonicClusterTime.NEVER
+        : periods.getFirst().latestMs + retentionMs();
+  }
+
+  private boolean hasExpired(long usedMs) {
+    return stopwatch.read() > usedMs + retentionMs();
+  }
+
+  private long retentionMs() {
+    // Another release may have promised its callers a longer time.
+    long ms =
+        Math.max(logic.settings().idempotencyMs(), host.hosting().retention().idempotencyMs());
+    return Math.min(ms, MonotonicClusterTime.NEVER / 2);
+  }
+
+  public void timePassed() {
+    searches.timePassed();
+  }
+
+  public void removeExpired(ReplicatedStateLog log) {
+    long below = 0;
+    for (Period period : periods) {
+      if (!hasExpired(period.latestMs)) {
+        break;
+      }
+      below = period.endOffset;
+    }
+    if (below > 0 && !isRemoving) {
+      isRemoving = true;
+      log.append(KeyRecord.KEY, null, List.of(KeepFromHeader.header(below)), null);
+      log.endGroup();
+    }
+  }
+
+  public void stepDown() {
+    uncommitted.clear();
+    isRemoving = false;
+  }
+}

@@ -1,0 +1,78 @@
+package io.tidemark.machine.internal.core.idempotency;
+
+import io.tidemark.common.Header;
+import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.Payload;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.List;
+
+/**
+ * The use of an idempotency key, as it is in the log.
+ *
+ * @param name see {@link #nameOf}
+ * @param usedMs on the partition's {@code MonotonicClusterTime}
+ * @param digest of the bytes of a command that is null here; otherwise 0
+ * @param command null if it did not fit beside its events
+ */
+public record KeyRecord(
+    ByteBuffer name, long usedMs, ByteBuffer reply, long digest, Payload command) {
+  public static final char KIND = 'i';
+
+  /**
+   * All uses share it, and replace nothing. So the cleaner needs no memory for them, and one record
+   * with a {@link KeepFromHeader} and no value removes any number.
+   */
+  static final ByteBuffer KEY = MachineRecords.key(KIND, "", "").asReadOnlyBuffer();
+
+  static final List<Header> HEADERS = new StreamLink(-1, 0).headers(0);
+  private static final int VERSION = 1;
+
+  /** The machine's ID and the key; null for a call without a key. No ID contains a zero. */
+  public static ByteBuffer nameOf(MachineCall call) {
+    return call.key().isEmpty() ? null : MachineRecords.key(call.id() + "\0" + call.key());
+  }
+
+  KeyRecord withDigestOnly() {
+    return new KeyRecord(name, usedMs, reply, digestOf(command), null);
+  }
+
+  boolean hasBytesOf(Payload other) {
+    return command == null ? digest == digestOf(other) : command.equals(other);
+  }
+
+  private static long digestOf(Payload command) {
+    try {
+      MessageDigest sha = MessageDigest.getInstance("SHA-256");
+      sha.update(command.end(new FieldWriter()));
+      return ByteBuffer.wrap(sha.digest()).getLong();
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("each JVM has SHA-256", e);
+    }
+  }
+
+  ByteBuffer value() {
+    FieldWriter out =
+        new FieldWriter().number(VERSION).bytes(name).number(usedMs).bytes(reply).number(digest);
+    return command == null ? out.toBuffer() : command.end(out);
+  }
+
+  /** The buffers are views of the value. */
+  static KeyRecord read(ByteBuffer value) {
+    FieldReader in = new FieldReader(value);
+    NewerFormatException.check("idempotency key", (int) in.number(), VERSION);
+    return new KeyRecord(
+        in.bytes(),
+        in.number(),
+        in.bytes(),
+        in.number(),
+        in.rest().hasRemaining() ? Payload.read(in) : null);
+  }
+}

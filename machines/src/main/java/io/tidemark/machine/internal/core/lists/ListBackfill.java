@@ -1,0 +1,216 @@
+package io.tidemark.machine.internal.core.lists;
+
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.record.CorruptRecordException;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.standby.TimeSlice;
+import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.MachineState;
+import io.tidemark.machine.internal.core.state.MachineProblems;
+import io.tidemark.machine.internal.core.state.MachineStore;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+
+/**
+ * Corrects all entries of a list, in turns with commands (E13). It first visits the entries without
+ * a machine. Then it reads the log, because the index has no IDs, and visits each machine at its
+ * last record. Commands correct the machines that they change meanwhile.
+ */
+final class ListBackfill<S> {
+  /** Visits that wait for a load or a retry. */
+  private static final int MAX_OPEN = 16;
+
+  private static final int FETCH_BYTES = 256 << 10;
+
+  /** Entries count as memory only from their commit on. */
+  private static final int MAX_UNCOMMITTED_BYTES = 1 << 20;
+
+  private static final long RETRY_NANOS = 1_000_000_000;
+
+  /**
+   * What lists need of their leader.
+   *
+   * @param newest a machine with its uncommitted events; null if it must be loaded
+   */
+  record Leader<S>(
+      MachineLogic<S> logic,
+      ReplicatedStateContext host,
+      ReplicatedStateLog log,
+      MachineStore<S> store,
+      Function<String, MachineState<S>> newest,
+      MachineProblems problems,
+      MemoryAccount memory) {}
+
+  /** The list. */
+  interface Target<S> {
+    /** If not, all of its entries are removed. */
+    boolean isDeclared();
+
+    /** May throw a {@link MachineFailure}. */
+    void correct(MachineState<S> tip);
+
+    void note(String id, String problem);
+
+    void filled();
+  }
+
+  private final Leader<S> leader;
+  private final ReplicatedStateContext host;
+  private final SortedIdSet entries;
+  private final Target<S> list;
+  private final TimeSlice turn;
+
+  /** From this offset on, each event comes with its entry. */
+  private final long start;
+
+  private final Deque<String> queue = new ArrayDeque<>();
+  private final List<String> retries = new ArrayList<>();
+  private final Map<String, MachineFailure> failures = new LinkedHashMap<>();
+
+  /** Null after the last entry. */
+  private String lastEntry = "";
+
+  private long nextOffset;
+  private boolean hasReadLog;
+  private boolean isFetching;
+  private int loading;
+  private long retryAt;
+  private boolean isClosed;
+
+  ListBackfill(Leader<S> leader, SortedIdSet entries, Target<S> list) {
+    this.leader = leader;
+    this.host = leader.host();
+    this.entries = entries;
+    this.list = list;
+    this.turn = leader.log().newTurn(this::advance);
+    this.start = leader.log().nextOffset();
+    this.hasReadLog = !list.isDeclared();
+  }
+
+  void timePassed() {
+    if (host.now() >= retryAt) {
+      retryAt = host.now() + RETRY_NANOS;
+      retries.forEach(queue::addFirst);
+      retries.clear();
+    }
+    advance();
+  }
+
+  private void advance() {
+    while (!isClosed
+        && !isFetching
+        && !turn.isPaused()
+        && leader.log().uncommittedBytes() < MAX_UNCOMMITTED_BYTES
+        && loading + retries.size() < (hasMore() ? MAX_OPEN : 1)) {
+      turn.run(this::step);
+    }
+  }
+
+  private boolean hasMore() {
+    return !queue.isEmpty() || lastEntry != null || !hasReadLog;
+  }
+
+  private void step() {
+    if (!queue.isEmpty()) {
+      visit(queue.remove());
+    } else if (lastEntry != null) {
+      ListPage page = entries.page("", lastEntry, ListPage.MAX_IDS, FETCH_BYTES);
+      lastEntry = page.hasMore() ? page.ids().get(page.ids().size() - 1) : null;
+      page.ids().stream()
+          .filter(it -> !list.isDeclared() || leader.store().lastOffset(it) < 0)
+          .forEach(queue::add);
+    } else if (!hasReadLog) {
+      isFetching = true;
+      host.askLog(
+          FetchRequest.reader(host.partition(), -1, nextOffset, 0, FETCH_BYTES), this::fetched);
+    } else {
+      close();
+      list.filled();
+    }
+  }
+
+  private void visit(String id) {
+    MachineState<S> tip =
+        list.isDeclared() ? leader.newest().apply(id) : leader.store().empty.of(id);
+    try {
+      if (tip != null) {
+        list.correct(tip);
+        failures.remove(id);
+      } else if (leader.store().load(id, () -> loaded(id))) {
+        loading++;
+      } else {
+        retries.add(id);
+      }
+    } catch (MachineFailure e) {
+      retries.add(id);
+      String reason =
+          "its fill fails at machine '%s', and retries: %s".formatted(id, e.getMessage());
+      if (failures.put(id, new MachineFailure(e.error, reason)) == null) {
+        list.note(id, reason);
+      }
+    }
+  }
+
+  /** The machine may leave the heap again before the next turn. */
+  private void loaded(String id) {
+    loading--;
+    if (!isClosed) {
+      visit(id);
+      advance();
+    }
+  }
+
+  /** Without progress, the next tick fetches again. The broker mends a damaged log. */
+  private void fetched(FetchResponse response) {
+    isFetching = false;
+    long before = nextOffset;
+    try {
+      for (RecordBatch batch : RecordBatches.list(response.records().duplicate())) {
+        if (batch.baseOffset() > nextOffset || !batch.checksumMatches()) {
+          break;
+        }
+        batch.records().forEach(this::found);
+        nextOffset = Math.max(nextOffset, batch.nextOffset());
+      }
+    } catch (CorruptRecordException e) {
+      return;
+    }
+    // Not only to the start: a later snapshot may be all that is left of a machine.
+    hasReadLog = nextOffset >= Math.max(start, host.applied());
+    if (nextOffset > before) {
+      advance();
+    }
+  }
+
+  private void found(Record record) {
+    if (MachineRecords.isOfMachine(record.key())
+        && (record.offset() < start || MachineRecords.partOf(record.headers()) != null)) {
+      String id = MachineRecords.text(record.key());
+      if (record.offset() >= leader.store().lastOffset(id)) {
+        queue.add(id);
+      }
+    }
+  }
+
+  /** Why it cannot end now; or null. */
+  MachineFailure failure() {
+    return failures.values().stream().findFirst().orElse(null);
+  }
+
+  void close() {
+    isClosed = true;
+  }
+}

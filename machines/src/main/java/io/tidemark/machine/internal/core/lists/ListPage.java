@@ -1,0 +1,37 @@
+package io.tidemark.machine.internal.core.lists;
+
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.Payload;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/** Some IDs of a list in one partition, in their order. It has at least one if more follow. */
+public record ListPage(List<String> ids, boolean hasMore) {
+  public static final int MAX_IDS = 1_000;
+
+  /** Asks for the first IDs above {@code after} that begin with the prefix. */
+  public record Request(String list, String prefix, String after, int limit) {
+    public MachineCall call() {
+      ByteBuffer rest = new FieldWriter().text(prefix).text(after).number(limit).toBuffer();
+      return new MachineCall(MachineCall.Operation.LIST, list, "", new Payload("", rest));
+    }
+
+    static Request of(MachineCall call) {
+      FieldReader in = new FieldReader(call.message().bytes());
+      return new Request(
+          call.id(), in.text(), in.text(), (int) Math.max(1, Math.min(MAX_IDS, in.number())));
+    }
+  }
+
+  Payload encode() {
+    return new Payload(
+        "", new FieldWriter().list(ids, FieldWriter::text).number(hasMore ? 1 : 0).toBuffer());
+  }
+
+  public static ListPage decode(Payload payload) {
+    FieldReader in = new FieldReader(payload.bytes());
+    return new ListPage(in.list(FieldReader::text), in.number() != 0);
+  }
+}

@@ -1,0 +1,40 @@
+package io.tidemark.machine.internal.core.lists;
+
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import java.nio.ByteBuffer;
+
+/**
+ * A record of a list: a machine's entry, or the list's status.
+ *
+ * @param id empty for the status
+ * @param isPresent false for a tombstone
+ */
+public record ListRecord(String list, String id, boolean isPresent) {
+  public static final char KIND = 'l';
+
+  /** Returns null for a record of another kind. */
+  public static ListRecord of(Record record) {
+    if (MachineRecords.kindOf(record.key()) != KIND) {
+      return null;
+    }
+    String key = MachineRecords.text(record.key());
+    int zero = key.indexOf(0, 1);
+    return new ListRecord(key.substring(2, zero), key.substring(zero + 1), record.value() != null);
+  }
+
+  /** For the record of a status. */
+  public static boolean isFilled(Record status) {
+    return versionOf(status) > 0;
+  }
+
+  /** The version of the code that has filled the list; 0 during a fill; −1 for a removed list. */
+  public static int versionOf(Record status) {
+    return status.value() == null ? -1 : (int) new FieldReader(status.value()).number();
+  }
+
+  ByteBuffer key() {
+    return MachineRecords.key(KIND, list, id);
+  }
+}

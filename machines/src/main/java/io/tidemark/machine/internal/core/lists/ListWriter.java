@@ -1,0 +1,217 @@
+package io.tidemark.machine.internal.core.lists;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.standby.TimeSlice;
+import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.MachineState;
+import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/**
+ * Writes the entries and the status of one list, during one epoch.
+ *
+ * <p>Invariant: while the status names a version, only leaders of that version with this list have
+ * changed machines. Any other leader replaces the status before its first command.
+ */
+final class ListWriter<S> implements ListBackfill.Target<S> {
+  private static final int CHECKS_PER_TICK = 1_000;
+
+  private record Uncommitted(long offset, boolean isPresent) {}
+
+  private final String name;
+  private final SortedIdSet ids;
+  private final ListBackfill.Leader<S> leader;
+  private final TimeSlice turn;
+  private final int ownVersion;
+
+  /** Null if this code lacks the list. */
+  private final Predicate<? super S> condition;
+
+  private final Map<String, Uncommitted> ahead = new HashMap<>();
+
+  /** Of the last status, which may be uncommitted. */
+  private int version;
+
+  /** Null unless one runs. */
+  private ListBackfill<S> fill;
+
+  private Iterator<String> unchecked = Collections.emptyIterator();
+  private boolean hasWrongEntries;
+  private boolean hasFilled;
+
+  /**
+   * @param version as {@link ListRecord#versionOf} returns it
+   */
+  ListWriter(String name, SortedIdSet ids, int version, ListBackfill.Leader<S> leader) {
+    this.name = name;
+    this.ids = ids;
+    this.version = version;
+    this.leader = leader;
+    this.turn = leader.log().newTurn(() -> {});
+    this.ownVersion = leader.logic().settings().version();
+    this.condition = leader.logic().lists().get(name);
+    if (condition != null && ids.isEmpty() && leader.store().size() == 0) {
+      setStatus(ownVersion);
+    } else if (condition == null || needsFill()) {
+      startFill();
+    } else if (version > 0) {
+      unchecked = leader.store().idsInMemory().iterator();
+      timePassed();
+    }
+  }
+
+  /** A new list waits for all replicas (M17), because an older leader would remove it again. */
+  private boolean needsFill() {
+    return version < 0
+        ? leader.log().version() >= ownVersion
+        : version != ownVersion || hasWrongEntries;
+  }
+
+  private void startFill() {
+    hasFilled = true;
+    fill = new ListBackfill<>(leader, ids, this);
+    setStatus(isDeclared() ? 0 : -1);
+    fill.timePassed();
+  }
+
+  private void setStatus(int next) {
+    if (next != version) {
+      version = next;
+      ByteBuffer value = next < 0 ? null : new FieldWriter().number(next).toBuffer();
+      leader.log().append(new ListRecord(name, "", true).key(), value, List.of(), null);
+      leader.log().endGroup();
+    }
+  }
+
+  void timePassed() {
+    for (int i = 0; i < CHECKS_PER_TICK && unchecked.hasNext() && !turn.isPaused(); i++) {
+      turn.run(this::checkNext);
+    }
+    if (fill != null) {
+      fill.timePassed();
+    } else if (!hasFilled && needsFill()) {
+      startFill();
+    }
+  }
+
+  private boolean has(String id) {
+    Uncommitted last = ahead.get(id);
+    return last == null ? ids.contains(id) : last.isPresent();
+  }
+
+  private boolean belongs(MachineState<S> tip) {
+    return tip.offset() >= 0
+        && !leader.store().empty.isEmpty(tip.state())
+        && condition.test(tip.state());
+  }
+
+  void addChange(MachineState<S> before, MachineState<S> after, List<ListRecord> changes) {
+    if (version < 0) {
+      return;
+    }
+    boolean belongs = belongs(after);
+    if (belongs != has(after.id())) {
+      changes.add(new ListRecord(name, after.id(), belongs));
+      check(before);
+    }
+  }
+
+  /** Finds a condition that has changed within a version, also if no command meets it. */
+  private void checkNext() {
+    MachineState<S> tip = leader.newest().apply(unchecked.next());
+    if (tip != null && tip.state() != null) {
+      check(tip);
+    }
+    if (hasWrongEntries || !unchecked.hasNext()) {
+      unchecked = Collections.emptyIterator();
+    }
+  }
+
+  private void check(MachineState<S> tip) {
+    if (version > 0 && !hasWrongEntries && !gives(tip, has(tip.id()))) {
+      hasWrongEntries = true;
+      note(
+          tip.id(),
+          "its entry was wrong. A condition may use only the state. If you have changed it, raise the type's version with withVersion");
+    }
+  }
+
+  private boolean gives(MachineState<S> tip, boolean expected) {
+    try {
+      return leader.store().examine(tip, this::belongs) == expected;
+    } catch (MachineFailure e) {
+      return false;
+    }
+  }
+
+  void append(ListRecord entry) {
+    ByteBuffer value = entry.isPresent() ? LengthPrefixedList.NONE : null;
+    long offset = leader.log().append(entry.key(), value, List.of(), null);
+    ahead.put(entry.id(), new Uncommitted(offset, entry.isPresent()));
+  }
+
+  void committed(String id, long offset) {
+    ahead.computeIfPresent(id, (it, last) -> last.offset() == offset ? null : last);
+  }
+
+  @Override
+  public boolean isDeclared() {
+    return condition != null;
+  }
+
+  @Override
+  public void correct(MachineState<S> tip) {
+    boolean belongs = leader.store().examine(tip, this::belongs);
+    if (belongs != has(tip.id())) {
+      if (belongs && leader.host().diskFull() != null) {
+        throw new MachineFailure(ErrorCode.DISK_FULL, leader.host().diskFull());
+      } else if (belongs && !leader.memory().hasRoom(0)) {
+        throw new MachineFailure(ErrorCode.MEMORY_FULL, leader.memory().refusal());
+      }
+      append(new ListRecord(name, tip.id(), belongs));
+      leader.log().endGroup();
+    }
+  }
+
+  @Override
+  public void note(String id, String problem) {
+    leader.problems().note(id, "list '%s': %s".formatted(name, problem));
+  }
+
+  @Override
+  public void filled() {
+    fill = null;
+    setStatus(isDeclared() ? ownVersion : -1);
+  }
+
+  boolean isFilling() {
+    return fill != null;
+  }
+
+  MachineFailure whyUnfilled() {
+    if (version < 0 && !needsFill()) {
+      // Readers wait, because the version rises only a moment after the last node's start.
+      return new MachineFailure(
+          ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+          "it is new, and is filled when all replicas run version " + ownVersion);
+    }
+    MachineFailure failure = fill == null ? null : fill.failure();
+    return failure != null
+        ? failure
+        : new MachineFailure(
+            ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "its leader still fills it; try again later");
+  }
+
+  void close() {
+    if (fill != null) {
+      fill.close();
+    }
+  }
+}

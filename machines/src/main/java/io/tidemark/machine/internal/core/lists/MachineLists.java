@@ -1,0 +1,149 @@
+package io.tidemark.machine.internal.core.lists;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineReply;
+import io.tidemark.machine.internal.core.model.MachineState;
+import io.tidemark.machine.internal.core.state.MachineProblems;
+import io.tidemark.machine.internal.core.state.MachineStore;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+/**
+ * The lists of one partition (E12, E13). Each replica keeps their committed entries, also those of
+ * lists that its code lacks.
+ */
+public final class MachineLists<S> {
+  private static final int PAGE_CHARS = 32 << 10;
+
+  /** What the log says about one list. */
+  private final class Stored {
+    private final SortedIdSet ids = new SortedIdSet(memory);
+
+    /** As {@link ListRecord#versionOf} returns it. */
+    private int version = -1;
+  }
+
+  private final MachineLogic<S> logic;
+  private final ReplicatedStateContext host;
+  private final MachineStore<S> store;
+  private final MachineProblems problems;
+  private final MemoryAccount memory;
+  private final Map<String, Stored> stored = new TreeMap<>();
+
+  /** One for each declared or stored list while it leads. */
+  private final Map<String, ListWriter<S>> writers = new TreeMap<>();
+
+  private boolean leads;
+
+  public MachineLists(
+      MachineLogic<S> logic,
+      ReplicatedStateContext host,
+      MachineStore<S> store,
+      MachineProblems problems) {
+    this.logic = logic;
+    this.host = host;
+    this.store = store;
+    this.problems = problems;
+    this.memory = host.memory(MemoryCategory.INDEXES);
+    logic.lists().keySet().forEach(it -> stored.put(it, new Stored()));
+  }
+
+  public void apply(Record record) {
+    ListRecord change = ListRecord.of(record);
+    Stored list = stored.computeIfAbsent(change.list(), it -> new Stored());
+    if (change.id().isEmpty()) {
+      list.version = ListRecord.versionOf(record);
+    } else {
+      list.ids.set(change.id(), change.isPresent());
+    }
+    if (leads) {
+      writers.get(change.list()).committed(change.id(), record.offset());
+    }
+  }
+
+  /** Call it before the epoch's first command. */
+  public void lead(ReplicatedStateLog log, Function<String, MachineState<S>> newest) {
+    leads = true;
+    var leader = new ListBackfill.Leader<>(logic, host, log, store, newest, problems, memory);
+    stored.forEach(
+        (name, it) -> writers.put(name, new ListWriter<>(name, it.ids, it.version, leader)));
+  }
+
+  public void stepDown() {
+    leads = false;
+    writers.values().forEach(ListWriter::close);
+    writers.clear();
+  }
+
+  /** Runs the application's conditions, and returns the entries that a step must write. */
+  public List<ListRecord> changes(MachineState<S> before, MachineState<S> after) {
+    if (writers.isEmpty()) {
+      return List.of();
+    }
+    List<ListRecord> changes = new ArrayList<>();
+    writers.values().forEach(it -> it.addChange(before, after, changes));
+    return changes;
+  }
+
+  /** A machine may always move from one list to another. */
+  public void requireRoom(List<ListRecord> changes) {
+    if (!changes.isEmpty()
+        && !memory.hasRoom(0)
+        && changes.stream().mapToInt(it -> it.isPresent() ? 1 : -1).sum() > 0) {
+      throw new MachineFailure(ErrorCode.MEMORY_FULL, memory.refusal());
+    }
+  }
+
+  public void append(List<ListRecord> changes) {
+    for (int i = 0; i < changes.size(); i++) {
+      writers.get(changes.get(i).list()).append(changes.get(i));
+    }
+  }
+
+  public void timePassed() {
+    writers.values().forEach(ListWriter::timePassed);
+  }
+
+  /** Returns null if only the leader knows the answer. */
+  public ByteBuffer page(MachineCall call) {
+    ListPage.Request asked = MachineFailure.parsed(() -> ListPage.Request.of(call));
+    if (isFilled(asked.list())) {
+      int chars = Math.min(PAGE_CHARS, host.maxBytes() / 8);
+      SortedIdSet ids = stored.get(asked.list()).ids;
+      return MachineReply.of(
+          ids.page(asked.prefix(), asked.after(), asked.limit(), chars).encode());
+    } else if (!leads) {
+      return null;
+    } else if (logic.lists().containsKey(asked.list())) {
+      return writers.get(asked.list()).whyUnfilled().reply();
+    }
+    throw new MachineFailure(
+        ErrorCode.MACHINE_UNAVAILABLE,
+        "its leader's code has no such list; declare it with withList on all nodes");
+  }
+
+  private boolean isFilled(String list) {
+    return logic.lists().containsKey(list)
+        && stored.get(list).version == logic.settings().version()
+        && !(leads && writers.get(list).isFilling());
+  }
+
+  /** Returns null unless code of this version has filled the list. */
+  public List<String> all(String list) {
+    return isFilled(list)
+        ? stored.get(list).ids.page("", "", Integer.MAX_VALUE, Integer.MAX_VALUE).ids()
+        : null;
+  }
+}

@@ -1,0 +1,142 @@
+package io.tidemark.machine.internal.core.lists;
+
+import io.tidemark.internal.memory.MemoryAccount;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/**
+ * A sorted set of IDs in little memory. It has blocks of neighbours, and each block is one text.
+ * There, an ID is the length of the prefix that it shares with the one before, its rest, and a zero
+ * (front coding).
+ */
+final class SortedIdSet {
+  private static final int MAX_IDS = 64;
+
+  /** An entry of the map, and its two texts without their characters. */
+  private static final int BLOCK_BYTES = 128;
+
+  /** A higher character doubles the size of its text in the heap. */
+  private static final char MAX_NARROW = 0xff;
+
+  /** By their first IDs. */
+  private final NavigableMap<String, String> blocks = new TreeMap<>();
+
+  private final MemoryAccount memory;
+
+  SortedIdSet(MemoryAccount memory) {
+    this.memory = memory;
+  }
+
+  boolean isEmpty() {
+    return blocks.isEmpty();
+  }
+
+  /** Each command asks this, so it builds no IDs. */
+  boolean contains(String id) {
+    Map.Entry<String, String> block = blocks.floorEntry(id);
+    return block != null && anyIn(block.getValue(), id::contentEquals);
+  }
+
+  void set(String id, boolean isPresent) {
+    String first = blocks.floorKey(id);
+    List<String> ids = take(first);
+    if (ids.size() < MAX_IDS / 4) {
+      ids.addAll(take(blocks.higherKey(id)));
+    }
+    int at = Collections.binarySearch(ids, id);
+    if (isPresent && at < 0) {
+      ids.add(-at - 1, id);
+    } else if (!isPresent && at >= 0) {
+      ids.remove(at);
+    }
+    int split = ids.size() > MAX_IDS ? ids.size() / 2 : 0;
+    put(ids.subList(0, split));
+    put(ids.subList(split, ids.size()));
+  }
+
+  /** The first IDs above one. The page ends with the ID that reaches a limit. */
+  ListPage page(String prefix, String after, int maxIds, int maxChars) {
+    String first = blocks.floorKey(prefix.compareTo(after) > 0 ? prefix : after);
+    List<String> found = new ArrayList<>();
+    long chars = 0;
+    for (String block : blocks.tailMap(first == null ? "" : first).values()) {
+      for (String id : idsOf(block)) {
+        if (id.compareTo(after) > 0 && id.compareTo(prefix) >= 0) {
+          if (!id.startsWith(prefix) || found.size() >= maxIds || chars >= maxChars) {
+            return new ListPage(found, id.startsWith(prefix));
+          }
+          found.add(id);
+          chars += id.length();
+        }
+      }
+    }
+    return new ListPage(found, false);
+  }
+
+  /** Removes a block; none for null. */
+  private List<String> take(String first) {
+    if (first == null) {
+      return new ArrayList<>();
+    }
+    String block = blocks.remove(first);
+    memory.add(-bytesOf(first, block));
+    return idsOf(block);
+  }
+
+  private void put(List<String> ids) {
+    if (ids.isEmpty()) {
+      return;
+    }
+    StringBuilder text = new StringBuilder();
+    String before = "";
+    for (String id : ids) {
+      int most = Math.min(MAX_NARROW, Math.min(before.length(), id.length()));
+      int shared = 0;
+      while (shared < most && before.charAt(shared) == id.charAt(shared)) {
+        shared++;
+      }
+      text.append((char) shared).append(id, shared, id.length()).append('\0');
+      before = id;
+    }
+    String block = text.toString();
+    blocks.put(ids.get(0), block);
+    memory.add(bytesOf(ids.get(0), block));
+  }
+
+  private static long bytesOf(String first, String block) {
+    int bits = 0;
+    for (int i = 0; i < block.length(); i++) {
+      bits |= block.charAt(i);
+    }
+    return BLOCK_BYTES + (bits > MAX_NARROW ? 2L : 1L) * (first.length() + block.length());
+  }
+
+  private static List<String> idsOf(String block) {
+    List<String> ids = new ArrayList<>(MAX_IDS + 1);
+    anyIn(
+        block,
+        id -> {
+          ids.add(id.toString());
+          return false;
+        });
+    return ids;
+  }
+
+  private static boolean anyIn(String block, Predicate<CharSequence> test) {
+    StringBuilder id = new StringBuilder();
+    for (int at = 0; at < block.length(); ) {
+      int end = block.indexOf(0, at + 1);
+      id.setLength(block.charAt(at));
+      if (test.test(id.append(block, at + 1, end))) {
+        return true;
+      }
+      at = end + 1;
+    }
+    return false;
+  }
+}

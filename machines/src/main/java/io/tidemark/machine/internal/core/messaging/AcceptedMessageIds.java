@@ -1,0 +1,68 @@
+package io.tidemark.machine.internal.core.messaging;
+
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.MessageEnvelope;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/** The last accepted message of each lane that ends at this partition (E3). */
+public final class AcceptedMessageIds {
+  public static final char KIND = 'a';
+
+  /** The epoch comes first, because offsets return when the sender's log loses its end. */
+  private record LastAcceptedId(int epoch, long offset) {}
+
+  private final Map<PartitionId, LastAcceptedId> marks = new LinkedHashMap<>();
+
+  private static ByteBuffer keyOf(PartitionId from) {
+    return MachineRecords.key(KIND, "", from.topicId() + "/" + from.partition());
+  }
+
+  public void apply(Record record) {
+    String[] name = MachineRecords.nameOf(record.key()).split("/", 2);
+    PartitionId from = new PartitionId(UUID.fromString(name[0]), Integer.parseInt(name[1]));
+    if (record.value() == null) {
+      marks.remove(from);
+    } else {
+      FieldReader in = new FieldReader(record.value());
+      marks.put(from, new LastAcceptedId((int) in.number(), in.number()));
+    }
+  }
+
+  /** A leader appends to a copy, which ends with its epoch. */
+  AcceptedMessageIds copy() {
+    AcceptedMessageIds copy = new AcceptedMessageIds();
+    copy.marks.putAll(marks);
+    return copy;
+  }
+
+  boolean covers(PartitionId from, MessageEnvelope it) {
+    LastAcceptedId mark = marks.get(from);
+    return mark != null
+        && (it.epoch() == mark.epoch() ? it.offset() <= mark.offset() : it.epoch() < mark.epoch());
+  }
+
+  void append(PartitionId from, MessageEnvelope last, ReplicatedStateLog log) {
+    marks.put(from, new LastAcceptedId(last.epoch(), last.offset()));
+    ByteBuffer value = new FieldWriter().number(last.epoch()).number(last.offset()).toBuffer();
+    log.append(keyOf(from), value, List.of(), null);
+  }
+
+  /** Each later leader knows of the deletion too, and refuses the topic's messages. */
+  void removeDeleted(MetadataImage image, ReplicatedStateLog log) {
+    for (PartitionId from : marks.keySet().stream().filter(image::isDeleted).toList()) {
+      marks.remove(from);
+      log.append(keyOf(from), null, List.of(), null);
+      log.endGroup();
+    }
+  }
+}

@@ -1,0 +1,52 @@
+package io.tidemark.machine.internal.core.messaging;
+
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * The oldest pending messages of a lane, without a gap (E3).
+ *
+ * @param cluster the sender's cluster ID (E7)
+ * @param type of the sending machines
+ * @param messages the values of {@code MessageEnvelope}s
+ */
+public record Delivery(UUID cluster, PartitionId from, String type, List<ByteBuffer> messages) {
+  private static final int VERSION = 1;
+
+  /** Metadata without a broker has no ID. */
+  static UUID clusterOf(MetadataImage image) {
+    return image.clusterId() == null ? new UUID(0, 0) : image.clusterId();
+  }
+
+  public ByteBuffer encode() {
+    int bytes = 64 + type.length() + messages.stream().mapToInt(LengthPrefixedList::bytesOf).sum();
+    FieldWriter out = new FieldWriter(bytes).number(VERSION);
+    write(out, cluster);
+    write(out, from.topicId());
+    return out.number(from.partition()).text(type).list(messages, FieldWriter::bytes).toBuffer();
+  }
+
+  private static void write(FieldWriter out, UUID id) {
+    out.number(id.getMostSignificantBits()).number(id.getLeastSignificantBits());
+  }
+
+  /**
+   * @throws IllegalArgumentException when the bytes are no delivery
+   */
+  public static Delivery decode(ByteBuffer bytes) {
+    FieldReader in = new FieldReader(bytes);
+    NewerFormatException.check("delivery of messages", (int) in.number(), VERSION);
+    return new Delivery(
+        new UUID(in.number(), in.number()),
+        new PartitionId(new UUID(in.number(), in.number()), (int) in.number()),
+        in.text(),
+        in.list(FieldReader::bytes));
+  }
+}

@@ -1,0 +1,242 @@
+package io.tidemark.machine.internal.core.messaging;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.record.CorruptRecordException;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.record.RecordReader;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.machine.internal.core.messaging.PendingMessages.Entry;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * Delivers a leader's pending messages to one partition, and retries for ever (E2).
+ *
+ * <p>Invariant: each delivery begins with the oldest pending message. So however late it arrives,
+ * the receiver has accepted all messages before it (E3).
+ */
+public final class MessageChannel {
+  private static final int BATCH_BYTES = 128 << 10;
+
+  /** For all lanes of a partition together. They read further messages from the log. */
+  private static final int MAX_KEPT_BYTES = 16 << 20;
+
+  /** Of a kept message's objects. */
+  private static final int OWN_BYTES = 150;
+
+  private static final long MAX_PAUSE_NANOS = 500_000_000;
+
+  /** A pause is this fraction of the time since the last success. */
+  private static final int PAUSE_FRACTION = 16;
+
+  private static final long STALLED_NANOS = 5_000_000_000L;
+
+  /** What the lanes of a partition share. */
+  public record Sender(
+      String type, ReplicatedStateContext host, PendingMessages pending, MemoryAccount memory) {}
+
+  private final Sender sender;
+  private final ReplicatedStateContext host;
+  private final PartitionId to;
+  private final Queue<Entry> queue;
+  private final Runnable acknowledged;
+  private Map<Long, ByteBuffer> kept = new HashMap<>();
+  private long keptBytes;
+
+  /** Whether a read or a delivery is under way. */
+  private boolean isBusy;
+
+  private boolean isClosed;
+
+  /** Null unless the last attempt has failed. */
+  private String failure;
+
+  private long failingSince;
+  private long retryAt;
+
+  /**
+   * @param to null while the receiving type has no topic
+   */
+  MessageChannel(Sender sender, PartitionId to, Queue<Entry> queue, Runnable acknowledged) {
+    this.sender = sender;
+    this.host = sender.host();
+    this.to = to;
+    this.queue = queue;
+    this.acknowledged = acknowledged;
+  }
+
+  /** Saves a read of the log, if there is room. */
+  void offer(Record message) {
+    if (failure == null && hasRoom()) {
+      keep(message.offset(), message.value());
+    }
+  }
+
+  private boolean hasRoom() {
+    return sender.memory().bytes() < MAX_KEPT_BYTES && !sender.memory().isScarce();
+  }
+
+  private void keep(long offset, ByteBuffer value) {
+    kept.put(offset, value);
+    count((long) OWN_BYTES + value.remaining());
+  }
+
+  private void count(long bytes) {
+    keptBytes += bytes;
+    sender.memory().add(bytes);
+  }
+
+  /** Starts a delivery if one is due. */
+  void advance() {
+    if (isBusy || queue.isEmpty() || (failure != null && host.now() < retryAt)) {
+      return;
+    }
+    if (to == null) {
+      failed(
+          "no node has started this type; call Machines.init with it. If it is gone for good, use 'tidemark machine %s --discard-messages-to TYPE'"
+              .formatted(sender.type()));
+    } else {
+      isBusy = true;
+      send(nextBatch());
+    }
+  }
+
+  /** After a failure, one message is enough to find out whether the receiver is back. */
+  private List<Entry> nextBatch() {
+    int most = sender.memory().hasRoom(BATCH_BYTES) ? BATCH_BYTES : BATCH_BYTES / 16;
+    int room = failure == null ? Math.min(most, host.maxBytes() / 2) : 0;
+    List<Entry> batch = new ArrayList<>();
+    for (Entry entry : queue) {
+      room -= Integer.BYTES + entry.bytes();
+      if (room < 0 && !batch.isEmpty()) {
+        break;
+      }
+      batch.add(entry);
+    }
+    return batch;
+  }
+
+  private void send(List<Entry> batch) {
+    List<ByteBuffer> values = new ArrayList<>(batch.size());
+    for (Entry entry : batch) {
+      ByteBuffer value = kept.get(entry.offset());
+      if (value == null) {
+        host.askLog(
+            FetchRequest.reader(host.partition(), -1, entry.offset(), 0, BATCH_BYTES),
+            whileOpen(it -> fetched(batch, entry.offset(), it)));
+        return;
+      }
+      values.add(value);
+    }
+    UUID cluster = Delivery.clusterOf(host.image());
+    host.deliver(
+        to,
+        new Delivery(cluster, host.partition(), sender.type(), values).encode(),
+        whileOpen(it -> answered(batch, it)));
+  }
+
+  private <T> Consumer<T> whileOpen(Consumer<T> then) {
+    return it -> {
+      if (!isClosed) {
+        then.accept(it);
+      }
+    };
+  }
+
+  private void fetched(List<Entry> batch, long offset, FetchResponse response) {
+    String error = response.error() == ErrorCode.NONE ? "it is damaged" : response.error().name();
+    try {
+      if (response.error() == ErrorCode.NONE) {
+        keepFetched(batch, response.records());
+      }
+    } catch (CorruptRecordException e) {
+      error = e.getMessage();
+    }
+    if (kept.containsKey(offset)) {
+      send(batch);
+    } else {
+      failed("the sender cannot read its log at offset %s: %s".formatted(offset, error));
+    }
+  }
+
+  private void keepFetched(List<Entry> batch, ByteBuffer records) {
+    Set<Long> missing = new HashSet<>();
+    batch.stream().map(Entry::offset).filter(it -> !kept.containsKey(it)).forEach(missing::add);
+    for (RecordBatch stored : RecordBatches.list(records.duplicate())) {
+      if (!stored.checksumMatches()) {
+        return;
+      }
+      for (RecordReader reader = stored.reader(); reader.next(); ) {
+        if (missing.remove(reader.offset())) {
+          keep(reader.offset(), LengthPrefixedList.copyOf(reader.record().value()));
+        }
+      }
+    }
+  }
+
+  private void answered(List<Entry> batch, SessionResponse response) {
+    if (response.error() != ErrorCode.NONE || response.position() <= 0) {
+      String reason = response.error() == ErrorCode.NONE ? "it is busy" : response.message();
+      failed("its partition %s accepts nothing: %s".formatted(to.partition(), reason));
+      return;
+    }
+    List<Entry> accepted = batch.subList(0, (int) Math.min(response.position(), batch.size()));
+    long freed = 0;
+    for (Entry entry : accepted) {
+      freed += (long) OWN_BYTES + kept.remove(entry.offset()).remaining();
+    }
+    count(-freed);
+    sender.pending().removeBelow(queue, accepted.get(accepted.size() - 1).offset() + 1);
+    acknowledged.run();
+    isBusy = false;
+    failure = null;
+    advance();
+  }
+
+  private void failed(String reason) {
+    failingSince = failure == null ? host.now() : failingSince;
+    failure = reason;
+    retryAt =
+        host.now() + 1 + Math.min(MAX_PAUSE_NANOS, (host.now() - failingSince) / PAUSE_FRACTION);
+    isBusy = false;
+    if (kept.size() > 1 && stall() != null) {
+      // The lanes that work need the memory.
+      forget();
+    }
+  }
+
+  private void forget() {
+    kept = new HashMap<>();
+    count(-keptBytes);
+  }
+
+  /** Why it has failed for longer than a fail-over takes; or null. */
+  String stall() {
+    return host.now() - failingSince >= STALLED_NANOS ? failure : null;
+  }
+
+  boolean isDueSoon() {
+    return to != null && !queue.isEmpty();
+  }
+
+  void close() {
+    isClosed = true;
+    forget();
+  }
+}

@@ -1,0 +1,214 @@
+package io.tidemark.machine.internal.core.messaging;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.stream.StreamIndex;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.MessageEnvelope;
+import io.tidemark.machine.internal.core.model.MonotonicClusterTime;
+import io.tidemark.machine.internal.core.model.Parked;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.TimerRecord;
+import io.tidemark.machine.internal.core.timers.MachineTimers;
+import io.tidemark.machine.internal.core.timers.TimerIndexEntry;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * The received messages that have failed, and the later ones between the same two machines (E6).
+ * Each is a timer of its receiver, with a number in its key and an endless delay. One record for
+ * each pair has the numbers of its queue, and makes the first timer due.
+ *
+ * <p>Invariant: only the first message of a queue runs, or is discarded.
+ */
+public final class ParkedMessages {
+  public static final char KIND = 'q';
+
+  /** The name of all messages for the {@code TimerCrashGuard}, and the start of their keys. */
+  public static final String NAME = Parked.MESSAGE_KEY_PREFIX;
+
+  /** So many messages of a queue are read from the log together. */
+  private static final int WOKEN = 64;
+
+  /** The numbers of a queue's messages; {@code end} is exclusive. */
+  private record Range(long first, long end) {
+    long size() {
+      return end - first;
+    }
+  }
+
+  /**
+   * @param prefix of the timers' keys. It has a hash of the sender, whose ID may be too long
+   */
+  private record Pair(String id, String prefix) {
+    static Pair of(ReceivedMessage it) {
+      byte[] sender = (it.type() + "/" + it.envelope().from()).getBytes(UTF_8);
+      String hash = Long.toHexString(UUID.nameUUIDFromBytes(sender).getLeastSignificantBits());
+      return new Pair(it.envelope().to(), NAME + "." + hash + ".");
+    }
+
+    static Pair ofTimer(String id, String key) {
+      return new Pair(id, key.substring(0, key.lastIndexOf('.') + 1));
+    }
+
+    ByteBuffer key() {
+      return MachineRecords.key(KIND, id, prefix);
+    }
+
+    ByteBuffer timerKey(long number) {
+      return TimerRecord.keyOf(id, prefix + number);
+    }
+  }
+
+  private record Change(long offset, Range range) {}
+
+  private final MachineTimers timers;
+  private final MonotonicClusterTime stopwatch;
+  private final MemoryAccount memory;
+
+  /** A head holds a range. */
+  private final StreamIndex queues;
+
+  /** The last one of each key. */
+  private final Map<ByteBuffer, Change> uncommitted = new HashMap<>();
+
+  private long size;
+
+  public ParkedMessages(
+      MachineTimers timers, MonotonicClusterTime stopwatch, MemoryAccount memory, UUID salt) {
+    this.timers = timers;
+    this.stopwatch = stopwatch;
+    this.memory = memory;
+    this.queues = new StreamIndex(salt);
+  }
+
+  /** Returns whether the timer with this key is a message. */
+  public static boolean isKey(String key) {
+    return key.startsWith(NAME);
+  }
+
+  public static ReceivedMessage read(TimerRecord timer) {
+    FieldReader in = new FieldReader(timer.timer().command().bytes());
+    return new ReceivedMessage(in.text(), in.number(), MessageEnvelope.read(in.rest()));
+  }
+
+  static long bytesOf(MessageEnvelope it) {
+    return bytesOf(it.from(), it.to(), it.payload());
+  }
+
+  /** The most that the records of a parked message take. They have the receiver five times. */
+  static long bytesOf(String from, String to, Payload payload) {
+    long characters = from.length() + 5L * to.length() + 2L * payload.type().length();
+    return 1_024 + 3 * characters + payload.bytes().remaining();
+  }
+
+  /** The record follows those of its queue's messages, also in a cleaned log. */
+  public void apply(Record record) {
+    uncommitted.computeIfPresent(
+        record.key(), (key, last) -> last.offset() == record.offset() ? null : last);
+    size -= committed(record.key()).size();
+    if (record.value() == null) {
+      queues.remove(record.key());
+    } else {
+      FieldReader in = new FieldReader(record.value());
+      Range range = new Range(in.number(), in.number());
+      queues.put(record.key(), new StreamHead(range.first(), range.end()));
+      size += range.size();
+      wake(new Pair(in.text(), in.text()).timerKey(range.first()), 0);
+    }
+    memory.set(queues.bytes());
+  }
+
+  /** Returns false unless the timer is committed, and was endless. */
+  private boolean wake(ByteBuffer key, long atMs) {
+    TimerIndexEntry due = timers.find(key);
+    boolean sleeps = due != null && due.isEndless();
+    if (sleeps) {
+      timers.move(key, due, due.movedTo(atMs, 0));
+    }
+    return sleeps;
+  }
+
+  private Range committed(ByteBuffer key) {
+    StreamHead head = queues.get(key);
+    return head.offset() < 0 ? new Range(0, 0) : new Range(head.number(), head.offset());
+  }
+
+  private Range newest(Pair pair) {
+    ByteBuffer key = pair.key();
+    Change last = uncommitted.get(key);
+    return last == null ? committed(key) : last.range();
+  }
+
+  /** Returns whether an earlier message between its two machines is parked. */
+  public boolean holdsUp(ReceivedMessage message) {
+    return (size > 0 || !uncommitted.isEmpty()) && newest(Pair.of(message)).size() > 0;
+  }
+
+  /** Returns whether this timer is a message, but not the first of its queue. */
+  public boolean isBehind(String id, String key) {
+    if (!isKey(key)) {
+      return false;
+    }
+    Pair pair = Pair.ofTimer(id, key);
+    return !key.equals(pair.prefix() + newest(pair).first());
+  }
+
+  public void park(
+      ReceivedMessage message, Consumer<TimerRecord> appendTimer, ReplicatedStateLog log) {
+    Pair pair = Pair.of(message);
+    Range range = newest(pair);
+    // No number returns, so a repeated request to discard cannot meet another message.
+    range = range.size() > 0 ? range : new Range(log.nextOffset(), log.nextOffset());
+    Payload stored =
+        new Payload(
+            message.envelope().payload().type(),
+            new FieldWriter()
+                .text(message.type())
+                .number(message.asker())
+                .rest(message.envelope().value())
+                .toBuffer());
+    MachineLogic.Timer timer =
+        new MachineLogic.Timer(pair.prefix() + range.end(), stored, Long.MAX_VALUE, -1);
+    appendTimer.accept(new TimerRecord(pair.id(), timer, stopwatch.read()));
+    append(pair, new Range(range.first(), range.end() + 1), log);
+  }
+
+  /** Call it in the group that cancels the timer of a queue's first message. */
+  public void removeFirst(String id, String key, ReplicatedStateLog log) {
+    Pair pair = Pair.ofTimer(id, key);
+    Range before = newest(pair);
+    append(pair, new Range(before.first() + 1, before.end()), log);
+    int next = 1;
+    while (next <= WOKEN && wake(pair.timerKey(before.first() + next), stopwatch.read())) {
+      next++;
+    }
+  }
+
+  private void append(Pair pair, Range range, ReplicatedStateLog log) {
+    FieldWriter out = new FieldWriter().number(range.first()).number(range.end());
+    ByteBuffer value =
+        range.size() == 0 ? null : out.text(pair.id()).text(pair.prefix()).toBuffer();
+    uncommitted.put(pair.key(), new Change(log.append(pair.key(), value, List.of(), null), range));
+  }
+
+  public void stepDown() {
+    uncommitted.clear();
+  }
+
+  /** The committed ones. */
+  public long size() {
+    return size;
+  }
+}

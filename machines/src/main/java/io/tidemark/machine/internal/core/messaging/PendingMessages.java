@@ -1,0 +1,209 @@
+package io.tidemark.machine.internal.core.messaging;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.Header;
+import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.MessageEnvelope;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedList;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * The committed messages of a partition that are not acknowledged, on each replica. Their bytes
+ * stay in the log.
+ *
+ * <p>All messages to one type share a key. An acknowledgement has that key too, and replaces all
+ * records before the oldest pending message (E4). So messages leave no tombstones.
+ */
+public final class PendingMessages {
+  public static final char KIND = 'm';
+
+  /** A message replaces nothing, and can be read by its offset. */
+  static final List<Header> HEADERS = new StreamLink(-1, 0).headers(0);
+
+  /** With its place in a queue. */
+  private static final int ENTRY_BYTES = 64;
+
+  /** A partition with fewer messages is not what fills the memory. */
+  private static final int ASSURED_BACKLOG = 1_000;
+
+  private static final int OVERDRAFT_FRACTION = 3;
+
+  /** It has the hashes of both machines' IDs. */
+  record Entry(long offset, int from, int to, int bytes, long sentMs) {}
+
+  /** The messages to one type. */
+  @SuppressWarnings("JdkObsolete")
+  static final class Target {
+    final String type;
+
+    /**
+     * For each receiving partition, the oldest first. Linked, so that a backlog leaves no array.
+     */
+    List<Queue<Entry>> queues = List.of(new LinkedList<>());
+
+    private Target(String type) {
+      this.type = type;
+    }
+
+    /** Returns the receiving partition. */
+    private int add(Entry entry) {
+      int partition = MachineCall.partitionOfHash(entry.to(), queues.size());
+      queues.get(partition).add(entry);
+      return partition;
+    }
+
+    /** A type's partitions are unknown until it starts, and may differ after its removal. */
+    void spreadOver(int partitions) {
+      if (partitions != queues.size()) {
+        Stream<Entry> all = queues.stream().flatMap(Queue::stream);
+        queues = Stream.<Queue<Entry>>generate(LinkedList::new).limit(partitions).toList();
+        all.sorted(Comparator.comparingLong(Entry::offset)).forEachOrdered(this::add);
+      }
+    }
+  }
+
+  private final Map<ByteBuffer, Target> targets = new LinkedHashMap<>();
+  private final MemoryAccount memory;
+  private long size;
+
+  public PendingMessages(MemoryAccount memory) {
+    this.memory = memory;
+  }
+
+  static ByteBuffer keyOf(String type) {
+    return MachineRecords.key(KIND, "", type);
+  }
+
+  static boolean isMessage(Record record) {
+    return record.headers().get(0).key().equals(KeepFromHeader.KEEP_ALL);
+  }
+
+  Target targetOf(ByteBuffer key) {
+    Target target = targets.get(key);
+    if (target == null) {
+      target = new Target(MachineRecords.nameOf(key));
+      targets.put(keyOf(target.type), target);
+    }
+    return target;
+  }
+
+  Collection<Target> targets() {
+    return targets.values();
+  }
+
+  public void apply(Record record) {
+    Target target = targetOf(record.key());
+    if (isMessage(record)) {
+      add(target, record);
+      return;
+    }
+    List<Long> firsts = new FieldReader(record.value()).list(FieldReader::number);
+    target.spreadOver(firsts.size());
+    for (int i = 0; i < firsts.size(); i++) {
+      removeBelow(target.queues.get(i), firsts.get(i));
+    }
+  }
+
+  /** Returns the receiving partition. */
+  int add(Target target, Record message) {
+    MessageEnvelope it = MessageEnvelope.read(message.value());
+    int bytes = message.value().remaining();
+    size++;
+    memory.add(ENTRY_BYTES);
+    return target.add(
+        new Entry(
+            message.offset(),
+            it.from().hashCode(),
+            it.to().hashCode(),
+            bytes,
+            message.timestamp()));
+  }
+
+  /** A leader calls it before its log says so: the receiver has committed these messages. */
+  void removeBelow(Queue<Entry> queue, long offset) {
+    while (!queue.isEmpty() && queue.peek().offset() < offset) {
+      queue.remove();
+      size--;
+    }
+    memory.set(size * ENTRY_BYTES);
+  }
+
+  /** Appends the offset from which each lane's messages are pending. */
+  void appendAcknowledgement(Target target, long applied, ReplicatedStateLog log) {
+    List<Long> firsts =
+        target.queues.stream().map(it -> it.isEmpty() ? applied : it.peek().offset()).toList();
+    appendFirsts(target, firsts, log);
+    log.endGroup();
+  }
+
+  /** Returns the record's offset. */
+  static long appendFirsts(Target target, List<Long> firsts, ReplicatedStateLog log) {
+    return log.append(
+        keyOf(target.type),
+        new FieldWriter().list(firsts, FieldWriter::number).toBuffer(),
+        List.of(KeepFromHeader.header(Collections.min(firsts))),
+        null);
+  }
+
+  void requireRoom(long more) {
+    if (!memory.hasRoom(ENTRY_BYTES * more)) {
+      throw new MachineFailure(
+          ErrorCode.MEMORY_FULL,
+          "its partition has %s pending messages, and %s".formatted(size, memory.refusal()));
+    }
+  }
+
+  /**
+   * Stops a backlog of work that has no client, before it ends the JVM. Such work may exceed the
+   * memory's limit, because it must run to free memory.
+   */
+  public void requireOverdraft(long backlog, String what) {
+    if (backlog >= ASSURED_BACKLOG && !memory.hasRoom(-memory.limit() / OVERDRAFT_FRACTION)) {
+      throw new MachineFailure(
+          ErrorCode.MEMORY_FULL,
+          "its partition has %s %s messages, and %s".formatted(backlog, what, memory.refusal()));
+    }
+  }
+
+  /** The receiving types by offset. Some may be of another machine, whose ID has the same hash. */
+  public Map<Long, String> sentBy(String id, int max) {
+    Map<Long, String> found = new TreeMap<>();
+    for (Target target : targets()) {
+      target.queues.stream()
+          .flatMap(Queue::stream)
+          .filter(it -> it.from() == id.hashCode())
+          .limit((long) max - found.size())
+          .forEach(it -> found.put(it.offset(), target.type));
+    }
+    return found;
+  }
+
+  long oldestAgeMs(long nowMs) {
+    return targets().stream()
+        .flatMap(it -> it.queues.stream())
+        .mapToLong(it -> it.isEmpty() ? 0 : nowMs - it.peek().sentMs())
+        .reduce(0, Math::max);
+  }
+
+  public long size() {
+    return size;
+  }
+}

@@ -1,0 +1,104 @@
+package io.tidemark.machine.internal.core.model;
+
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * A command or a query for one machine, as a client sends it.
+ *
+ * @param key the idempotency key, or the key of the timer that the operation names; empty for none
+ */
+public record MachineCall(Operation operation, String id, String key, Payload message) {
+  private static final int VERSION = 1;
+  private static final int MAX_LENGTH = 1_000;
+  private static final List<Operation> OPERATIONS = List.of(Operation.values());
+
+  /** Calls carry the position of the constant, so add new ones at the end. */
+  public enum Operation {
+    /** Runs the application's handler. The runtime answers all others itself. */
+    HANDLE,
+    LIST_PARKED,
+    RETRY_TIMER,
+    DISCARD_TIMER,
+    LIST,
+    OUTBOX,
+    INSPECT,
+    /** Its key is the receiving type. */
+    DISCARD_MESSAGES
+  }
+
+  public MachineCall(String id, String idempotencyKey, Payload message) {
+    this(Operation.HANDLE, id, idempotencyKey, message);
+  }
+
+  /**
+   * Checks a text that becomes a part of a record's key.
+   *
+   * @throws IllegalArgumentException when it is not allowed
+   */
+  public static String checked(String what, String text) {
+    return checked(what, text, MAX_LENGTH);
+  }
+
+  static String checked(String what, String text, int maxLength) {
+    boolean isValid = !text.isEmpty() && text.length() <= maxLength;
+    for (int i = 0; isValid && i < text.length(); ) {
+      int point = text.codePointAt(i);
+      // UTF-8 has no bytes for half of a surrogate pair, so two such texts would become one.
+      isValid = point != 0 && (point < Character.MIN_SURROGATE || point > Character.MAX_SURROGATE);
+      i += Character.charCount(point);
+    }
+    if (!isValid) {
+      throw new IllegalArgumentException(
+          "invalid %s '%.50s'; allowed: 1 to %s characters of Unicode, except for U+0000"
+              .formatted(what, text, maxLength));
+    }
+    return text;
+  }
+
+  /** The partition of a machine. It is where the state is stored, so this must never change. */
+  public static int partitionOf(String id, int partitions) {
+    return partitionOfHash(id.hashCode(), partitions);
+  }
+
+  public static int partitionOfHash(int hash, int partitions) {
+    return Math.floorMod(hash * 0x9E3779B9 >>> 8, partitions);
+  }
+
+  public ByteBuffer encode() {
+    // Four numbers precede the message, and each usually takes one byte.
+    int bytes = 4 + id.length() + key.length() + message.usualBytes();
+    return message.end(
+        new FieldWriter(bytes)
+            .number(VERSION)
+            .number(OPERATIONS.indexOf(operation))
+            .text(id)
+            .text(key));
+  }
+
+  /**
+   * @throws IllegalArgumentException when the bytes are no call
+   */
+  public static MachineCall decode(ByteBuffer bytes) {
+    FieldReader in = new FieldReader(bytes);
+    NewerFormatException.check("call to a machine", (int) in.number(), VERSION);
+    long operation = in.number();
+    if (operation < 0 || operation >= OPERATIONS.size()) {
+      throw NewerFormatException.ofKind("call to a machine", operation);
+    }
+    String id = checked("machine ID", in.text());
+    String key = in.text();
+    Payload message = Payload.read(in);
+    if (Result.isOne(message)) {
+      throw new IllegalArgumentException("a client cannot send the result of a message or a call");
+    }
+    return new MachineCall(
+        OPERATIONS.get((int) operation),
+        id,
+        key.isEmpty() ? key : checked("idempotency key", key),
+        message);
+  }
+}

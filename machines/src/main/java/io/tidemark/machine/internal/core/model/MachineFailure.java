@@ -1,0 +1,92 @@
+package io.tidemark.machine.internal.core.model;
+
+import io.tidemark.common.ErrorCode;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** A call or a record has failed. That concerns only its machine (M14, M15). */
+public final class MachineFailure extends RuntimeException {
+  public final ErrorCode error;
+
+  /** What this replica lacks for the call; null if it would fail on each one. */
+  public final transient RequiredCapability need;
+
+  public final transient List<SerializedThrowable> thrown;
+
+  public MachineFailure(ErrorCode error, String reason) {
+    this(error, reason, null, List.of());
+  }
+
+  public MachineFailure(
+      ErrorCode error, String reason, RequiredCapability need, List<SerializedThrowable> thrown) {
+    super(reason, null, false, false);
+    this.error = error;
+    this.need = need;
+    this.thrown = thrown;
+  }
+
+  /** For what the application's code has thrown. */
+  public static MachineFailure from(Throwable e) {
+    if (e instanceof MachineFailure it) {
+      return it;
+    } else if (e instanceof UnreadablePayloadException) {
+      return new MachineFailure(ErrorCode.HANDLER_FAILED, e.getMessage());
+    }
+    List<SerializedThrowable> chain = SerializedThrowable.chainOf(e);
+    String root = chain.size() == 1 ? "" : "; caused by " + chain.get(chain.size() - 1).summary();
+    return new MachineFailure(ErrorCode.HANDLER_FAILED, chain.get(0).summary() + root, null, chain);
+  }
+
+  /** The same failure of a command or a query. It has a need if this code cannot read that. */
+  public MachineFailure of(Payload call, MachineLogic<?> logic) {
+    return canRead(logic, call)
+        ? this
+        : new MachineFailure(error, getMessage(), new RequiredCapability.Call(call.copy()), thrown);
+  }
+
+  public static boolean canRead(MachineLogic<?> logic, Payload call) {
+    return succeeds(() -> logic.decodeCall(call));
+  }
+
+  public static boolean succeeds(Supplier<?> code) {
+    try {
+      return guarded(code) != null;
+    } catch (MachineFailure e) {
+      return false;
+    }
+  }
+
+  /**
+   * Runs the application's code. It also catches an {@code OutOfMemoryError}: one oversized array
+   * would otherwise end each node that gets the call.
+   */
+  public static <T> T guarded(Supplier<T> code) {
+    try {
+      return code.get();
+    } catch (Throwable e) {
+      throw from(e);
+    }
+  }
+
+  /** Reads bytes from a client, which may be invalid. */
+  public static <T> T parsed(Supplier<T> reading) {
+    try {
+      return reading.get();
+    } catch (IllegalArgumentException e) {
+      throw new MachineFailure(ErrorCode.INVALID_REQUEST, e.getMessage());
+    }
+  }
+
+  public static void requireFits(long bytes, int maxBytes, String what) {
+    if (bytes > maxBytes) {
+      throw new MachineFailure(
+          ErrorCode.MESSAGE_TOO_LARGE,
+          "%s: %s bytes; allowed: %s".formatted(what, bytes, maxBytes));
+    }
+  }
+
+  public ByteBuffer reply() {
+    return MachineReply.failed(error, getMessage(), thrown);
+  }
+}

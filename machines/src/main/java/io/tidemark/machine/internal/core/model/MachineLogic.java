@@ -1,0 +1,126 @@
+package io.tidemark.machine.internal.core.model;
+
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * The application's handlers and serializers for one type of machine. Each method may throw, and
+ * any thread may call it.
+ *
+ * @param <S> type of the state; immutable
+ */
+public interface MachineLogic<S> {
+  /**
+   * Where a command runs.
+   *
+   * @param revision of the command's first record
+   * @param version the highest one that all replicas have had
+   */
+  record Context(String machineId, long revision, long timestampMs, int version) {}
+
+  /**
+   * A change of a timer.
+   *
+   * @param command null cancels the timer
+   * @param delayMs −1 for a timer with a time
+   * @param atMs ms since the epoch; −1 for a timer with a delay
+   */
+  record Timer(String key, Payload command, long delayMs, long atMs) {}
+
+  /**
+   * A command for another machine.
+   *
+   * @param command as the receiver's type serializes it
+   */
+  record Message(String type, String id, Payload command, boolean wantsResult) {}
+
+  /**
+   * A change of a call to the outside.
+   *
+   * @param request null cancels the call
+   */
+  record ExternalCallAction(String key, Payload request, boolean wantsResult) {}
+
+  /** How many attempts of the class with this name may run on a node (E11). */
+  record CallLimit(String name, int attempts) {}
+
+  /** What a command does. The runtime applies the events, and then asks for the reply. */
+  record Decision<S>(
+      List<Payload> events,
+      List<Timer> timers,
+      List<Message> messages,
+      List<ExternalCallAction> calls,
+      Function<S, Payload> reply) {
+    public Decision(List<Payload> events, List<Timer> timers, Function<S, Payload> reply) {
+      this(events, timers, List.of(), List.of(), reply);
+    }
+  }
+
+  String name();
+
+  MachineSettings settings();
+
+  S empty();
+
+  /** The condition of each list, by its name (E12). */
+  default Map<String, Predicate<? super S>> lists() {
+    return Map.of();
+  }
+
+  /** Returns whether the snapshot has the empty state, or one that is declared as a former one. */
+  default boolean wasEmpty(Payload snapshot) {
+    return matches(empty(), snapshot);
+  }
+
+  /**
+   * Returns whether a machine whose state equals the empty one may be deleted.
+   *
+   * @param version as in {@link Context}
+   */
+  default boolean mayDelete(S state, int version) {
+    return true;
+  }
+
+  /** Reads a command, a query or a {@link Result}, and runs no handler. */
+  Object decodeCall(Payload call);
+
+  /**
+   * @param command may be a {@link Result}, whose reply is empty
+   */
+  Decision<S> decide(S state, Payload command, Context context);
+
+  /** Throws if this code cannot run the call. */
+  default CallLimit limitOf(Payload request) {
+    throw new UnreadablePayloadException("type '%s' makes no calls".formatted(name()));
+  }
+
+  /**
+   * Runs the function of a call once. It may block. The outcome is a reply or an exception; it
+   * comes on any thread, or never.
+   *
+   * @return cancels the attempt, if that is possible
+   */
+  default Runnable attempt(ExternalCallAction call, BiConsumer<Payload, Throwable> outcome) {
+    throw new UnreadablePayloadException("type '%s' makes no calls".formatted(name()));
+  }
+
+  /** Returns whether two commands with different bytes have the same class and content. */
+  default boolean isSameCommand(Payload first, Payload second) {
+    return false;
+  }
+
+  S apply(S state, Payload event);
+
+  Payload query(S state, Payload query);
+
+  /** Throws unless {@link #restore} can read the result, because it replaces the events. */
+  Payload snapshot(S state);
+
+  S restore(Payload snapshot);
+
+  /** Returns whether the snapshot has this state. */
+  boolean matches(S state, Payload snapshot);
+}

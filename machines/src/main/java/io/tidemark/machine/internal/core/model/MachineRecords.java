@@ -1,0 +1,133 @@
+package io.tidemark.machine.internal.core.model;
+
+import io.tidemark.common.Header;
+import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.record.encoding.Varint;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.StreamLink;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+/**
+ * The format of a machine's records. The key is the machine's ID, and a link leads to the record
+ * before. An event has a header with its type. A part of a snapshot has another header instead.
+ */
+public final class MachineRecords {
+  /** The header of an event, with its type in UTF-8. */
+  public static final String TYPE = "type";
+
+  /** At least what the log adds to an event, besides its key and type. */
+  public static final int RECORD_BYTES = 100;
+
+  private static final String SNAPSHOT = "tidemark.snapshot";
+
+  /** For a timer: a stream of one record, which a replica can read back by its offset. */
+  public static final List<Header> ALONE = List.of(new StreamLink(-1, 0).header());
+
+  /** A snapshot in one record, which replaces all before it. */
+  public static final char WHOLE = 'w';
+
+  /** The state is taken here. Chunks follow, between newer events. */
+  public static final char BEGIN = 'b';
+
+  public static final char CHUNK = 'c';
+
+  /** The last chunk. It replaces all records before the beginning. */
+  public static final char END = 'e';
+
+  /** The header of a snapshot's record. */
+  public record Part(char kind, String type) {}
+
+  /**
+   * What an event has caused on its leader (M16). It follows the link in the same header, which
+   * saves a header's name.
+   *
+   * @param version of the leader's code
+   */
+  public record Check(int version, int fingerprint) {}
+
+  private MachineRecords() {}
+
+  public static ByteBuffer key(String id) {
+    return ByteBuffer.wrap(id.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** The key of something else that belongs to a machine. No ID contains a zero. */
+  public static ByteBuffer key(char kind, String id, String name) {
+    return key("\0" + kind + id + "\0" + name);
+  }
+
+  /** The kind of such a key; 0 for the key of a machine. */
+  public static char kindOf(ByteBuffer key) {
+    return key.get(key.position()) == 0 ? (char) key.get(key.position() + 1) : 0;
+  }
+
+  /** The name in such a key. */
+  public static String nameOf(ByteBuffer key) {
+    String text = text(key);
+    return text.substring(text.indexOf(0, 1) + 1);
+  }
+
+  /** Returns whether this is the key of a machine's events, snapshots and tombstone. */
+  public static boolean isOfMachine(ByteBuffer key) {
+    return key.get(key.position()) != 0;
+  }
+
+  /** A hash (FNV-1a) of the ID in such a key. */
+  public static int ownerOf(ByteBuffer key) {
+    int hash = 0x811c9dc5;
+    for (int at = key.position() + 2; key.get(at) != 0; at++) {
+      hash = (hash ^ (key.get(at) & 0xff)) * 0x01000193;
+    }
+    return hash;
+  }
+
+  public static String text(ByteBuffer bytes) {
+    byte[] copy = new byte[bytes.remaining()];
+    bytes.get(bytes.position(), copy);
+    return new String(copy, StandardCharsets.UTF_8);
+  }
+
+  public static List<Header> eventHeaders(StreamLink link, String type, Check check) {
+    ByteBuffer more = link.fields(Integer.BYTES + Varint.MAX_INT_BYTES).putInt(check.fingerprint());
+    Varint.put(more, check.version());
+    return List.of(new Header(TYPE, key(type)), new Header(KeepFromHeader.KEEP_ALL, more.flip()));
+  }
+
+  /** For the headers of an event. */
+  public static Check checkOf(List<Header> headers) {
+    FieldReader more = StreamLink.laterFields(headers);
+    int fingerprint = more.fixedInt();
+    return new Check((int) more.number(), fingerprint);
+  }
+
+  /**
+   * @param keepFrom the record replaces those below this offset
+   */
+  public static List<Header> snapshotHeaders(StreamLink link, Part part, long keepFrom) {
+    return link.headers(keepFrom, new Header(SNAPSHOT, key(part.kind() + part.type())));
+  }
+
+  /** Returns null for a record that is no event. */
+  public static Payload eventOf(ByteBuffer value, List<Header> headers) {
+    String type = header(headers, TYPE);
+    return type == null || value == null ? null : new Payload(type, value);
+  }
+
+  /** Returns null for a record that is no part of a snapshot. */
+  public static Part partOf(List<Header> headers) {
+    String text = header(headers, SNAPSHOT);
+    return text == null ? null : new Part(text.charAt(0), text.substring(1));
+  }
+
+  private static String header(List<Header> headers, String name) {
+    for (int i = 0; i < headers.size(); i++) {
+      Header header = headers.get(i);
+      if (header.key().equals(name) && header.value() != null) {
+        return text(header.value());
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,37 @@
+package io.tidemark.machine.internal.core.model;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * The result of a {@code MachineCall}. A call with an error has changed nothing.
+ *
+ * @param value null with an error
+ * @param reason empty without an error
+ * @param thrown the exception of the application's code, and its causes; or empty
+ */
+public record MachineReply(
+    ErrorCode error, Payload value, String reason, List<SerializedThrowable> thrown) {
+  public static ByteBuffer of(Payload value) {
+    return value.end(new FieldWriter(1 + value.usualBytes()).number(ErrorCode.NONE.code()));
+  }
+
+  static ByteBuffer failed(ErrorCode error, String reason, List<SerializedThrowable> thrown) {
+    return new FieldWriter()
+        .number(error.code())
+        .text("%.2000s".formatted(reason))
+        .list(thrown, SerializedThrowable::write)
+        .toBuffer();
+  }
+
+  public static MachineReply decode(ByteBuffer bytes) {
+    FieldReader in = new FieldReader(bytes);
+    ErrorCode error = ErrorCode.of((short) in.number());
+    return error == ErrorCode.NONE
+        ? new MachineReply(error, Payload.read(in), "", List.of())
+        : new MachineReply(error, null, in.text(), in.list(SerializedThrowable::read));
+  }
+}

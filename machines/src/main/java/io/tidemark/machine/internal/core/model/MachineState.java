@@ -1,0 +1,84 @@
+package io.tidemark.machine.internal.core.model;
+
+import io.tidemark.machine.internal.reflect.StateFingerprint;
+
+/**
+ * A machine after one of its records. Immutable.
+ *
+ * @param offset of that record; −1 for an empty machine
+ * @param number how many events it has had
+ * @param state null when this replica cannot compute it
+ * @param fingerprint of the state when it was computed
+ * @param otherVersion the highest version, besides this code's, that has written events since the
+ *     last snapshot that this replica has read; or 0
+ * @param eventBytes the size of the records since its last snapshot
+ * @param snapshotBytes the size of that snapshot
+ */
+public record MachineState<S>(
+    String id,
+    long offset,
+    long number,
+    S state,
+    int fingerprint,
+    int otherVersion,
+    long eventBytes,
+    long snapshotBytes) {
+  /** About what a record takes besides its value. */
+  private static final int RECORD_BYTES = 64;
+
+  public static <S> MachineState<S> of(String id, long offset, long number, S state) {
+    return new MachineState<>(
+        id, offset, number, state, StateFingerprint.of(state, number), 0, 0, 0);
+  }
+
+  public MachineState<S> afterEvent(long at, Payload event, S next) {
+    long bytes = eventBytes + RECORD_BYTES + id.length() + event.bytes().remaining();
+    return new MachineState<>(
+        id,
+        at,
+        number + 1,
+        next,
+        StateFingerprint.of(next, number + 1),
+        otherVersion,
+        bytes,
+        snapshotBytes);
+  }
+
+  /** The size of the records that a load reads. */
+  public long storedBytes() {
+    return eventBytes + snapshotBytes;
+  }
+
+  /** Returns false if a handler has changed the state in place. */
+  public boolean isIntact() {
+    try {
+      return state == null || StateFingerprint.of(state, number) == fingerprint;
+    } catch (Throwable e) {
+      // It had a fingerprint before. So a handler has broken it, or changes it in another
+      // partition.
+      return false;
+    }
+  }
+
+  public MachineState<S> with(long at, long events, S other) {
+    return new MachineState<>(
+        id, at, events, other, fingerprint, otherVersion, eventBytes, snapshotBytes);
+  }
+
+  public MachineState<S> withSizes(long ofEvents, long ofSnapshot) {
+    return new MachineState<>(
+        id, offset, number, state, fingerprint, otherVersion, ofEvents, ofSnapshot);
+  }
+
+  public MachineState<S> withOtherVersion(int version) {
+    return new MachineState<>(
+        id,
+        offset,
+        number,
+        state,
+        fingerprint,
+        Math.max(otherVersion, version),
+        eventBytes,
+        snapshotBytes);
+  }
+}

@@ -1,0 +1,54 @@
+package io.tidemark.machine.internal.core.model;
+
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * A message between two machines, as the sender's log has it. Its ID is the leader epoch and the
+ * offset of that record (E2).
+ *
+ * @param from the ID of the sending machine
+ * @param to the ID of the receiving machine
+ */
+public record MessageEnvelope(
+    int epoch, long offset, String from, String to, Role role, Payload payload) {
+  private static final List<Role> ROLES = List.of(Role.values());
+
+  /** Records have the position of the constant, so add new ones at the end. */
+  public enum Role {
+    /** A command whose reply is dropped. */
+    COMMAND,
+    /** A command whose reply returns as a result. */
+    REQUEST,
+    RESULT
+  }
+
+  public ByteBuffer value() {
+    FieldWriter out = new FieldWriter(16 + from.length() + to.length() + payload.usualBytes());
+    return payload.end(
+        out.number(ROLES.indexOf(role)).number(epoch).number(offset).text(from).text(to));
+  }
+
+  /**
+   * The payload is a view of the value.
+   *
+   * @throws IllegalArgumentException when the bytes are no message
+   */
+  public static MessageEnvelope read(ByteBuffer value) {
+    FieldReader in = new FieldReader(value);
+    long role = in.number();
+    if (role < 0 || role >= ROLES.size()) {
+      throw NewerFormatException.ofKind("message of a machine", role);
+    }
+    return new MessageEnvelope(
+        (int) in.number(),
+        in.number(),
+        MachineCall.checked("machine ID", in.text()),
+        MachineCall.checked("machine ID", in.text()),
+        ROLES.get((int) role),
+        Payload.read(in));
+  }
+}

@@ -1,0 +1,78 @@
+package io.tidemark.machine.internal.core.model;
+
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * How long a partition has run, in ms, across leaders and restarts (M13). Delays and the age of
+ * idempotency keys count on it, so no wall clock can shorten them. Each replica continues from the
+ * last reading in the log, with its monotonic clock.
+ *
+ * <p>Invariant: between two readings in the log, it has advanced by at most the real time.
+ */
+public final class MonotonicClusterTime {
+  public static final char KIND = 'w';
+  public static final long NEVER = Long.MAX_VALUE;
+
+  private static final ByteBuffer KEY = MachineRecords.key(KIND, "", "").asReadOnlyBuffer();
+  private static final long NANOS_PER_MS = 1_000_000;
+
+  // A restart loses the time since the last checkpoint: a sixteenth of the shortest wait.
+  private static final int CHECKPOINTS_PER_WAIT = 16;
+  private static final long MIN_INTERVAL_MS = 1_000;
+  private static final long MAX_INTERVAL_MS = 60_000;
+
+  private final ReplicatedStateContext host;
+  private long readingMs;
+  private long readAt;
+  private long checkpointMs;
+  private boolean leads;
+
+  public MonotonicClusterTime(ReplicatedStateContext host) {
+    this.host = host;
+    this.readAt = host.now();
+  }
+
+  public long read() {
+    return readingMs + Math.max(0, host.now() - readAt) / NANOS_PER_MS;
+  }
+
+  public void setLeading(boolean isLeading) {
+    leads = isLeading;
+  }
+
+  /** Also takes a reading below its own: the delays of that leader count from there. */
+  public void applied(long ms) {
+    if (!leads) {
+      readingMs = ms;
+      readAt = host.now();
+    }
+  }
+
+  public void apply(Record checkpoint) {
+    if (!leads) {
+      checkpointMs = new FieldReader(checkpoint.value()).number();
+      applied(checkpointMs);
+    }
+  }
+
+  /**
+   * Readings in timers and keys do not replace checkpoints, because the cleaner may remove them.
+   *
+   * @param dueMs the next reading that something waits for; with {@link #NEVER}, it writes nothing
+   */
+  public void checkpointIfDue(long dueMs, ReplicatedStateLog log) {
+    long now = read();
+    long interval = Math.max(MIN_INTERVAL_MS, (dueMs - now) / CHECKPOINTS_PER_WAIT);
+    if (dueMs != NEVER && now - checkpointMs >= Math.min(interval, MAX_INTERVAL_MS)) {
+      checkpointMs = now;
+      log.append(KEY, new FieldWriter().number(now).toBuffer(), List.of(), null);
+      log.endGroup();
+    }
+  }
+}

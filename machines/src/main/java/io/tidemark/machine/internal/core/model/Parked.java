@@ -1,0 +1,67 @@
+package io.tidemark.machine.internal.core.model;
+
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Work without a caller that has failed, and waits for its next attempt (M19).
+ *
+ * @param id of its machine
+ * @param command the stored type of its command
+ * @param attempts by this leader
+ */
+public record Parked(String id, String key, String command, long attempts, String reason) {
+  /** A parked message is stored as a timer whose key starts with this prefix. */
+  public static final String MESSAGE_KEY_PREFIX = "tidemark.message";
+
+  /**
+   * The key that operators see. That of a call ends with its record's offset, because an annulment
+   * or a result may replace the call before an operator discards it.
+   */
+  public static String shownKey(String timerKey, long offset) {
+    return ExternalCallRecords.isKey(timerKey) ? timerKey + "@" + offset : timerKey;
+  }
+
+  public static String timerKey(String shownKey) {
+    return ExternalCallRecords.isKey(shownKey) ? shownKey.replaceFirst("@\\d+$", "") : shownKey;
+  }
+
+  /** Names the work that is shown with this key. */
+  public static String nameOf(String key) {
+    if (key.startsWith(MESSAGE_KEY_PREFIX)) {
+      return "received message";
+    }
+    return ExternalCallRecords.isKey(key)
+        ? "call '" + ExternalCallRecords.keyOf(timerKey(key)) + "'"
+        : "timer '" + key + "'";
+  }
+
+  /** Writes the first ones, as far as they fit. */
+  public static Payload encode(List<Parked> all, int maxBytes) {
+    List<ByteBuffer> entries = new ArrayList<>();
+    int room = maxBytes / 2;
+    for (Parked it : all) {
+      FieldWriter out = new FieldWriter().text(it.id).text(it.key).text(it.command);
+      ByteBuffer entry = out.number(it.attempts).text(it.reason).toBuffer();
+      room -= entry.remaining();
+      if (room < 0) {
+        break;
+      }
+      entries.add(entry);
+    }
+    return new Payload("", new FieldWriter().list(entries, FieldWriter::bytes).toBuffer());
+  }
+
+  /** Each entry has a length, so a later release can add fields. */
+  public static List<Parked> decode(Payload list) {
+    return new FieldReader(list.bytes())
+        .list(
+            all -> {
+              FieldReader in = new FieldReader(all.bytes());
+              return new Parked(in.text(), in.text(), in.text(), in.number(), in.text());
+            });
+  }
+}

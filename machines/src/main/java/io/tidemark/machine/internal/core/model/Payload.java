@@ -1,0 +1,34 @@
+package io.tidemark.machine.internal.core.model;
+
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import java.nio.ByteBuffer;
+
+/**
+ * A serialized command, query, reply, event or state.
+ *
+ * @param type tells the application's codec how to read the bytes
+ * @param bytes must never be changed or consumed
+ */
+public record Payload(String type, ByteBuffer bytes) {
+  public static final Payload NONE = new Payload("", LengthPrefixedList.NONE);
+
+  /** Writes the payload as the last field. */
+  public ByteBuffer end(FieldWriter out) {
+    return out.text(type).rest(bytes).toBuffer();
+  }
+
+  /** Its size as a field, if its type is short and in ASCII. */
+  public int usualBytes() {
+    return 1 + type.length() + bytes.remaining();
+  }
+
+  public static Payload read(FieldReader in) {
+    return new Payload(in.text(), in.rest());
+  }
+
+  public Payload copy() {
+    return new Payload(type, LengthPrefixedList.copyOf(bytes));
+  }
+}

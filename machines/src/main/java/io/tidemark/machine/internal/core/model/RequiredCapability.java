@@ -1,0 +1,63 @@
+package io.tidemark.machine.internal.core.model;
+
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import java.nio.ByteBuffer;
+
+/** Something that a leader should have, and that a replica may lack because of its code. */
+public sealed interface RequiredCapability {
+  /** At least this version of the code. */
+  record Version(int version) implements RequiredCapability {
+    @Override
+    public ByteBuffer end(FieldWriter out) {
+      return out.number('v').number(version).toBuffer();
+    }
+  }
+
+  /**
+   * The state of a machine.
+   *
+   * @param hasDiverged whether the replica has read all events, but computed another state
+   */
+  record State(String id, boolean hasDiverged) implements RequiredCapability {
+    @Override
+    public ByteBuffer end(FieldWriter out) {
+      return out.number('s').text(id).number(hasDiverged ? 1 : 0).toBuffer();
+    }
+  }
+
+  /** Code that reads all of a command or a query. */
+  record Call(Payload message) implements RequiredCapability {
+    @Override
+    public ByteBuffer end(FieldWriter out) {
+      return message.end(out.number('c'));
+    }
+  }
+
+  /** Code that reads a call to the outside, and has its function. */
+  record Attempt(Payload request) implements RequiredCapability {
+    @Override
+    public ByteBuffer end(FieldWriter out) {
+      return request.end(out.number('a'));
+    }
+  }
+
+  default boolean concerns(MachineCall call) {
+    return this instanceof State it ? it.id().equals(call.id()) : equals(new Call(call.message()));
+  }
+
+  /** Writes it as the last field. */
+  ByteBuffer end(FieldWriter out);
+
+  static RequiredCapability read(FieldReader in) {
+    char kind = (char) in.number();
+    return switch (kind) {
+      case 'v' -> new Version((int) in.number());
+      case 's' -> new State(in.text(), in.number() != 0);
+      case 'c' -> new Call(Payload.read(in).copy());
+      case 'a' -> new Attempt(Payload.read(in).copy());
+      default -> throw NewerFormatException.ofKind("question of a replica", kind);
+    };
+  }
+}

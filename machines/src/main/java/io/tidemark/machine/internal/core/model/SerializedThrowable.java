@@ -1,0 +1,104 @@
+package io.tidemark.machine.internal.core.model;
+
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/**
+ * An exception of the application's code, on its way to the caller. It is bounded, because the log
+ * stores each reply.
+ *
+ * @param text its class and its message
+ */
+public record SerializedThrowable(String text, List<StackTraceElement> frames) {
+  private static final int MAX_CAUSES = 5;
+  private static final int MAX_FRAMES = 32;
+  private static final List<String> LIBRARIES =
+      List.of("java.", "jdk.", "sun.", "scala.", "org.pcollections.", "com.fasterxml.");
+
+  /** Stands for the exception, whose class the caller may not have. */
+  private static final class RemoteException extends RuntimeException {
+    RemoteException(SerializedThrowable thrown, Throwable cause) {
+      super(thrown.text(), cause);
+      setStackTrace(thrown.frames().toArray(StackTraceElement[]::new));
+    }
+  }
+
+  /** The exception and its causes. */
+  static List<SerializedThrowable> chainOf(Throwable first) {
+    try {
+      return Stream.iterate(first, Objects::nonNull, Throwable::getCause)
+          .limit(MAX_CAUSES)
+          .map(it -> new SerializedThrowable("%.700s".formatted(it), framesOf(it)))
+          .toList();
+    } catch (Throwable fromItsOwnMethods) {
+      return List.of(new SerializedThrowable(first.getClass().getName(), List.of()));
+    }
+  }
+
+  /** Of a long trace, the application's own frames matter most. */
+  private static List<StackTraceElement> framesOf(Throwable thrown) {
+    List<StackTraceElement> all =
+        Stream.of(thrown.getStackTrace())
+            .takeWhile(
+                it ->
+                    !it.getClassName()
+                        .equals(SerializedThrowable.class.getPackageName() + ".MachineFailure"))
+            .toList();
+    return Stream.concat(
+            all.stream().limit(MAX_FRAMES / 2),
+            all.stream().skip(MAX_FRAMES / 2).filter(it -> all.size() <= MAX_FRAMES || isOwn(it)))
+        .limit(MAX_FRAMES)
+        .toList();
+  }
+
+  private static boolean isOwn(StackTraceElement frame) {
+    return LIBRARIES.stream().noneMatch(frame.getClassName()::startsWith);
+  }
+
+  /** One line, with the application's innermost method. */
+  String summary() {
+    return text
+        + frames.stream()
+            .filter(SerializedThrowable::isOwn)
+            .findFirst()
+            .map(it -> " at " + it)
+            .orElse("");
+  }
+
+  /** A stack trace without messages, so failures at the same place have equal ones. */
+  public static String traceOf(List<SerializedThrowable> chain) {
+    StringBuilder out = new StringBuilder();
+    for (SerializedThrowable it : chain) {
+      out.append(out.isEmpty() ? "" : "\nCaused by: ").append(it.text.split(":", 2)[0]);
+      it.frames.forEach(frame -> out.append("\n  at ").append(frame));
+    }
+    return "%.16000s".formatted(out);
+  }
+
+  /** Returns null for an empty chain. */
+  public static Throwable toException(List<SerializedThrowable> chain) {
+    return chain.isEmpty()
+        ? null
+        : new RemoteException(chain.get(0), toException(chain.subList(1, chain.size())));
+  }
+
+  static void write(FieldWriter out, SerializedThrowable thrown) {
+    out.text(thrown.text())
+        .list(
+            thrown.frames(),
+            (same, it) ->
+                out.text(it.getClassName())
+                    .text(it.getMethodName())
+                    .text(Objects.requireNonNullElse(it.getFileName(), ""))
+                    .number(it.getLineNumber()));
+  }
+
+  static SerializedThrowable read(FieldReader in) {
+    return new SerializedThrowable(
+        in.text(),
+        in.list(it -> new StackTraceElement(it.text(), it.text(), it.text(), (int) it.number())));
+  }
+}

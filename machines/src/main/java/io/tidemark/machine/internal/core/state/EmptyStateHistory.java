@@ -1,0 +1,160 @@
+package io.tidemark.machine.internal.core.state;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.MachineState;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.RequiredCapability;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/**
+ * The empty states of a partition's leaders. A machine's first event, and its deletion, mean
+ * something only together with an empty state, and a release can change that (M10).
+ *
+ * <p>Invariant: a leader's empty state is the last one in the log. So the log has one more for each
+ * time that the lead has passed to a release with another one.
+ */
+public final class EmptyStateHistory<S> {
+  public static final char KIND = 'e';
+
+  /** No machine has this ID, so it stands for all that have no records. */
+  static final RequiredCapability ANY_NEW = new RequiredCapability.State("", false);
+
+  /** Its value is the offset of the state that deleted machines had. */
+  private static final ByteBuffer DELETED = MachineRecords.key(KIND, "", "");
+
+  /**
+   * @param isOwn whether this code has the same one
+   * @param problem why this code cannot take it for an empty state; or null
+   */
+  private record Stored(Payload payload, boolean isOwn, String problem) {}
+
+  private final MachineLogic<S> logic;
+  private final SharedEmptyState<S> shared;
+  private final NavigableMap<Long, Stored> byOffset = new TreeMap<>();
+
+  /** Null until a machine is deleted. */
+  private Stored ofDeleted;
+
+  /** While it leads: the offset of its empty state; −1 if that does not fit into the log. */
+  private long own;
+
+  private boolean hasNotedDeletion;
+
+  EmptyStateHistory(MachineLogic<S> logic) {
+    this.logic = logic;
+    this.shared = new SharedEmptyState<>(logic);
+  }
+
+  public void apply(Record record) {
+    FieldReader in = new FieldReader(record.value());
+    if (record.key().equals(DELETED)) {
+      ofDeleted = byOffset.get(in.number());
+    } else {
+      byOffset.put(record.offset(), examine(Payload.read(in).copy()));
+    }
+  }
+
+  private Stored examine(Payload payload) {
+    try {
+      return MachineFailure.guarded(
+          () -> {
+            boolean isOwn = logic.matches(of("").state(), payload);
+            return new Stored(
+                payload,
+                isOwn,
+                isOwn || logic.wasEmpty(payload)
+                    ? null
+                    : "the empty state was %.200s; run the release that had it, or declare Migration.changeEmptyState"
+                        .formatted(logic.restore(payload)));
+          });
+    } catch (MachineFailure e) {
+      return new Stored(payload, false, e.getMessage());
+    }
+  }
+
+  public void lead(ReplicatedStateLog log, int maxBytes) {
+    hasNotedDeletion = ofDeleted != null && ofDeleted.isOwn();
+    // The oldest one, because the most releases read it as their own.
+    own =
+        byOffset.entrySet().stream()
+            .filter(it -> it.getValue().isOwn())
+            .mapToLong(Map.Entry::getKey)
+            .findFirst()
+            .orElse(log.nextOffset());
+    if (byOffset.isEmpty() || !byOffset.lastEntry().getValue().isOwn()) {
+      ByteBuffer value = shared.bytes.end(new FieldWriter());
+      if (value.remaining() > maxBytes) {
+        own = -1;
+      } else {
+        log.append(
+            MachineRecords.key(KIND, "", String.valueOf(log.nextOffset())), value, List.of(), null);
+        log.endGroup();
+      }
+    }
+  }
+
+  /** A machine without records. */
+  public MachineState<S> of(String id) {
+    return shared.of(id);
+  }
+
+  /** A machine before its first record, which has this offset. Throws if that is unreadable. */
+  MachineState<S> before(String id, long offset) {
+    Map.Entry<Long, Stored> then = byOffset.floorEntry(offset);
+    return then == null || then.getValue().isOwn()
+        ? of(id)
+        : MachineFailure.guarded(
+            () -> MachineState.of(id, -1, 0, logic.restore(then.getValue().payload())));
+  }
+
+  /** Whether this code may serve a machine without records, which may be a deleted one. */
+  boolean knowsDeleted() {
+    return ofDeleted == null || ofDeleted.problem() == null;
+  }
+
+  /** Why no handler may run for a machine without records; or null. */
+  MachineFailure refusal() {
+    if (!knowsDeleted()) {
+      return new MachineFailure(
+          ErrorCode.MACHINE_UNAVAILABLE,
+          "it may have been deleted with another empty state: " + ofDeleted.problem(),
+          ANY_NEW,
+          List.of());
+    }
+    if (own < 0) {
+      return new MachineFailure(
+          ErrorCode.MESSAGE_TOO_LARGE,
+          "its empty state does not fit into one record; begin with a smaller one");
+    }
+    return null;
+  }
+
+  /** Also if no tombstone may stand for it yet. */
+  public boolean isEmpty(S state) {
+    return shared.isEqualTo(state) && logic.mayDelete(state, Integer.MAX_VALUE);
+  }
+
+  /** Whether a tombstone may stand for this state. */
+  public boolean mayDelete(S state, int version) {
+    return shared.isEqualTo(state) && knowsDeleted() && own >= 0 && logic.mayDelete(state, version);
+  }
+
+  /** Call it before a tombstone, in the same group. */
+  public void noteDeletion(ReplicatedStateLog log) {
+    if (!hasNotedDeletion) {
+      hasNotedDeletion = true;
+      log.append(DELETED.duplicate(), new FieldWriter().number(own).toBuffer(), List.of(), null);
+    }
+  }
+}

@@ -1,0 +1,211 @@
+package io.tidemark.machine.internal.core.state;
+
+import io.tidemark.internal.retry.Backoff;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineState;
+import io.tidemark.machine.internal.core.model.RequiredCapability;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * Decides whether this replica leaves the lead to one with other code, and whether a call waits for
+ * that (M15).
+ *
+ * <p>Invariant: a leader declines only while another replica says that it has what this one lacks,
+ * and still declines as a follower. So the lead neither returns to it, nor moves for something that
+ * no replica can read.
+ */
+public final class LeadershipHandoff {
+  private static final long ROUND_NANOS = 1_000_000_000;
+  private static final int FAULTS_PER_ROUND = 8;
+
+  /** The successor may be out of sync, and a waiting command holds up its session. */
+  private static final long HAND_OVER_NANOS = 10_000_000_000L;
+
+  private static final long NEVER = Long.MAX_VALUE;
+
+  private final MachineLogic<?> logic;
+  private final ReplicatedStateContext host;
+  private final MachineStore<?> store;
+  private final MachineProblems problems;
+  private final PeerCapabilityPoller polls;
+
+  /** Writes a snapshot of a machine. Null unless it leads. */
+  private Consumer<String> repair;
+
+  private final Backoff replays = new Backoff(ROUND_NANOS, 300 * ROUND_NANOS);
+  private long replayAt;
+  private int faultsAtReplay;
+  private long roundAt;
+  private long waitUntil = NEVER;
+
+  /** Whether it has asked about its faults, and found no abler replica. */
+  private boolean isExcused;
+
+  public LeadershipHandoff(
+      MachineLogic<?> logic,
+      ReplicatedStateContext host,
+      MachineStore<?> store,
+      MachineProblems problems) {
+    this.logic = logic;
+    this.host = host;
+    this.store = store;
+    this.problems = problems;
+    this.polls =
+        new PeerCapabilityPoller(host, it -> it.end(new FieldWriter().number(leads() ? 1 : 0)));
+  }
+
+  public void lead(Consumer<String> snapshots) {
+    repair = snapshots;
+    waitUntil = NEVER;
+  }
+
+  public void stepDown() {
+    repair = null;
+  }
+
+  private boolean leads() {
+    return repair != null;
+  }
+
+  public boolean isFitToLead() {
+    return !polls.hasAblerPeer() && (leads() || isExcused || !hasDoubts());
+  }
+
+  private boolean hasDoubts() {
+    return problems.unavailable() > 0 || isRolledBack();
+  }
+
+  private boolean isRolledBack() {
+    return logic.settings().version() < host.version();
+  }
+
+  /** Looks for a replica on which this call would not fail. Returns whether it should wait. */
+  public boolean seek(MachineFailure failure) {
+    if (failure.need == null) {
+      return false;
+    }
+    PeerCapabilityPoller.Poll poll = polls.about(failure.need);
+    if (poll != null && poll.hasAnswer(PeerCapabilityPoller.WOULD_LEAD) && waitUntil == NEVER) {
+      waitUntil = host.now() + HAND_OVER_NANOS;
+      host.warn(
+          "hands the lead to a replica that can run a call which fails here: "
+              + failure.getMessage());
+    }
+    return poll == null || isWorthWaiting(poll);
+  }
+
+  /**
+   * Returns whether a command still waits. Trying it again would load its machine again and again.
+   */
+  public boolean holds(MachineCall call) {
+    return !polls.isEmpty()
+        && polls.any((need, poll) -> need.concerns(call) && !isMet(need) && isWorthWaiting(poll));
+  }
+
+  private boolean isWorthWaiting(PeerCapabilityPoller.Poll poll) {
+    return poll.hasAnswer(PeerCapabilityPoller.WOULD_LEAD)
+        ? waitUntil != NEVER && host.now() < waitUntil
+        : poll.isOpen();
+  }
+
+  /** A result becomes readable when the type that has replied starts on this node. */
+  private boolean isMet(RequiredCapability need) {
+    return need.equals(EmptyStateHistory.ANY_NEW) || need instanceof RequiredCapability.Call
+        ? has(need)
+        : need instanceof RequiredCapability.State it && !problems.hasFault(it.id());
+  }
+
+  public void timePassed() {
+    if (host.now() < roundAt || !host.isCaughtUp()) {
+      return;
+    }
+    roundAt = host.now() + ROUND_NANOS;
+    boolean hasEnded = polls.repeat(this::isMet);
+    isExcused = (isExcused || hasEnded) && hasDoubts() && !polls.hasAblerPeer();
+    waitUntil = polls.hasAblerPeer() ? waitUntil : NEVER;
+    if (isRolledBack()) {
+      polls.about(new RequiredCapability.Version(host.version()));
+    }
+    List<String> faults = problems.nextFaults(FAULTS_PER_ROUND);
+    replayIfDue(faults);
+    for (String id : faults) {
+      // A machine may have got a readable snapshot since it left the heap.
+      if (store.find(id) == null) {
+        store.load(id, () -> askAbout(id));
+      } else {
+        askAbout(id);
+      }
+    }
+  }
+
+  /** Replays become rare unless they heal machines. */
+  private void replayIfDue(List<String> faults) {
+    if (problems.unavailable() < faultsAtReplay) {
+      replays.reset();
+      replayAt = 0;
+    }
+    if (!faults.isEmpty() && host.now() >= replayAt) {
+      replayAt = host.now() + replays.next();
+      faultsAtReplay = problems.unavailable();
+      faults.forEach(store::evictIfThrown);
+    }
+  }
+
+  private void askAbout(String id) {
+    MachineState<?> tip = store.find(id);
+    if (tip != null && tip.state() == null) {
+      polls.about(store.unavailable(id).need);
+    }
+  }
+
+  /** Answers the poll of another replica. */
+  public void asked(ByteBuffer question, Consumer<ByteBuffer> answer) {
+    FieldReader in = new FieldReader(question);
+    try {
+      asked(in.number() != 0, RequiredCapability.read(in), answer);
+    } catch (IllegalArgumentException unknown) {
+      answer.accept(null);
+    }
+  }
+
+  private void asked(boolean byLeader, RequiredCapability need, Consumer<ByteBuffer> answer) {
+    if (need instanceof RequiredCapability.State it && store.find(it.id()) == null) {
+      if (!store.load(it.id(), () -> asked(byLeader, need, answer))) {
+        answer.accept(null);
+      }
+      return;
+    }
+    boolean has = has(need);
+    if (has && leads() && need instanceof RequiredCapability.State it && it.hasDiverged()) {
+      repair.accept(it.id());
+    } else if (!has && byLeader && !leads()) {
+      // Otherwise, the lead might come here first.
+      polls.about(need);
+    }
+    byte able = polls.hasAblerPeer() ? PeerCapabilityPoller.HAS : PeerCapabilityPoller.WOULD_LEAD;
+    answer.accept(ByteBuffer.wrap(new byte[] {has ? able : PeerCapabilityPoller.LACKS}));
+  }
+
+  private boolean has(RequiredCapability need) {
+    if (need instanceof RequiredCapability.Version it) {
+      // The older code may be back because this one cannot read something.
+      return logic.settings().version() >= it.version() && !polls.hasAblerPeer();
+    } else if (need instanceof RequiredCapability.State it) {
+      return it.equals(EmptyStateHistory.ANY_NEW)
+          ? store.empty.knowsDeleted()
+          : store.find(it.id()).state() != null;
+    } else if (need instanceof RequiredCapability.Call it) {
+      return MachineFailure.canRead(logic, it.message());
+    } else if (need instanceof RequiredCapability.Attempt it) {
+      return MachineFailure.succeeds(() -> logic.limitOf(it.request()));
+    }
+    throw new IllegalArgumentException("unexpected " + need);
+  }
+}

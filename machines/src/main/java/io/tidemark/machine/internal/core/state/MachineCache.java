@@ -1,0 +1,71 @@
+package io.tidemark.machine.internal.core.state;
+
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The machines of one replica that are in the heap, and which of them must leave it (M12). */
+final class MachineCache<S> {
+  /** So long the last machine stays, however large it is. */
+  private static final long IDLE_NANOS = 60_000_000_000L;
+
+  private final ReplicatedStateContext host;
+  private final int maxCount;
+  private final MemoryAccount memory;
+
+  /** The least recently used one first. */
+  private final Map<String, MachineInstance<S>> machines = new LinkedHashMap<>(16, 0.75f, true);
+
+  private long usedAt;
+
+  MachineCache(ReplicatedStateContext host, int maxCount) {
+    this.host = host;
+    this.maxCount = maxCount;
+    this.memory = host.memory(MemoryCategory.MACHINES);
+  }
+
+  /** Null if it is not here; so for {@link #remove}. */
+  MachineInstance<S> get(String id) {
+    usedAt = host.now();
+    return machines.get(id);
+  }
+
+  void put(String id, MachineInstance<S> machine) {
+    remove(id);
+    machines.put(id, machine);
+    changed(machine);
+  }
+
+  void changed(MachineInstance<S> machine) {
+    usedAt = host.now();
+    memory.add(machine.weigh());
+  }
+
+  MachineInstance<S> remove(String id) {
+    MachineInstance<S> machine = machines.remove(id);
+    if (machine != null) {
+      memory.add(-machine.weight());
+    }
+    return machine;
+  }
+
+  /** The ID of the next machine that must leave; null for none. */
+  String excess() {
+    int kept = host.now() - usedAt < IDLE_NANOS ? 1 : 0;
+    return size() > maxCount || size() > kept && memory.isAboveShare()
+        ? machines.keySet().iterator().next()
+        : null;
+  }
+
+  /** A copy, the least recently used one first. */
+  List<String> ids() {
+    return List.copyOf(machines.keySet());
+  }
+
+  int size() {
+    return machines.size();
+  }
+}

@@ -1,0 +1,231 @@
+package io.tidemark.machine.internal.core.state;
+
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.MachineState;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.reflect.HeapSizeEstimator;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Computes one machine's committed state from its records. After a missing record, a failed event,
+ * or another result than the leader's, it has no state, until its next snapshot (M15).
+ */
+final class MachineInstance<S> {
+  /** A snapshot, and the state that this replica had when it was taken (M16). */
+  record Snapshot<S>(S own, String type, List<ByteBuffer> chunks) {
+    Payload payload() {
+      if (chunks.size() == 1) {
+        return new Payload(type, chunks.get(0));
+      }
+      ByteBuffer all = ByteBuffer.allocate(Math.toIntExact(bytes()));
+      chunks.forEach(it -> all.put(it.duplicate()));
+      return new Payload(type, all.flip());
+    }
+
+    long bytes() {
+      return chunks.stream().mapToLong(ByteBuffer::remaining).sum();
+    }
+  }
+
+  /** A snapshot without its last chunk, and the events since its beginning. */
+  private record Pending<S>(MachineState<S> begin, List<ByteBuffer> chunks, List<Event> events) {
+    long bytes() {
+      return chunks.isEmpty() ? 0 : (long) chunks.size() * chunks.get(0).remaining();
+    }
+  }
+
+  private record Event(Payload payload, MachineRecords.Check check, long offset) {}
+
+  /** This object, its tip, its ID and its entry in the map. */
+  private static final int OWN_BYTES = 240;
+
+  /** The state is weighed again when its records have changed by this fraction of its weight. */
+  private static final int WEIGH_AGAIN = 16;
+
+  private final MachineLogic<S> logic;
+  private final EmptyStateHistory<S> empty;
+  private MachineState<S> tip;
+
+  /** Null while it has a state. */
+  private String fault;
+
+  private boolean hasDiverged;
+  private boolean hasThrown;
+  private Pending<S> pending;
+  private long weight;
+  private long weighedAt;
+
+  MachineInstance(MachineLogic<S> logic, EmptyStateHistory<S> empty, MachineState<S> tip) {
+    this.empty = empty;
+    this.logic = logic;
+    this.tip = tip;
+  }
+
+  MachineState<S> tip() {
+    return tip;
+  }
+
+  /** The bytes of heap at the last {@link #weigh}. */
+  long weight() {
+    return weight;
+  }
+
+  /** Returns by how much the weight has grown. */
+  long weigh() {
+    long before = weight;
+    long stored = tip.storedBytes() + (pending == null ? 0 : pending.bytes());
+    if (Math.abs(stored - weighedAt) >= weight / WEIGH_AGAIN) {
+      weighedAt = stored;
+      // A sample can miss a large element. The events of a small state say nothing about it.
+      long least = stored - logic.settings().snapshotBytes();
+      weight =
+          OWN_BYTES
+              + tip.id().length()
+              + Math.max(least, HeapSizeEstimator.of(tip.state(), stored));
+    }
+    return weight - before;
+  }
+
+  String fault() {
+    return fault;
+  }
+
+  /** Whether the fault is a result that differs from the leader's. */
+  boolean hasDiverged() {
+    return hasDiverged;
+  }
+
+  /** Whether the fault is an exception, which may pass: the heap was full for a moment. */
+  boolean hasThrown() {
+    return hasThrown;
+  }
+
+  /** Takes the state that this replica has computed as the leader. */
+  void set(MachineState<S> committed) {
+    tip = committed;
+    fault = null;
+    hasDiverged = false;
+    hasThrown = false;
+    pending = null;
+  }
+
+  private void fail(String what, MachineFailure cause) {
+    hasThrown = !cause.thrown.isEmpty();
+    fail(what + ": " + cause.getMessage());
+  }
+
+  void fail(String reason) {
+    fault = fault == null ? reason : fault;
+    tip = tip.with(tip.offset(), tip.number(), null);
+  }
+
+  /** Returns a snapshot to compare with the own state, or null. */
+  Snapshot<S> apply(Record record) {
+    StreamLink link = StreamLink.in(record.headers());
+    if (link.previous() < 0) {
+      begin(record.offset());
+    } else if (link.previous() != tip.offset()) {
+      pending = null;
+      fail("its record at offset %s is missing".formatted(link.previous()));
+    }
+    Snapshot<S> toCompare = null;
+    Payload event = MachineRecords.eventOf(record.value(), record.headers());
+    if (event == null) {
+      tip = tip.with(record.offset(), link.number(), tip.state());
+      toCompare = applyPart(MachineRecords.partOf(record.headers()), record);
+    } else {
+      MachineRecords.Check check = MachineRecords.checkOf(record.headers());
+      if (pending != null) {
+        pending.events().add(new Event(event.copy(), check, record.offset()));
+      }
+      applyEvent(event, check, record.offset());
+    }
+    if (tip.offset() != record.offset() || tip.number() != link.number()) {
+      tip = tip.with(record.offset(), link.number(), tip.state());
+    }
+    return toCompare;
+  }
+
+  private void begin(long offset) {
+    try {
+      set(empty.before(tip.id(), offset));
+    } catch (MachineFailure e) {
+      set(empty.of(tip.id()));
+      fail("the state before its first event cannot be read", e);
+    }
+  }
+
+  private void applyEvent(Payload event, MachineRecords.Check check, long offset) {
+    if (fault != null) {
+      return;
+    }
+    try {
+      tip =
+          MachineFailure.guarded(
+              () -> tip.afterEvent(offset, event, logic.apply(tip.state(), event)));
+    } catch (MachineFailure e) {
+      fail("its event %s at offset %s failed".formatted(event.type(), offset), e);
+      return;
+    }
+    if (check.version() != logic.settings().version()) {
+      tip = tip.withOtherVersion(check.version());
+    } else if (check.fingerprint() != tip.fingerprint()) {
+      hasDiverged = true;
+      fail(
+          "its state after the event %s at offset %s differed from the leader's. Event handlers must be deterministic. If you have changed one, or the fields of %s, raise the type's version above %s with withVersion"
+              .formatted(
+                  event.type(), offset, tip.state().getClass().getSimpleName(), check.version()));
+    }
+  }
+
+  private Snapshot<S> applyPart(MachineRecords.Part part, Record record) {
+    char kind = part == null ? '?' : part.kind();
+    if (kind == MachineRecords.BEGIN || kind == MachineRecords.WHOLE) {
+      pending = new Pending<>(tip, new ArrayList<>(), new ArrayList<>());
+    } else if (kind != MachineRecords.CHUNK && kind != MachineRecords.END) {
+      fail("only a later release can read its record at offset " + record.offset());
+      return null;
+    }
+    if (pending == null || kind == MachineRecords.BEGIN) {
+      return null;
+    }
+    pending.chunks().add(LengthPrefixedList.copyOf(record.value()));
+    return kind == MachineRecords.CHUNK ? null : complete(part.type(), record.offset());
+  }
+
+  private Snapshot<S> complete(String type, long offset) {
+    Pending<S> all = pending;
+    pending = null;
+    Snapshot<S> snapshot = new Snapshot<>(all.begin().state(), type, all.chunks());
+    // Other code may compute another state. Its snapshot counts, as it does after a restart.
+    if (fault == null && tip.otherVersion() == 0) {
+      tip = tip.withSizes(tip.eventBytes() - all.begin().eventBytes(), snapshot.bytes());
+      return snapshot;
+    }
+    try {
+
+      set(
+          MachineFailure.guarded(
+                  () ->
+                      MachineState.of(
+                          tip.id(),
+                          offset,
+                          all.begin().number(),
+                          logic.restore(snapshot.payload())))
+              .withSizes(0, snapshot.bytes()));
+      all.events().forEach(it -> applyEvent(it.payload(), it.check(), it.offset()));
+    } catch (MachineFailure e) {
+      fault = null;
+      hasDiverged = false;
+      fail("its snapshot at offset %s cannot be read".formatted(offset), e);
+    }
+    return null;
+  }
+}

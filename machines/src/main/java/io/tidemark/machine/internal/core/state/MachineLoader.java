@@ -1,0 +1,196 @@
+package io.tidemark.machine.internal.core.state;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.Header;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.replica.ReadStreamRequest;
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.stream.StreamWalk;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.function.Function;
+
+/**
+ * Reads machines that have left the heap back from the log (M12). A load follows the links from the
+ * machine's last record back to its last snapshot.
+ */
+final class MachineLoader {
+  private static final int MAX_RUNNING = 32;
+  private static final int MAX_WAITERS = 50_000;
+  private static final int PAGE_BYTES = 1 << 20;
+  private static final long RETRY_NANOS = 2_000_000_000L;
+
+  /** Gets the result of each load. */
+  interface Receiver {
+    /**
+     * @param records the oldest first, up to the machine's last one
+     */
+    void loaded(String id, Collection<Record> records);
+
+    void failed(String id, ErrorCode error);
+  }
+
+  private static final class Load {
+    private final String id;
+    private final List<Runnable> waiting = new ArrayList<>();
+    private final Deque<Record> records = new ArrayDeque<>();
+    private long head;
+    private long bytes;
+    private long failsAt = Long.MAX_VALUE;
+
+    Load(String id) {
+      this.id = id;
+    }
+  }
+
+  private final ReplicatedStateContext host;
+  private final Function<String, StreamHead> heads;
+  private final Receiver receiver;
+  private final MemoryAccount memory;
+  private final Map<String, Load> loads = new HashMap<>();
+  private final Deque<Load> queued = new ArrayDeque<>();
+  private final List<Load> paused = new ArrayList<>();
+  private final Queue<Runnable> ready = new ArrayDeque<>();
+  private int running;
+  private int waiters;
+
+  MachineLoader(
+      ReplicatedStateContext host, Function<String, StreamHead> heads, Receiver receiver) {
+    this.host = host;
+    this.heads = heads;
+    this.receiver = receiver;
+    this.memory = host.memory(MemoryCategory.READS);
+  }
+
+  boolean hasRoom() {
+    return loads.size() < MAX_RUNNING;
+  }
+
+  /**
+   * @param then runs when the load has ended; null for nothing
+   */
+  void start(String id, Runnable then) {
+    Load load = loads.get(id);
+    if (load == null) {
+      load = new Load(id);
+      loads.put(id, load);
+      queued.add(load);
+    }
+    if (then != null) {
+      waiters++;
+      load.waiting.add(then);
+    }
+    next();
+  }
+
+  private void next() {
+    while (running < MAX_RUNNING && !queued.isEmpty()) {
+      Load load = queued.element();
+      StreamHead head = heads.apply(load.id);
+      if (running > 0 && !memory.hasRoom(head.number())) {
+        return;
+      }
+      queued.remove();
+      if (loads.get(load.id) == load) {
+        load.records.clear();
+        load.head = head.offset();
+        load.bytes = head.number();
+        read(load, new StreamWalk(load.head, 0, 0, PAGE_BYTES, Integer.MAX_VALUE));
+      }
+    }
+  }
+
+  /** A newer record of a machine that is not in the heap. Returns whether the machine loads. */
+  boolean applied(String id, Record record) {
+    Load load = loads.get(id);
+    if (load != null) {
+      List<Header> headers =
+          record.headers().stream()
+              .map(
+                  it ->
+                      new Header(
+                          it.key(),
+                          it.value() == null ? null : LengthPrefixedList.copyOf(it.value())))
+              .toList();
+      load.records.add(
+          new Record(record.offset(), 0, null, LengthPrefixedList.copyOf(record.value()), headers));
+    }
+    return load != null;
+  }
+
+  /** The machine's state is known in another way. */
+  void end(String id) {
+    Load load = loads.isEmpty() ? null : loads.remove(id);
+    if (load != null) {
+      ready.addAll(load.waiting);
+    }
+  }
+
+  /** Runs what has waited for the loads that have ended. */
+  void runReady() {
+    for (int left = ready.size(); left > 0; left--) {
+      waiters--;
+      ready.remove().run();
+    }
+  }
+
+  /** Returns whether no more may wait, for example because the disk hangs. */
+  boolean isFull() {
+    return waiters >= MAX_WAITERS;
+  }
+
+  private void read(Load load, StreamWalk walk) {
+    running++;
+    memory.add(load.bytes);
+    host.askLog(
+        new ReadStreamRequest(host.partition(), walk),
+        response -> {
+          running--;
+          memory.add(-load.bytes);
+          if (loads.get(load.id) == load) {
+            answered(load, walk, response);
+          }
+          runReady();
+          next();
+        });
+  }
+
+  private void answered(Load load, StreamWalk walk, ReadStreamResponse response) {
+    if (response.error() == ErrorCode.NONE) {
+      response.page().records().forEach(load.records::addFirst);
+      StreamWalk rest = walk.after(response.page());
+      if (rest.hasEnded()) {
+        receiver.loaded(load.id, load.records);
+        end(load.id);
+      } else {
+        read(load, rest);
+      }
+    } else if (heads.apply(load.id).offset() != load.head) {
+      // A newer snapshot may have let the cleaner remove the records.
+      queued.add(load);
+    } else if (host.now() < load.failsAt) {
+      load.failsAt = Math.min(load.failsAt, host.now() + RETRY_NANOS);
+      paused.add(load);
+    } else {
+      receiver.failed(load.id, response.error());
+      end(load.id);
+    }
+  }
+
+  void timePassed() {
+    queued.addAll(paused);
+    paused.clear();
+    next();
+  }
+}

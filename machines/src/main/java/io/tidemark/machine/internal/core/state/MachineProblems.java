@@ -1,0 +1,110 @@
+package io.tidemark.machine.internal.core.state;
+
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** The faults of machines on one replica, for its log and its status. */
+public final class MachineProblems {
+  private static final int SHOWN = 10;
+  private static final int MAX_KEPT = 10_000;
+  private static final long WARN_NANOS = 1_000_000_000;
+
+  private final ReplicatedStateContext host;
+
+  /** The machines that have no state, or had none when they left the heap. */
+  private final NavigableMap<String, String> faults = new TreeMap<>();
+
+  /** The newest problems that leave their machine available. */
+  private final Map<String, String> notes = new LinkedHashMap<>();
+
+  private Set<String> reported = Set.of();
+  private long warnAt;
+  private String lastTaken = "";
+
+  public MachineProblems(ReplicatedStateContext host) {
+    this.host = host;
+  }
+
+  /**
+   * @param fault null when the machine is available
+   */
+  void setFault(String id, String fault) {
+    if (fault != null) {
+      faults.put(id, fault);
+    } else if (!faults.isEmpty()) {
+      faults.remove(id);
+    }
+  }
+
+  /** A fault that is forgotten is found again when its machine is loaded. */
+  void evicted(String id) {
+    if (faults.size() > MAX_KEPT) {
+      faults.remove(id);
+    }
+  }
+
+  boolean hasFault(String id) {
+    return faults.containsKey(id);
+  }
+
+  /** Takes the machines with faults in turn. */
+  List<String> nextFaults(int count) {
+    if (faults.isEmpty()) {
+      return List.of();
+    }
+    List<String> ids = faults.tailMap(lastTaken, false).keySet().stream().limit(count).toList();
+    lastTaken = ids.size() < count ? "" : ids.get(count - 1);
+    return ids;
+  }
+
+  public void note(String id, String problem) {
+    notes.remove(id);
+    notes.put(id, problem);
+    if (notes.size() > SHOWN) {
+      notes.remove(notes.keySet().iterator().next());
+    }
+    if (host.now() >= warnAt) {
+      warnAt = host.now() + WARN_NANOS;
+      host.warn("machine '%s': %s".formatted(id, problem));
+    }
+  }
+
+  /** While a replica loads a cleaned log, a missing record is no fault yet. */
+  public void timePassed() {
+    if (!host.isCaughtUp() || faults.isEmpty() && reported.isEmpty()) {
+      return;
+    }
+    Map<String, String> first = firstFaults();
+    first.forEach(
+        (id, fault) -> {
+          if (!reported.contains(id)) {
+            host.warn(
+                "machine '%s' is unavailable here until a replay succeeds, its next snapshot, or a restart with other code: %s"
+                    .formatted(id, fault));
+          }
+        });
+    reported = first.keySet();
+  }
+
+  private Map<String, String> firstFaults() {
+    Map<String, String> first = new LinkedHashMap<>();
+    faults.entrySet().stream().limit(SHOWN).forEach(it -> first.put(it.getKey(), it.getValue()));
+    return first;
+  }
+
+  public int unavailable() {
+    return faults.size();
+  }
+
+  public Map<String, String> shown() {
+    Map<String, String> all = host.isCaughtUp() ? firstFaults() : new LinkedHashMap<>();
+    notes.forEach(all::putIfAbsent);
+    return Collections.unmodifiableMap(all);
+  }
+}

@@ -1,0 +1,424 @@
+package io.tidemark.machine.internal.core.state;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.stream.StreamIndex;
+import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.MachineState;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.RequiredCapability;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * The committed machines of one replica (M12).
+ *
+ * <p>Invariant: a machine with records is either in the heap, or in the index with its last record.
+ */
+public final class MachineStore<S> implements MachineLoader.Receiver {
+  private static final long UNREADABLE_NANOS = 5_000_000_000L;
+
+  /** Each comparison holds a snapshot's bytes. */
+  private static final int MAX_COMPARISONS = 2;
+
+  /** A partition with fewer is not what fills the memory. */
+  private static final int ASSURED_MACHINES = 1_000;
+
+  /** For work without a client. It exceeds that of messages, so that their backlog can run. */
+  private static final int OVERDRAFT_FRACTION = 2;
+
+  public final EmptyStateHistory<S> empty;
+  private final MachineLogic<S> logic;
+  private final ReplicatedStateContext host;
+  private final MachineProblems problems;
+  private final MachineLoader loads;
+  private final StateMutationDetector<S> dryRuns;
+
+  private final MachineCache<S> heap;
+
+  /** The number of a head is about the size of the records that a load reads. */
+  private final StreamIndex index;
+
+  private final MemoryAccount indexMemory;
+
+  /** When to load the machines again whose records could not be read. */
+  private final Map<String, Long> unreadable = new LinkedHashMap<>();
+
+  private final Map<String, Set<Runnable>> watchers = new HashMap<>();
+  private long lastDeletion = -1;
+  private int comparisons;
+  private long divergences;
+  private boolean leads;
+
+  /**
+   * From the first change in place on, each state is checked before its use: it may share parts.
+   */
+  private boolean hasMutableStates;
+
+  public MachineStore(
+      MachineLogic<S> logic, ReplicatedStateContext host, MachineProblems problems, UUID salt) {
+    this.logic = logic;
+    this.host = host;
+    this.empty = new EmptyStateHistory<>(logic);
+    this.problems = problems;
+    this.dryRuns = new StateMutationDetector<>(logic);
+    this.heap = new MachineCache<>(host, logic.settings().maxInMemory());
+    this.index = new StreamIndex(salt);
+    this.indexMemory = host.memory(MemoryCategory.INDEXES);
+    this.loads = new MachineLoader(host, this::headOf, this);
+  }
+
+  private StreamHead headOf(String id) {
+    return index.size() == 0 ? StreamHead.NONE : index.get(MachineRecords.key(id));
+  }
+
+  public void setLeading(boolean isLeading) {
+    leads = isLeading;
+  }
+
+  /** Returns null if the machine must be loaded first. */
+  public MachineState<S> find(String id) {
+    MachineInstance<S> machine = inHeap(id);
+    if (machine != null) {
+      return machine.tip();
+    }
+    return headOf(id).offset() < 0 ? empty.of(id) : null;
+  }
+
+  private MachineInstance<S> inHeap(String id) {
+    MachineInstance<S> machine = heap.get(id);
+    if (machine != null && isSpoiled(machine.tip())) {
+      evict(id);
+      return null;
+    }
+    return machine;
+  }
+
+  public boolean isSpoiled(MachineState<S> tip) {
+    return hasMutableStates && !tip.isIntact();
+  }
+
+  /** Runs the handlers of a call. It fails if they change the state in place (M14). */
+  public <T> T handle(MachineState<S> tip, Payload call, Function<MachineState<S>, T> handlers) {
+    if (tip.state() == null) {
+      throw unavailable(tip.id());
+    }
+    MachineFailure refusal = tip.offset() < 0 ? empty.refusal() : null;
+    if (refusal != null) {
+      problems.note(tip.id(), refusal.getMessage());
+      throw refusal;
+    }
+    if (dryRuns.findsChange(tip, call, handlers)) {
+      throw changedInPlace(tip);
+    }
+    T result;
+    try {
+      result = MachineFailure.guarded(() -> handlers.apply(tip));
+    } catch (MachineFailure e) {
+      requireIntact(tip);
+      throw e.of(call, logic);
+    }
+    requireIntact(tip);
+    return result;
+  }
+
+  /** Runs a list's condition outside of a command. */
+  public boolean examine(MachineState<S> tip, Predicate<MachineState<S>> condition) {
+    if (tip.state() == null) {
+      throw unavailable(tip.id());
+    }
+    try {
+      return MachineFailure.guarded(() -> condition.test(tip));
+    } finally {
+      requireIntact(tip);
+    }
+  }
+
+  /** A new machine needs an entry in the index sooner or later. */
+  public void requireRoom(boolean isOfClient) {
+    boolean fits =
+        isOfClient
+            ? indexMemory.hasRoom(index.growthFor(heap.size() + 1))
+            : size() < ASSURED_MACHINES
+                || indexMemory.hasRoom(-indexMemory.limit() / OVERDRAFT_FRACTION);
+    if (!fits) {
+      throw new MachineFailure(ErrorCode.MEMORY_FULL, indexMemory.refusal());
+    }
+  }
+
+  public void requireIntact(MachineState<S> tip) {
+    if (!tip.isIntact()) {
+      hasMutableStates = true;
+      throw changedInPlace(tip);
+    }
+  }
+
+  private MachineFailure changedInPlace(MachineState<S> tip) {
+    String reason =
+        "a handler has changed its state %s in place, which is undone. States must be immutable: return a new one, and make fields that only cache a value transient"
+            .formatted(tip.state().getClass().getSimpleName());
+    problems.note(tip.id(), reason);
+    return new MachineFailure(ErrorCode.HANDLER_FAILED, reason);
+  }
+
+  /**
+   * @param then runs when {@link #find} has the machine; null for nothing
+   * @return false, and nothing is done, when too much waits already, or there is nothing to load
+   */
+  public boolean load(String id, Runnable then) {
+    if (loads.isFull() || headOf(id).offset() < 0) {
+      return false;
+    }
+    loads.start(id, then);
+    return true;
+  }
+
+  public void afterApply() {
+    loads.runReady();
+  }
+
+  /** For a machine whose tip has no state. */
+  public MachineFailure unavailable(String id) {
+    MachineInstance<S> machine = heap.get(id);
+    return new MachineFailure(
+        ErrorCode.MACHINE_UNAVAILABLE,
+        "its leader cannot serve it: " + machine.fault(),
+        new RequiredCapability.State(id, machine.hasDiverged()),
+        List.of());
+  }
+
+  /** Applies a record that this replica has written as the leader. */
+  public void set(MachineState<S> tip) {
+    String id = tip.id();
+    MachineInstance<S> machine = heap.get(id);
+    if (tip.offset() < 0) {
+      delete(id);
+    } else if (machine == null) {
+      add(new MachineInstance<>(logic, empty, tip));
+      loads.end(id);
+    } else {
+      machine.set(tip);
+      problems.setFault(id, null);
+      heap.changed(machine);
+      trim();
+    }
+    changed(id);
+  }
+
+  public void apply(Record record) {
+    String id = MachineRecords.text(record.key());
+    MachineInstance<S> machine = inHeap(id);
+    if (record.value() == null) {
+      delete(id);
+    } else if (machine != null || headOf(id).offset() < 0) {
+      applyInHeap(
+          machine == null ? new MachineInstance<>(logic, empty, find(id)) : machine,
+          record,
+          machine == null);
+    } else {
+      MachineRecords.Part part = MachineRecords.partOf(record.headers());
+      long before = part != null && part.kind() == MachineRecords.WHOLE ? 0 : headOf(id).number();
+      index.put(record.key(), new StreamHead(before + record.value().remaining(), record.offset()));
+      if (!host.isCaughtUp() && part != null) {
+        // The cleaner leaves gaps before a snapshot.
+        problems.setFault(id, null);
+      }
+      if (!loads.applied(id, record) && host.isCaughtUp() && loads.hasRoom()) {
+        // The machine is active again, and this replica may soon lead.
+        loads.start(id, null);
+      }
+    }
+    changed(id);
+  }
+
+  private void applyInHeap(MachineInstance<S> machine, Record record, boolean isNew) {
+    boolean hadDiverged = machine.hasDiverged();
+    MachineInstance.Snapshot<S> snapshot = machine.apply(record);
+    if (!hadDiverged) {
+      noteDivergence(machine);
+    }
+    if (isNew) {
+      add(machine);
+    } else {
+      heap.changed(machine);
+      trim();
+    }
+    problems.setFault(machine.tip().id(), machine.fault());
+    if (snapshot != null && snapshot.chunks().size() == 1 && snapshot.bytes() <= 64 << 10) {
+      compared(machine, record.offset(), differenceOf(snapshot));
+    } else if (snapshot != null && comparisons < MAX_COMPARISONS) {
+      comparisons++;
+      long offset = record.offset();
+      host.offload(
+          () -> differenceOf(snapshot),
+          difference -> {
+            comparisons--;
+            compared(machine, offset, difference);
+          });
+    }
+  }
+
+  private void noteDivergence(MachineInstance<S> machine) {
+    if (machine.hasDiverged()) {
+      divergences++;
+      problems.note(machine.tip().id(), machine.fault());
+    }
+  }
+
+  /** Returns null if there is none. Any thread may call it. */
+  private String differenceOf(MachineInstance.Snapshot<S> snapshot) {
+    try {
+      return MachineFailure.guarded(() -> logic.matches(snapshot.own(), snapshot.payload()))
+          ? null
+          : "check that its event handlers are deterministic, and its state immutable";
+    } catch (MachineFailure e) {
+      return e.getMessage();
+    }
+  }
+
+  private void compared(MachineInstance<S> machine, long offset, String difference) {
+    String id = machine.tip().id();
+    if (difference != null) {
+      divergences++;
+      problems.note(
+          id,
+          "its state differed from the leader's snapshot at offset %s, and is loaded again: %s"
+              .formatted(offset, difference));
+      if (!leads && heap.get(id) == machine) {
+        evict(id);
+        loads.start(id, null);
+      }
+    }
+  }
+
+  private void add(MachineInstance<S> machine) {
+    String id = machine.tip().id();
+    if (index.size() > 0) {
+      index.remove(MachineRecords.key(id));
+    }
+    heap.put(id, machine);
+    problems.setFault(id, machine.fault());
+    trim();
+  }
+
+  /** Its next use then computes it again. */
+  void evictIfThrown(String id) {
+    MachineInstance<S> machine = heap.get(id);
+    if (machine != null && machine.hasThrown()) {
+      evict(id);
+    }
+  }
+
+  private void trim() {
+    for (String id = heap.excess(); id != null; id = heap.excess()) {
+      evict(id);
+    }
+  }
+
+  private void evict(String id) {
+    MachineState<S> tip = heap.remove(id).tip();
+    index.put(MachineRecords.key(id), new StreamHead(tip.storedBytes(), tip.offset()));
+    indexMemory.set(index.bytes());
+    problems.evicted(id);
+  }
+
+  private void delete(String id) {
+    lastDeletion = host.applied() - 1;
+    if (heap.remove(id) == null) {
+      index.remove(MachineRecords.key(id));
+    }
+    problems.setFault(id, null);
+    loads.end(id);
+  }
+
+  @Override
+  public void loaded(String id, Collection<Record> records) {
+    MachineInstance<S> machine = new MachineInstance<>(logic, empty, empty.of(id));
+    records.forEach(machine::apply);
+    if (!problems.hasFault(id)) {
+      noteDivergence(machine);
+    }
+    add(machine);
+  }
+
+  @Override
+  public void failed(String id, ErrorCode error) {
+    MachineInstance<S> machine =
+        new MachineInstance<>(logic, empty, MachineState.of(id, headOf(id).offset(), 0, null));
+    machine.fail("its records cannot be read from the log: " + error);
+    add(machine);
+    unreadable.put(id, host.now() + UNREADABLE_NANOS);
+  }
+
+  /** Of the machine's last record; −1 for none. */
+  public long lastOffset(String id) {
+    MachineState<S> tip = find(id);
+    return tip == null ? headOf(id).offset() : tip.offset();
+  }
+
+  public Runnable watch(String id, long offset, Runnable changed) {
+    long last = lastOffset(id);
+    if ((last < 0 ? lastDeletion : last) >= offset) {
+      changed.run();
+      return () -> {};
+    }
+    Set<Runnable> all = watchers.computeIfAbsent(id, it -> new LinkedHashSet<>());
+    all.add(changed);
+    return () -> {
+      all.remove(changed);
+      watchers.computeIfPresent(id, (it, left) -> left.isEmpty() ? null : left);
+    };
+  }
+
+  private void changed(String id) {
+    Set<Runnable> all = watchers.isEmpty() ? null : watchers.remove(id);
+    if (all != null) {
+      List.copyOf(all).forEach(Runnable::run);
+    }
+  }
+
+  public void timePassed() {
+    // Other partitions may need the memory now.
+    trim();
+    indexMemory.set(index.bytes());
+    loads.timePassed();
+    for (String id : List.copyOf(unreadable.keySet())) {
+      if (unreadable.get(id) <= host.now()) {
+        unreadable.remove(id);
+        if (heap.get(id) != null && heap.get(id).fault() != null) {
+          evict(id);
+        }
+      }
+    }
+  }
+
+  public long size() {
+    return (long) heap.size() + index.size();
+  }
+
+  public List<String> idsInMemory() {
+    return heap.ids();
+  }
+
+  public int inMemory() {
+    return heap.size();
+  }
+
+  public long divergences() {
+    return divergences;
+  }
+}

@@ -1,0 +1,247 @@
+package io.tidemark.machine.internal.core.state;
+
+import io.tidemark.common.Header;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.MachineState;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.reflect.StateFingerprint;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Appends a leader's events and snapshots, and keeps the uncommitted states (M2, M10). It lives for
+ * one epoch.
+ */
+public final class MachineWriter<S> {
+  /**
+   * Attached to a record whose machine has a later one in the same group. Nobody can read the state
+   * between them, and a burst of small commands would otherwise keep a whole state for each.
+   */
+  public static final String SUPERSEDED = "superseded";
+
+  /** Each holds a whole state's bytes. */
+  private static final int MAX_SAVES = 2;
+
+  private static final int REPAIR_FACTOR = 16;
+
+  /** A snapshot in chunks. One chunk at a time is uncommitted, so that commands get through. */
+  private static final class Save {
+    private final long begin;
+    private final Runnable completed;
+    private Payload left;
+    private long lastChunk = Long.MAX_VALUE;
+
+    Save(long begin, Runnable completed) {
+      this.completed = completed;
+      this.begin = begin;
+    }
+  }
+
+  /** The bytes of a state, or why there are none. */
+  private record Saved(Payload payload, String failure) {}
+
+  private final MachineLogic<S> logic;
+  private final ReplicatedStateContext host;
+  private final ReplicatedStateLog log;
+  private final MachineProblems problems;
+
+  /** The machines with uncommitted records, and those that are being saved. */
+  private final Map<String, MachineState<S>> ahead = new HashMap<>();
+
+  private final Map<String, Save> saves = new HashMap<>();
+  private long snapshots;
+
+  public MachineWriter(
+      MachineLogic<S> logic,
+      ReplicatedStateContext host,
+      ReplicatedStateLog log,
+      MachineProblems problems) {
+    this.logic = logic;
+    this.host = host;
+    this.log = log;
+    this.problems = problems;
+  }
+
+  /** Returns null if the committed state is the newest. */
+  public MachineState<S> find(String id) {
+    return ahead.get(id);
+  }
+
+  public MachineState<S> appendEvent(MachineState<S> before, Payload event, MachineState<S> after) {
+    MachineRecords.Check check =
+        new MachineRecords.Check(logic.settings().version(), after.fingerprint());
+    StreamLink link = new StreamLink(before.offset(), after.number());
+    return append(after, event.bytes(), MachineRecords.eventHeaders(link, event.type(), check));
+  }
+
+  /** Call it only in a group that has a record of the machine. */
+  public void abandonSnapshot(String id) {
+    saves.remove(id);
+  }
+
+  public void appendDeletion(MachineState<S> empty) {
+    abandonSnapshot(empty.id());
+    append(empty, null, List.of());
+  }
+
+  /** Newer code may compute more from the same events, and its callers have seen that (M17). */
+  public boolean mayReplaceEvents(MachineState<S> tip) {
+    return tip.otherVersion() < logic.settings().version();
+  }
+
+  private MachineState<S> append(MachineState<S> after, ByteBuffer value, List<Header> headers) {
+    log.append(MachineRecords.key(after.id()), value, headers, after);
+    MachineState<S> before = ahead.put(after.id(), after);
+    if (before != null) {
+      log.replaceAttachment(before.offset(), SUPERSEDED);
+    }
+    return after;
+  }
+
+  private void appendPart(MachineState<S> before, char kind, Payload part, long keepFrom) {
+    StreamLink link = new StreamLink(before.offset(), before.number());
+    MachineRecords.Part header = new MachineRecords.Part(kind, part.type());
+    append(
+        before.with(log.nextOffset(), before.number(), before.state()),
+        part.bytes(),
+        MachineRecords.snapshotHeaders(link, header, keepFrom));
+  }
+
+  /**
+   * Takes a snapshot when the events since the last one outweigh it. So snapshots at most double
+   * what is written. A first event gets none, unless replicas need it to compare their states.
+   *
+   * @param room the bytes that the command's group can still take
+   */
+  public void snapshotIfDue(MachineState<S> tip, long room) {
+    if (tip.eventBytes() >= Math.max(logic.settings().snapshotBytes(), tip.snapshotBytes())
+        && (tip.number() > 1 || StateFingerprint.isPartial(tip.state()))) {
+      snapshot(tip, room, () -> {});
+    }
+  }
+
+  /**
+   * Takes a snapshot early, for a replica that has diverged. A large state must wait for some
+   * events.
+   */
+  public void repair(MachineState<S> tip) {
+    if (tip.eventBytes() > 0
+        && tip.snapshotBytes() <= chunkBytes() + REPAIR_FACTOR * tip.eventBytes()
+        && !log.isBusy()) {
+      log.endGroup();
+      snapshot(tip, chunkBytes(), () -> {});
+      log.endGroup();
+    }
+  }
+
+  /**
+   * @param completed runs in the group of its last record, which may never be written
+   */
+  public void snapshot(MachineState<S> tip, long room, Runnable completed) {
+    if (saves.containsKey(tip.id())) {
+      return;
+    }
+    if (!mayReplaceEvents(tip)) {
+      problems.note(
+          tip.id(),
+          "it gets no snapshot, so its log grows: version %s has written some of its events. Deploy that version again, or give this code a higher one"
+              .formatted(tip.otherVersion()));
+      return;
+    }
+    long estimate = tip.storedBytes();
+    Saved small = estimate <= chunkBytes() ? save(tip) : null;
+    int bytes = small == null || small.payload() == null ? -1 : small.payload().bytes().remaining();
+    if (bytes >= 0 && bytes <= Math.min(room, chunkBytes())) {
+      snapshots++;
+      appendPart(tip.withSizes(0, bytes), MachineRecords.WHOLE, small.payload(), log.nextOffset());
+      completed.run();
+    } else if (saves.size() < MAX_SAVES) {
+      // If this attempt fails, the next one waits for more events.
+      Save save = new Save(log.nextOffset(), completed);
+      saves.put(tip.id(), save);
+      appendPart(
+          tip.withSizes(0, estimate),
+          MachineRecords.BEGIN,
+          new Payload("", LengthPrefixedList.NONE),
+          0);
+      host.offload(() -> save(tip), saved -> saved(tip.id(), save, saved));
+    }
+  }
+
+  private int chunkBytes() {
+    return Math.min(logic.settings().chunkBytes(), host.maxBytes() / 2);
+  }
+
+  /** Any thread may call it. */
+  private Saved save(MachineState<S> tip) {
+    try {
+      Payload bytes = MachineFailure.guarded(() -> logic.snapshot(tip.state()));
+      return tip.isIntact()
+          ? new Saved(bytes, null)
+          : new Saved(null, "a handler has changed its state in place");
+    } catch (MachineFailure e) {
+      return new Saved(null, e.getMessage());
+    }
+  }
+
+  private void saved(String id, Save save, Saved result) {
+    if (saves.get(id) != save) {
+      return;
+    }
+    if (result.payload() == null) {
+      saves.remove(id);
+      ahead.computeIfPresent(id, (it, tip) -> tip.offset() < host.applied() ? null : tip);
+      problems.note(id, "it gets no snapshot, so its log grows: " + result.failure());
+    } else {
+      save.left = new Payload(result.payload().type(), result.payload().bytes().slice());
+      appendChunk(id, save);
+    }
+  }
+
+  private void appendChunk(String id, Save save) {
+    ByteBuffer left = save.left.bytes();
+    int length = Math.min(chunkBytes(), left.remaining());
+    Payload chunk = new Payload(save.left.type(), left.slice(left.position(), length));
+    left.position(left.position() + length);
+    MachineState<S> tip = ahead.get(id);
+    save.lastChunk = log.nextOffset();
+    if (left.hasRemaining()) {
+      appendPart(tip, MachineRecords.CHUNK, chunk, 0);
+    } else {
+      snapshots++;
+      saves.remove(id);
+      appendPart(
+          tip.withSizes(tip.eventBytes(), left.limit()), MachineRecords.END, chunk, save.begin);
+      save.completed.run();
+    }
+    log.endGroup();
+  }
+
+  /** The record of this tip is committed. */
+  @SuppressWarnings("ReferenceEquality") // Comparing states would be slow, and is not needed.
+  public void committed(MachineState<S> tip) {
+    Save save = saves.isEmpty() ? null : saves.get(tip.id());
+    if (save == null && ahead.get(tip.id()) == tip) {
+      ahead.remove(tip.id());
+    } else if (save != null && tip.offset() == save.lastChunk) {
+      appendChunk(tip.id(), save);
+    }
+  }
+
+  /** Results of saves that still run are ignored. */
+  public void close() {
+    saves.clear();
+  }
+
+  public long snapshots() {
+    return snapshots;
+  }
+}

@@ -1,0 +1,123 @@
+package io.tidemark.machine.internal.core.state;
+
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.machine.internal.core.model.RequiredCapability;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** Asks the other replicas whether they have what this one lacks, and keeps their last answers. */
+final class PeerCapabilityPoller {
+  private static final int MAX_POLLS = 32;
+
+  /** A replica may be starting. One that stays silent delays calls only once. */
+  private static final long PATIENCE_NANOS = 5_000_000_000L;
+
+  /** A replica's answers. With the second one, it has the thing, but declines to lead. */
+  static final byte LACKS = 0;
+
+  static final byte HAS = 1;
+  static final byte WOULD_LEAD = 2;
+
+  /** The answers to one question. */
+  final class Poll {
+    private final long beganAt = host.now();
+    private final Map<Integer, Byte> answers = new HashMap<>();
+
+    /** Returns whether an answer is missing, and worth the wait. */
+    boolean isOpen() {
+      return host.now() - beganAt < PATIENCE_NANOS
+          && host.peers().stream().anyMatch(it -> !answers.containsKey(it) && !isSilent(it));
+    }
+
+    boolean hasAnswer(byte atLeast) {
+      return host.peers().stream()
+          .anyMatch(it -> !isSilent(it) && answers.getOrDefault(it, LACKS) >= atLeast);
+    }
+  }
+
+  private final ReplicatedStateContext host;
+  private final Function<RequiredCapability, ByteBuffer> questions;
+  private final Map<RequiredCapability, Poll> polls = new LinkedHashMap<>();
+
+  /** When each replica got the first question since its last answer. */
+  private final Map<Integer, Long> askedSince = new HashMap<>();
+
+  PeerCapabilityPoller(
+      ReplicatedStateContext host, Function<RequiredCapability, ByteBuffer> questions) {
+    this.host = host;
+    this.questions = questions;
+  }
+
+  /** Starts a poll unless it exists. Returns null while too many are open. */
+  Poll about(RequiredCapability need) {
+    if (polls.size() >= MAX_POLLS && !polls.containsKey(need)) {
+      dropEnded();
+    }
+    if (polls.size() < MAX_POLLS && !polls.containsKey(need)) {
+      polls.put(need, new Poll());
+      ask(need, polls.get(need));
+    }
+    return polls.get(need);
+  }
+
+  private void ask(RequiredCapability need, Poll poll) {
+    for (int peer : host.peers()) {
+      askedSince.putIfAbsent(peer, host.now());
+      host.askPeer(
+          peer,
+          questions.apply(need),
+          answer -> {
+            askedSince.remove(peer);
+            poll.answers.put(peer, answer.get(answer.position()));
+          });
+    }
+  }
+
+  private boolean isSilent(int peer) {
+    return host.now() - askedSince.getOrDefault(peer, host.now()) >= PATIENCE_NANOS;
+  }
+
+  /** The oldest poll in which another replica has what this one lacks; or null. */
+  private Poll proof() {
+    return polls.values().stream().filter(it -> it.hasAnswer(HAS)).findFirst().orElse(null);
+  }
+
+  boolean isEmpty() {
+    return polls.isEmpty();
+  }
+
+  boolean any(BiPredicate<RequiredCapability, Poll> test) {
+    return polls.entrySet().stream().anyMatch(it -> test.test(it.getKey(), it.getValue()));
+  }
+
+  boolean hasAblerPeer() {
+    return !polls.isEmpty() && proof() != null;
+  }
+
+  private boolean dropEnded() {
+    Poll proof = proof();
+    return polls.values().removeIf(it -> !it.equals(proof) && (!it.isOpen() || it.hasAnswer(HAS)));
+  }
+
+  /**
+   * Repeats the open polls and the proof, because a replica may restart with other code.
+   *
+   * @param isMet whether this replica has the thing by now
+   * @return whether another poll has ended
+   */
+  boolean repeat(Predicate<RequiredCapability> isMet) {
+    if (polls.isEmpty()) {
+      return false;
+    }
+    askedSince.keySet().retainAll(host.peers());
+    polls.keySet().removeIf(isMet);
+    boolean hasEnded = dropEnded();
+    polls.forEach(this::ask);
+    return hasEnded;
+  }
+}

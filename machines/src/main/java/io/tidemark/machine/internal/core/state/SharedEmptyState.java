@@ -1,0 +1,36 @@
+package io.tidemark.machine.internal.core.state;
+
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineState;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.reflect.StateFingerprint;
+
+/** The empty state, which all new machines share. A copy replaces it if a handler changes it. */
+final class SharedEmptyState<S> {
+  private final MachineLogic<S> logic;
+  private final int fingerprint;
+
+  final Payload bytes;
+
+  private S state;
+
+  SharedEmptyState(MachineLogic<S> logic) {
+    this.logic = logic;
+    this.state = logic.empty();
+    this.fingerprint = StateFingerprint.of(state, 0);
+    this.bytes = logic.snapshot(state);
+  }
+
+  MachineState<S> of(String id) {
+    MachineState<S> empty = new MachineState<>(id, -1, 0, state, fingerprint, 0, 0, 0);
+    if (empty.isIntact()) {
+      return empty;
+    }
+    state = logic.restore(bytes);
+    return empty.with(-1, 0, state);
+  }
+
+  boolean isEqualTo(S other) {
+    return other.equals(state) && other.equals(of("").state());
+  }
+}

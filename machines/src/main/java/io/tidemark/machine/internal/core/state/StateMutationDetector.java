@@ -1,0 +1,78 @@
+package io.tidemark.machine.internal.core.state;
+
+import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineState;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.reflect.StateFingerprint;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Function;
+
+/**
+ * Finds handlers that change a state which is too large for its fingerprint (M14). The first calls
+ * of each class, and then ever fewer, run on a copy before they get the real state.
+ */
+final class StateMutationDetector<S> {
+  private static final int FIRST_CALLS = 8;
+
+  /** The partition waits while a state is copied. */
+  private static final int MAX_BYTES = 256 << 10;
+
+  /** Callers choose the names. */
+  private static final int MAX_CLASSES = 1_000;
+
+  private static final class RequestStatistics {
+    private long count;
+    private boolean haveChangedState;
+  }
+
+  private final MachineLogic<S> logic;
+  private final Map<String, RequestStatistics> byClass = new HashMap<>();
+
+  StateMutationDetector(MachineLogic<S> logic) {
+    this.logic = logic;
+  }
+
+  boolean findsChange(MachineState<S> tip, Payload call, Function<MachineState<S>, ?> handlers) {
+    RequestStatistics calls = byClass.get(call.type());
+    if (calls == null) {
+      if (byClass.size() == MAX_CLASSES || !MachineFailure.canRead(logic, call)) {
+        return false;
+      }
+      calls = new RequestStatistics();
+      byClass.put(call.type(), calls);
+    }
+    calls.count++;
+    boolean isDue =
+        calls.haveChangedState || calls.count <= FIRST_CALLS || Long.bitCount(calls.count) == 1;
+    boolean changes = isDue && tip.storedBytes() <= MAX_BYTES && changesCopy(tip, handlers);
+    calls.haveChangedState |= changes;
+    return changes;
+  }
+
+  private boolean changesCopy(MachineState<S> tip, Function<MachineState<S>, ?> handlers) {
+    try {
+      return MachineFailure.guarded(
+          () -> {
+            if (!StateFingerprint.isPartial(tip.state())) {
+              return false;
+            }
+            Payload before = logic.snapshot(tip.state());
+            S copy = logic.restore(before);
+            run(handlers, tip.with(tip.offset(), tip.number(), copy));
+            return !logic.matches(copy, before);
+          });
+    } catch (MachineFailure cannotBeCopied) {
+      return false;
+    }
+  }
+
+  private void run(Function<MachineState<S>, ?> handlers, MachineState<S> copy) {
+    try {
+      MachineFailure.guarded(() -> handlers.apply(copy));
+    } catch (MachineFailure e) {
+      // The real run reports it. The handler may have changed the copy before it failed.
+    }
+  }
+}

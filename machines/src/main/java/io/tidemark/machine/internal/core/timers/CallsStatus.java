@@ -1,0 +1,10 @@
+package io.tidemark.machine.internal.core.timers;
+
+/**
+ * A partition's committed calls that have no result yet.
+ *
+ * @param oldestPendingMs the age of the oldest one, to about a second; 0 without one
+ */
+public record CallsStatus(long pending, long oldestPendingMs) {
+  public static final CallsStatus NONE = new CallsStatus(0, 0);
+}

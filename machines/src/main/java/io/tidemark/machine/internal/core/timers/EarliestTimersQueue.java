@@ -1,0 +1,49 @@
+package io.tidemark.machine.internal.core.timers;
+
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.IntSupplier;
+
+/**
+ * A priority queue that holds only its earliest timers. When those are gone, it searches all timers
+ * for the next ones. So most timers cost it no memory.
+ */
+final class EarliestTimersQueue {
+  private final Consumer<Consumer<TimerIndexEntry>> all;
+  private final IntSupplier capacity;
+  private final NavigableSet<TimerIndexEntry> earliest = new TreeSet<>();
+
+  /** Invariant: {@link #earliest} has exactly the timers before this one; all, if it is null. */
+  private TimerIndexEntry horizon = new TimerIndexEntry(Long.MIN_VALUE, -1);
+
+  /**
+   * @param all visits each timer of this queue
+   */
+  EarliestTimersQueue(Consumer<Consumer<TimerIndexEntry>> all, IntSupplier capacity) {
+    this.all = all;
+    this.capacity = capacity;
+  }
+
+  void add(TimerIndexEntry due) {
+    if (horizon == null || due.compareTo(horizon) < 0) {
+      earliest.add(due);
+      if (earliest.size() > capacity.getAsInt()) {
+        horizon = earliest.pollLast();
+      }
+    }
+  }
+
+  void remove(TimerIndexEntry due) {
+    earliest.remove(due);
+  }
+
+  /** Null without timers. */
+  TimerIndexEntry first() {
+    if (earliest.isEmpty() && horizon != null) {
+      horizon = null;
+      all.accept(this::add);
+    }
+    return earliest.isEmpty() ? null : earliest.first();
+  }
+}

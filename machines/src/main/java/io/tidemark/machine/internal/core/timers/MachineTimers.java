@@ -1,0 +1,231 @@
+package io.tidemark.machine.internal.core.timers;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.stream.StreamIndex;
+import io.tidemark.machine.internal.core.model.ExternalCallRecords;
+import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.MonotonicClusterTime;
+import io.tidemark.machine.internal.core.model.TimerRecord;
+import java.nio.ByteBuffer;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * The committed timers and calls of a partition (M13, E8). They stay in the log, and an index has a
+ * {@link TimerIndexEntry} for each.
+ *
+ * <p>Invariant: each timer is either in the queue of its kind or class, or the leader has taken it.
+ */
+public final class MachineTimers {
+  /** At most, while the index grows. It includes the queues. */
+  private static final int TIMER_BYTES = 50;
+
+  /** A queue holds one timer for this much of the index, so searches cost the same at any size. */
+  private static final int SEARCHED_BYTES = 4 << 10;
+
+  final ShortTimerCache recent;
+  public final PendingExternalCalls calls = new PendingExternalCalls();
+
+  private final StreamIndex index;
+  private final MonotonicClusterTime stopwatch;
+  private final MemoryAccount memory;
+
+  /** They stay empty until a leader asks them. */
+  private final Map<TimerIndexEntry.Kind, EarliestTimersQueue> queues =
+      new EnumMap<>(TimerIndexEntry.Kind.class);
+
+  private final Map<Integer, EarliestTimersQueue> callQueues = new HashMap<>();
+
+  /** By offset. */
+  private final Set<Long> taken = new HashSet<>();
+
+  private int parked;
+  private int callsAndResults;
+  private long heldBytes;
+
+  public MachineTimers(MonotonicClusterTime stopwatch, MemoryAccount memory, UUID salt) {
+    this.index = StreamIndex.grouped(salt, MachineRecords::ownerOf);
+    this.stopwatch = stopwatch;
+    this.memory = memory;
+    this.recent = new ShortTimerCache(memory);
+    reset();
+  }
+
+  /** Forgets what a leader has taken and parked, so that the next one tries all at once. */
+  void reset() {
+    taken.clear();
+    recent.clear();
+    callQueues.clear();
+    for (TimerIndexEntry.Kind kind : TimerIndexEntry.Kind.values()) {
+      queues.put(kind, newQueue(it -> !it.isCall() && it.kind() == kind));
+    }
+    if (parked > 0) {
+      parked = 0;
+      index.updateNumbers(
+          (bits, offset) -> {
+            TimerIndexEntry due = new TimerIndexEntry(bits, offset);
+            return due.failures() == 0 ? bits : due.movedTo(0, 0).bits();
+          });
+    }
+  }
+
+  private EarliestTimersQueue newQueue(Predicate<TimerIndexEntry> has) {
+    return new EarliestTimersQueue(
+        it -> forEach(has, it), () -> 1 + (int) (index.bytes() / SEARCHED_BYTES));
+  }
+
+  private EarliestTimersQueue queueOf(TimerIndexEntry due) {
+    return due.isCall() ? queueOf(due.callClass()) : queues.get(due.kind());
+  }
+
+  private EarliestTimersQueue queueOf(int callClass) {
+    return callQueues.computeIfAbsent(callClass, own -> newQueue(it -> it.callClass() == own));
+  }
+
+  private void forEach(Predicate<TimerIndexEntry> has, Consumer<TimerIndexEntry> visitor) {
+    index.forEach(
+        entry -> {
+          TimerIndexEntry due = TimerIndexEntry.of(entry);
+          if (has.test(due) && !isTaken(due)) {
+            visitor.accept(due);
+          }
+        });
+  }
+
+  /** Some may be of another machine, whose ID has the same hash. */
+  public void forEachOf(String id, Consumer<TimerIndexEntry> visitor) {
+    index.forEachIn(
+        MachineRecords.ownerOf(TimerRecord.keyOf(id, "")),
+        it -> visitor.accept(TimerIndexEntry.of(it)));
+  }
+
+  /** Returns the timer that the record ends; or null. */
+  public TimerIndexEntry apply(Record record) {
+    TimerIndexEntry old = find(record.key());
+    if (old != null) {
+      dequeue(old);
+      recent.remove(old.offset());
+      if (old.isCall()) {
+        calls.remove(old.offset());
+      }
+    }
+    if (ExternalCallRecords.isRecordKey(record.key())) {
+      callsAndResults += Boolean.compare(record.value() != null, old != null);
+    }
+    if (record.value() == null) {
+      index.remove(record.key());
+    } else {
+      TimerRecord timer = TimerRecord.read(record.value());
+      int bytes = record.value().remaining();
+      TimerIndexEntry due =
+          ExternalCallRecords.isCall(timer)
+              ? TimerIndexEntry.ofCall(
+                  timer, record.offset(), bytes, calls.add(timer, record.offset()))
+              : TimerIndexEntry.of(timer, record.offset(), bytes);
+      index.put(record.key(), new StreamHead(due.bits(), due.offset()));
+      enqueue(due);
+      stopwatch.applied(timer.startedMs());
+    }
+    hold(0);
+    return old;
+  }
+
+  /** Counts more or fewer bytes of calls that a leader has in its heap. */
+  void hold(long change) {
+    heldBytes += change;
+    long indexed = Math.max(index.bytes(), (long) TIMER_BYTES * size());
+    memory.set(heldBytes + calls.bytes() + recent.bytes() + indexed);
+  }
+
+  boolean hasRoom(long bytes) {
+    return memory.hasRoom(bytes);
+  }
+
+  private void dequeue(TimerIndexEntry due) {
+    queueOf(due).remove(due);
+    taken.remove(due.offset());
+    parked -= Integer.signum(due.failures());
+  }
+
+  private void enqueue(TimerIndexEntry due) {
+    queueOf(due).add(due);
+    parked += Integer.signum(due.failures());
+  }
+
+  /** Null without one. */
+  public TimerIndexEntry find(ByteBuffer key) {
+    return TimerIndexEntry.of(index.get(key));
+  }
+
+  /** When the next timer of this kind is due, on its clock. */
+  long nextMs(TimerIndexEntry.Kind kind) {
+    TimerIndexEntry first = queues.get(kind).first();
+    return first == null ? MonotonicClusterTime.NEVER : first.atMs();
+  }
+
+  /** Takes the next timer from its queue, until it is moved or a committed record ends it. */
+  TimerIndexEntry take(TimerIndexEntry.Kind kind) {
+    TimerIndexEntry first = queues.get(kind).first();
+    take(first);
+    return first;
+  }
+
+  void take(TimerIndexEntry due) {
+    queueOf(due).remove(due);
+    taken.add(due.offset());
+  }
+
+  /** Null without one. */
+  TimerIndexEntry firstCall(int callClass) {
+    return queueOf(callClass).first();
+  }
+
+  boolean isTaken(TimerIndexEntry due) {
+    return taken.contains(due.offset());
+  }
+
+  /**
+   * Gives a timer another turn.
+   *
+   * @param key null if its record is unreadable; that costs a search
+   */
+  public void move(ByteBuffer key, TimerIndexEntry from, TimerIndexEntry to) {
+    dequeue(from);
+    if (key == null) {
+      index.updateNumbers((bits, offset) -> offset == to.offset() ? to.bits() : bits);
+    } else {
+      index.put(key, new StreamHead(to.bits(), to.offset()));
+    }
+    enqueue(to);
+  }
+
+  void requireRoom(int more) {
+    if (!memory.hasRoom((long) TIMER_BYTES * more)) {
+      throw new MachineFailure(
+          ErrorCode.MEMORY_FULL,
+          "its partition has %s timers and calls, and %s".formatted(size(), memory.refusal()));
+    }
+  }
+
+  public int size() {
+    return index.size();
+  }
+
+  public int callsAndResults() {
+    return callsAndResults;
+  }
+
+  public int parked() {
+    return parked;
+  }
+}

@@ -1,0 +1,100 @@
+package io.tidemark.machine.internal.core.timers;
+
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.MachineView.Progress;
+import io.tidemark.machine.internal.core.model.Parked;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.SerializedThrowable;
+import io.tidemark.machine.internal.core.model.TimerRecord;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Shows a leader's first parked work to the operator (M19). When there is room again, others join
+ * at their next failure.
+ */
+public final class ParkedWorkList {
+  private static final int MAX_LISTED = 1_000;
+  private static final long WARN_NANOS = 10_000_000_000L;
+
+  private record Entry(Parked work, String trace) {}
+
+  private final ReplicatedStateContext host;
+  private final Map<Long, Entry> byOffset = new LinkedHashMap<>();
+  private String lastReason = "";
+  private String preferred = "";
+  private long warnAt = Long.MIN_VALUE;
+
+  ParkedWorkList(ReplicatedStateContext host) {
+    this.host = host;
+  }
+
+  /**
+   * @param timer null if its record is unreadable
+   */
+  void failed(TimerIndexEntry due, TimerRecord timer, MachineFailure failure) {
+    String reason = "%.4000s".formatted(failure.getMessage());
+    // Many timers usually fail for one reason, and share its text.
+    lastReason = reason.equals(lastReason) ? lastReason : reason;
+    Entry before = byOffset.get(due.offset());
+    long attempts = 1 + (before == null ? due.failures() : before.work().attempts());
+    Parked shown =
+        timer == null
+            ? new Parked("?", "?", "?", attempts, lastReason)
+            : new Parked(
+                timer.id(),
+                Parked.shownKey(timer.timer().key(), due.offset()),
+                timer.timer().command().type(),
+                attempts,
+                lastReason);
+    if (before != null || byOffset.size() < MAX_LISTED || shown.id().equals(preferred)) {
+      byOffset.put(
+          due.offset(), new Entry(shown, shared(SerializedThrowable.traceOf(failure.thrown))));
+    }
+    if (byOffset.size() > MAX_LISTED) {
+      byOffset.remove(byOffset.keySet().iterator().next());
+    }
+    if (attempts == 1 && host.now() >= warnAt) {
+      warnAt = host.now() + WARN_NANOS;
+      host.warn(
+          "%s of machine '%s' failed. It is parked and retried; 'tidemark machine' lists all such work: %s"
+              .formatted(Parked.nameOf(shown.key()), shown.id(), reason));
+    }
+  }
+
+  private String shared(String trace) {
+    return byOffset.values().stream()
+        .map(Entry::trace)
+        .filter(trace::equals)
+        .findAny()
+        .orElse(trace);
+  }
+
+  /** An operator looks at this machine, so its next failures join a full list, too. */
+  public void prefer(String id) {
+    preferred = id;
+  }
+
+  public Progress progressOf(TimerIndexEntry due, long dueMs) {
+    Entry it = byOffset.get(due.offset());
+    if (it != null) {
+      return new Progress(-1, dueMs, it.work().attempts(), it.work().reason(), it.trace());
+    }
+    String reason = due.failures() == 0 ? "" : "its next attempt will show the reason";
+    return new Progress(-1, dueMs, due.failures(), reason, "");
+  }
+
+  void remove(TimerIndexEntry due) {
+    byOffset.remove(due.offset());
+  }
+
+  /** Null without one. */
+  public Parked oldest() {
+    return byOffset.isEmpty() ? null : byOffset.values().iterator().next().work();
+  }
+
+  Payload encode() {
+    return Parked.encode(byOffset.values().stream().map(Entry::work).toList(), host.maxBytes());
+  }
+}

@@ -1,0 +1,66 @@
+package io.tidemark.machine.internal.core.timers;
+
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.machine.internal.core.model.TimerRecord;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Some timers with short delays that this leader has appended, by offset. To read one back from the
+ * log would cost its whole batch.
+ */
+final class ShortTimerCache {
+  private static final long MAX_DELAY_MS = 10_000;
+  private static final int MAX_BYTES = 2 << 20;
+
+  /** Of a timer's objects, and its entry here. */
+  private static final int OWN_BYTES = 350;
+
+  /** It keeps more only while so many times its size are free, because nothing can evict it. */
+  private static final int TIMES_FREE = 32;
+
+  private final Map<Long, TimerRecord> byOffset = new HashMap<>();
+  private final MemoryAccount memory;
+  private long bytes;
+
+  /**
+   * @param memory its owner counts {@link #bytes} there
+   */
+  ShortTimerCache(MemoryAccount memory) {
+    this.memory = memory;
+  }
+
+  void offer(long offset, TimerRecord start) {
+    long after = bytes + bytesOf(start);
+    long delayMs = start.timer().delayMs();
+    if (delayMs >= 0
+        && delayMs <= MAX_DELAY_MS
+        && after <= MAX_BYTES
+        && memory.hasRoom(TIMES_FREE * after)) {
+      byOffset.put(offset, start);
+      bytes = after;
+    }
+  }
+
+  /** Returns null if only the log has it. */
+  TimerRecord remove(long offset) {
+    TimerRecord start = byOffset.remove(offset);
+    bytes -= start == null ? 0 : bytesOf(start);
+    return start;
+  }
+
+  void clear() {
+    byOffset.clear();
+    bytes = 0;
+  }
+
+  long bytes() {
+    return bytes;
+  }
+
+  private static long bytesOf(TimerRecord it) {
+    return OWN_BYTES
+        + 2L * (it.id().length() + it.timer().key().length())
+        + it.timer().command().usualBytes();
+  }
+}

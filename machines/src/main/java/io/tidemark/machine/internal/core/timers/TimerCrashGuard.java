@@ -1,0 +1,32 @@
+package io.tidemark.machine.internal.core.timers;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.machine.internal.core.model.MachineFailure;
+
+/** Protects a node from a timer whose command ends the JVM. A name is {@code TYPE/MACHINE/KEY}. */
+public interface TimerCrashGuard {
+  String SETTING = "tidemark.held-timers";
+  TimerCrashGuard NONE = new TimerCrashGuard() {};
+
+  static String nameOf(String type, String id, String key) {
+    return type + "/" + id + "/" + key;
+  }
+
+  /** Throws if the operator holds the timer. */
+  default void requireAllowed(String name) {
+    if (holds(name)) {
+      throw new MachineFailure(
+          ErrorCode.HANDLER_FAILED, "its leader's setting " + SETTING + " holds it");
+    }
+  }
+
+  /** Returns whether the operator has forbidden this timer to run. */
+  default boolean holds(String name) {
+    return false;
+  }
+
+  /** Runs a timer's command, so that the next process can name it if this one ends meanwhile. */
+  default void run(String name, Runnable command) {
+    command.run();
+  }
+}

@@ -1,0 +1,109 @@
+package io.tidemark.machine.internal.core.timers;
+
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.machine.internal.core.model.TimerRecord;
+
+/**
+ * All that the heap has of a timer: when it is due, and where its record is. The earliest comes
+ * first, and then the one that was started first.
+ *
+ * @param bits from the highest: the time in ms, the class of a call, the logarithm of the record's
+ *     size, the failed attempts of this leader, and whether the time is the agreed one
+ */
+public record TimerIndexEntry(long bits, long offset) implements Comparable<TimerIndexEntry> {
+  static final int MAX_CALL_CLASS = 255;
+
+  private static final int MAX_FAILURES = 7;
+  private static final long FIRST_RETRY_MS = 1_000;
+  private static final long MAX_RETRY_MS = 60_000;
+  private static final int SIZE_SHIFT = 4;
+  private static final int CLASS_SHIFT = 9;
+  private static final int TIME_SHIFT = 17;
+  private static final long MAX_MS = Long.MAX_VALUE >> TIME_SHIFT;
+
+  /** What a timer waits for. Only {@link #TIME} is not on the stopwatch. */
+  public enum Kind {
+    DELAY,
+    TIME,
+    RETRY
+  }
+
+  static TimerIndexEntry of(TimerRecord it, long offset, int bytes) {
+    boolean hasTime = it.timer().atMs() >= 0;
+    // The start was rounded down, and a delay must never end early.
+    long atMs =
+        hasTime ? it.timer().atMs() : it.startedMs() + 1 + Math.min(it.timer().delayMs(), MAX_MS);
+    return new TimerIndexEntry(bitsOf(atMs, bytes) | (hasTime ? 1 : 0), offset);
+  }
+
+  /** A call is due as soon as it is committed. */
+  static TimerIndexEntry ofCall(TimerRecord it, long offset, int bytes, int callClass) {
+    return new TimerIndexEntry(
+        bitsOf(it.startedMs(), bytes) | ((long) callClass << CLASS_SHIFT), offset);
+  }
+
+  /** Null for no entry. */
+  static TimerIndexEntry of(StreamHead entry) {
+    return entry.offset() < 0 ? null : new TimerIndexEntry(entry.number(), entry.offset());
+  }
+
+  private static long bitsOf(long atMs, int bytes) {
+    long size = (long) Integer.SIZE - Integer.numberOfLeadingZeros(bytes - 1);
+    return (Math.min(atMs, MAX_MS) << TIME_SHIFT) | (size << SIZE_SHIFT);
+  }
+
+  /** The same timer, at another time on the stopwatch. */
+  public TimerIndexEntry movedTo(long atMs, int failures) {
+    long kept = (long) callClass() << CLASS_SHIFT;
+    return new TimerIndexEntry(
+        bitsOf(atMs, bytes()) | kept | (2L * Math.min(failures, MAX_FAILURES)), offset);
+  }
+
+  /** Its next attempt. Calls that have failed together spread over the pause's second half. */
+  TimerIndexEntry failedAt(long nowMs) {
+    long pauseMs = Math.min(FIRST_RETRY_MS << failures(), MAX_RETRY_MS);
+    long jitterMs =
+        isCall() ? (((offset + nowMs) * 0x9E3779B97F4A7C15L) >>> 32) % (pauseMs / 2) : 0;
+    return movedTo(nowMs + pauseMs - jitterMs, failures() + 1);
+  }
+
+  public long atMs() {
+    return bits >> TIME_SHIFT;
+  }
+
+  public boolean isEndless() {
+    return atMs() == MAX_MS;
+  }
+
+  /** Its number in {@link PendingExternalCalls}; 0 for all but calls. */
+  int callClass() {
+    return (int) (bits >> CLASS_SHIFT) & MAX_CALL_CLASS;
+  }
+
+  boolean isCall() {
+    return callClass() > 0;
+  }
+
+  /** Rounded up to a power of two. */
+  int bytes() {
+    return 1 << ((bits >> SIZE_SHIFT) & 31);
+  }
+
+  /** It stops counting where the back-off stops growing. */
+  int failures() {
+    return (int) (bits >> 1) & MAX_FAILURES;
+  }
+
+  public Kind kind() {
+    if (failures() > 0) {
+      return Kind.RETRY;
+    }
+    return (bits & 1) == 0 ? Kind.DELAY : Kind.TIME;
+  }
+
+  @Override
+  public int compareTo(TimerIndexEntry other) {
+    int byTime = Long.compare(atMs(), other.atMs());
+    return byTime != 0 ? byTime : Long.compare(offset, other.offset);
+  }
+}

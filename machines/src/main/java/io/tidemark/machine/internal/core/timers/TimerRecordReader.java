@@ -1,0 +1,111 @@
+package io.tidemark.machine.internal.core.timers;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.ReadStreamRequest;
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.stream.StreamWalk;
+import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.TimerRecord;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.function.Consumer;
+
+/** Reads some due timers from the log at the same time, and keeps their order. */
+final class TimerRecordReader {
+  private static final int MAX_TIMERS = 128;
+  private static final int MAX_BYTES = 512 << 10;
+
+  /** Later timers wait this long for one whose read fails. */
+  private static final long RETRY_NANOS = 2_000_000_000L;
+
+  static final class Read {
+    final TimerIndexEntry due;
+
+    /** Null unless it was read. */
+    TimerRecord timer;
+
+    /** Null while the log is asked. */
+    ErrorCode error;
+
+    private final long failsAt;
+    private boolean hasEnded;
+
+    private Read(TimerIndexEntry due, long failsAt) {
+      this.due = due;
+      this.failsAt = failsAt;
+    }
+
+    TimerRecord timerOrFail() {
+      if (timer == null) {
+        throw new MachineFailure(
+            error, "its record at offset %s cannot be read: %s".formatted(due.offset(), error));
+      }
+      return timer;
+    }
+  }
+
+  private final ReplicatedStateContext host;
+  private final Consumer<Read> ended;
+  private final Queue<Read> reads = new ArrayDeque<>();
+  private long bytes;
+
+  TimerRecordReader(ReplicatedStateContext host, Consumer<Read> ended) {
+    this.host = host;
+    this.ended = ended;
+  }
+
+  boolean hasRoom() {
+    return reads.size() < MAX_TIMERS && bytes < MAX_BYTES;
+  }
+
+  boolean isEmpty() {
+    return reads.isEmpty();
+  }
+
+  /**
+   * @param known null if it must be read. Otherwise the read ends at once, without a callback
+   */
+  void start(TimerIndexEntry due, TimerRecord known) {
+    Read read = new Read(due, host.now() + (due.failures() == 0 ? RETRY_NANOS : 0));
+    reads.add(read);
+    bytes += due.bytes();
+    if (known == null) {
+      ask(read);
+    } else {
+      read.timer = known;
+      read.error = ErrorCode.NONE;
+      read.hasEnded = true;
+    }
+  }
+
+  private void ask(Read read) {
+    read.error = null;
+    StreamWalk one = new StreamWalk(read.due.offset(), 0, 0, 1, Integer.MAX_VALUE);
+    host.askLog(new ReadStreamRequest(host.partition(), one), it -> answered(read, it));
+  }
+
+  private void answered(Read read, ReadStreamResponse response) {
+    read.error = response.error();
+    if (read.error == ErrorCode.NONE) {
+      read.timer = TimerRecord.read(response.page().records().get(0).value());
+    }
+    read.hasEnded = !read.error.isRetriable() || host.now() >= read.failsAt;
+    if (read.hasEnded) {
+      ended.accept(read);
+    }
+  }
+
+  /** Null until the first read has ended. */
+  Read first() {
+    return reads.isEmpty() || !reads.peek().hasEnded ? null : reads.peek();
+  }
+
+  void removeFirst() {
+    bytes -= reads.remove().due.bytes();
+  }
+
+  void timePassed() {
+    reads.stream().filter(it -> it.error != null && !it.hasEnded).forEach(this::ask);
+  }
+}

@@ -1,0 +1,162 @@
+package io.tidemark.machine.internal.reflect;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import io.tidemark.serialization.internal.ScalaSupport;
+import java.lang.reflect.Field;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.time.ZonedDateTime;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Where the objects of a class have their contents, for a fingerprint.
+ *
+ * @param parts for FIELDS and PRODUCT, sorted by name
+ */
+record ClassLayout(Kind kind, List<Part> parts) {
+  /** The first kind whose type fits is that of a class. */
+  enum Kind {
+    NUMBER(Number.class),
+    BOOLEAN(Boolean.class),
+    ENUM(Enum.class),
+    INSTANT(Instant.class),
+    ZONED(ZonedDateTime.class),
+    DATE(Date.class),
+    OPTIONAL(Optional.class),
+    REFERENCE(AtomicReference.class),
+    BUFFER(ByteBuffer.class),
+    COLLECTION(Collection.class),
+    MAP(Map.class),
+    ENTRY(Map.Entry.class),
+    SCALA_COLLECTION(scala.collection.Iterable.class),
+    PRODUCT(scala.Product.class),
+    TEXT(CharSequence.class),
+    ARRAY(Object[].class),
+    FIELDS(Object.class),
+    HIDDEN(Object.class);
+
+    private final Class<?> type;
+
+    Kind(Class<?> type) {
+      this.type = type;
+    }
+  }
+
+  /**
+   * @param holdsCases whether its declaration names a sealed type of the application
+   */
+  record Part(Field field, int nameHash, boolean holdsCases) {
+    boolean isWhole() {
+      return field.getType() == long.class || field.getType() == int.class;
+    }
+
+    /** Like {@link #in}, without an object for the number. */
+    long wholeIn(Object owner) {
+      try {
+        return field.getLong(owner);
+      } catch (IllegalAccessException e) {
+        throw new IllegalStateException(e);
+      }
+    }
+
+    Object in(Object owner) {
+      try {
+        return field.get(owner);
+      } catch (IllegalAccessException e) {
+        throw new IllegalStateException(e);
+      }
+    }
+  }
+
+  private static final Pattern HAS_STABLE_TEXT =
+      Pattern.compile(
+          "java\\.time\\.\\w+|java\\..*\\.(Character|UUID|URI|Currency|Locale|BitSet|AtomicBoolean|Optional\\w+)");
+
+  /** Their fields are closed, are caches, or lead to a whole actor system. */
+  private static final Pattern IS_OF_LIBRARY =
+      Pattern.compile(
+          "(java|javax|jdk|sun|scala|akka|org.apache|org.joda|io.vavr|com.google|.*protobuf\\w*)[.].*");
+
+  private static final ClassValue<ClassLayout> SHAPES =
+      new ClassValue<>() {
+        @Override
+        protected ClassLayout computeValue(Class<?> type) {
+          Kind kind = kindOf(type);
+          return new ClassLayout(
+              kind, kind == Kind.FIELDS || kind == Kind.PRODUCT ? partsOf(type) : List.of());
+        }
+      };
+
+  static ClassLayout of(Class<?> type) {
+    return SHAPES.get(type);
+  }
+
+  boolean hasCasesIn(String field) {
+    for (Part part : parts) {
+      if (part.holdsCases() && part.field().getName().equals(field)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static Kind kindOf(Class<?> type) {
+    Kind kind =
+        type.isArray()
+            ? Kind.ARRAY
+            : Stream.of(Kind.values())
+                .filter(it -> it.type.isAssignableFrom(type))
+                .findFirst()
+                .orElseThrow();
+    if (kind != Kind.FIELDS || type.isRecord()) {
+      return kind;
+    }
+    if (HAS_STABLE_TEXT.matcher(type.getName()).matches()) {
+      return Kind.TEXT;
+    }
+    return lineOf(type).anyMatch(it -> IS_OF_LIBRARY.matcher(it.getName()).matches())
+        ? Kind.HIDDEN
+        : kind;
+  }
+
+  private static Stream<Class<?>> lineOf(Class<?> type) {
+    return Stream.<Class<?>>iterate(type, it -> it != Object.class, Class::getSuperclass);
+  }
+
+  private static List<Part> partsOf(Class<?> type) {
+    return lineOf(type)
+        .flatMap(it -> Stream.of(it.getDeclaredFields()))
+        .filter(DataFields::holdsData)
+        .filter(it -> !it.isSynthetic() && !it.isAnnotationPresent(JsonIgnore.class))
+        .filter(Field::trySetAccessible)
+        .sorted(Comparator.comparing(Field::getName))
+        .map(it -> new Part(it, it.getName().hashCode(), holdsCases(it.getGenericType())))
+        .toList();
+  }
+
+  private static boolean holdsCases(Type type) {
+    if (type instanceof ParameterizedType it) {
+      return holdsCases(it.getRawType())
+          || Stream.of(it.getActualTypeArguments()).anyMatch(ClassLayout::holdsCases);
+    }
+    return type instanceof Class<?> it
+        && (it.isArray()
+            ? holdsCases(it.componentType())
+            : !it.isEnum() && !IS_OF_LIBRARY.matcher(it.getName()).matches() && isSealed(it));
+  }
+
+  private static boolean isSealed(Class<?> type) {
+    return type.isSealed()
+        || ScalaSupport.FOUND.filter(it -> !it.casesOf(type).equals(List.of(type))).isPresent();
+  }
+}

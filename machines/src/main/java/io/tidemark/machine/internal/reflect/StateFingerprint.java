@@ -1,0 +1,251 @@
+package io.tidemark.machine.internal.reflect;
+
+import java.lang.reflect.Array;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.time.ZonedDateTime;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
+import scala.jdk.javaapi.CollectionConverters;
+
+/**
+ * A hash of a state's contents, at a bounded cost (M16). Events store it, so it must never change.
+ *
+ * <p>Invariant: the same contents give the same hash in each JVM. It does not depend on the order
+ * of sets, maps or fields, or on the classes of collections. A field that is null, zero or empty
+ * does not count. Of a collection that is too large to visit, only the size counts.
+ */
+public final class StateFingerprint {
+  /** A machine with more events has a snapshot, and replicas compare all of that. */
+  private static final int THOROUGH_EVENTS = 64;
+
+  private static final int THOROUGH_VALUES = 4_096;
+  private static final int USUAL_VALUES = 64;
+  private static final int BYTES_PER_VALUE = 16;
+  private static final int MAX_DEPTH = 32;
+
+  /** How many more values it may visit. */
+  private int left;
+
+  private int depth;
+
+  /** Whether a class's name is stored in this place. Elsewhere, it can change without a version. */
+  private boolean isNamed = true;
+
+  private boolean hasSkipped;
+
+  private StateFingerprint(int values) {
+    left = values;
+  }
+
+  /**
+   * @param events how many the machine has had
+   */
+  public static int of(Object state, long events) {
+    boolean isThorough = events < THOROUGH_EVENTS || events % THOROUGH_EVENTS == 0;
+    return new StateFingerprint(isThorough ? THOROUGH_VALUES : USUAL_VALUES).visit(state);
+  }
+
+  /** Returns whether even the thorough fingerprint leaves out a part of the state. */
+  public static boolean isPartial(Object state) {
+    StateFingerprint thorough = new StateFingerprint(THOROUGH_VALUES);
+    thorough.visit(state);
+    return thorough.hasSkipped;
+  }
+
+  private int skipped(int size) {
+    hasSkipped = true;
+    return size;
+  }
+
+  /** Returns false if the next value must be left out. */
+  private boolean takeValue() {
+    if (left <= 0 || depth == MAX_DEPTH) {
+      hasSkipped = true;
+      return false;
+    }
+    left--;
+    return true;
+  }
+
+  private int visit(Object value) {
+    if (!takeValue()) {
+      return 0;
+    }
+    depth++;
+    int hash = value == null ? 0 : hashOf(value);
+    depth--;
+    return hash;
+  }
+
+  private static int instant(Instant time) {
+    return mix(time.getEpochSecond()) + time.getNano();
+  }
+
+  /** Its offset and local time change when an update of the JDK has new rules for its zone. */
+  private static int zoned(ZonedDateTime time) {
+    return instant(time.toInstant()) + time.getZone().getId().hashCode();
+  }
+
+  /** Most values are texts and whole numbers, and finding a shape costs more than their hash. */
+  private int hashOf(Object value) {
+    if (value instanceof String text) {
+      return text.hashCode();
+    } else if (value instanceof Long number) {
+      return whole(number);
+    } else if (value instanceof Integer number) {
+      return whole(number);
+    }
+    return hashByShape(value);
+  }
+
+  private int hashByShape(Object value) {
+    ClassLayout shape = ClassLayout.of(value.getClass());
+    return switch (shape.kind()) {
+      case HIDDEN -> 0;
+      case TEXT -> value.toString().hashCode();
+      case NUMBER -> number((Number) value);
+      case BOOLEAN -> (Boolean) value ? 1 : 0;
+      case ENUM -> ((Enum<?>) value).name().hashCode();
+      case INSTANT -> instant((Instant) value);
+      case ZONED -> zoned((ZonedDateTime) value);
+      case DATE -> date(value);
+      case OPTIONAL -> visit(((Optional<?>) value).orElse(null));
+      case REFERENCE -> visit(((AtomicReference<?>) value).get());
+      case BUFFER -> ((ByteBuffer) value).remaining();
+      case ARRAY -> array(value);
+      case COLLECTION -> collection((Collection<?>) value);
+      case MAP -> map((Map<?, ?>) value);
+      case ENTRY -> entry((Map.Entry<?, ?>) value);
+      case SCALA_COLLECTION -> scalaCollection((scala.collection.Iterable<?>) value);
+      case PRODUCT -> product((scala.Product) value, shape);
+      case FIELDS -> fields(value, shape.parts());
+    };
+  }
+
+  private static int whole(long value) {
+    return mix(value + Double.doubleToRawLongBits((double) value));
+  }
+
+  private static int number(Number value) {
+    return mix(value.longValue() + Double.doubleToLongBits(value.doubleValue()));
+  }
+
+  @SuppressWarnings("JavaUtilDate") // The application has chosen it.
+  private static int date(Object value) {
+    return mix(((java.util.Date) value).getTime());
+  }
+
+  private int array(Object array) {
+    int length = Array.getLength(array);
+    if (array instanceof byte[] bytes && length / BYTES_PER_VALUE <= left) {
+      left -= length / BYTES_PER_VALUE;
+      return Arrays.hashCode(bytes) - 1;
+    }
+    return length > left
+        ? skipped(length)
+        : elements(
+            IntStream.range(0, length).mapToObj(i -> Array.get(array, i)).iterator(), length, true);
+  }
+
+  private int collection(Collection<?> all) {
+    int size = all.size();
+    return size > left
+        ? skipped(size)
+        : elements(all.iterator(), size, all instanceof List || all instanceof Deque);
+  }
+
+  private int map(Map<?, ?> map) {
+    return map.size() > left
+        ? skipped(map.size())
+        : elements(map.entrySet().iterator(), map.size(), false);
+  }
+
+  private int entry(Map.Entry<?, ?> entry) {
+    return mix(visit(entry.getKey())) + visit(entry.getValue());
+  }
+
+  private int scalaCollection(scala.collection.Iterable<?> all) {
+    if (all.sizeCompare(left) > 0) {
+      // A linked list would have to count its elements.
+      return skipped(all instanceof scala.collection.immutable.Seq ? 1 : all.size());
+    }
+    return elements(
+        CollectionConverters.asJava(all.iterator()),
+        all.size(),
+        all instanceof scala.collection.Seq);
+  }
+
+  /** Each element gets the same share, so that their order does not decide what is visited. */
+  private int elements(Iterator<?> all, int size, boolean isOrdered) {
+    int rest = left;
+    int share = left / Math.max(1, size);
+    int hash = size;
+    while (all.hasNext()) {
+      left = share;
+      hash = (isOrdered ? 31 * hash : hash) + mix(visit(all.next()));
+      rest -= share - left;
+    }
+    left = rest;
+    return hash;
+  }
+
+  /** The parameters of a case class leave out its lazy values. */
+  private int product(scala.Product value, ClassLayout shape) {
+    // Options and tuples have their elements' declarations from the field around them.
+    boolean wrapsCases = isNamed && value.getClass().getName().startsWith("scala.");
+    int hash =
+        isNamed || value instanceof scala.util.Either || value.productArity() == 0
+            ? value.productPrefix().hashCode()
+            : 0;
+    for (int i = 0; i < value.productArity(); i++) {
+      String name = value.productElementName(i);
+      hash +=
+          field(
+              name.hashCode(),
+              visitField(value.productElement(i), wrapsCases || shape.hasCasesIn(name)));
+    }
+    return hash;
+  }
+
+  private int fields(Object value, List<ClassLayout.Part> parts) {
+    int hash =
+        (isNamed || parts.isEmpty()) && value instanceof Record
+            ? value.getClass().getSimpleName().hashCode()
+            : 0;
+    for (int i = 0; i < parts.size(); i++) {
+      ClassLayout.Part part = parts.get(i);
+      if (!part.isWhole()) {
+        hash += field(part.nameHash(), visitField(part.in(value), part.holdsCases()));
+      } else if (takeValue()) {
+        hash += field(part.nameHash(), whole(part.wholeIn(value)));
+      }
+    }
+    return hash;
+  }
+
+  private int visitField(Object value, boolean holdsCases) {
+    boolean outer = isNamed;
+    isNamed = holdsCases;
+    int hash = visit(value);
+    isNamed = outer;
+    return hash;
+  }
+
+  private static int field(int nameHash, int valueHash) {
+    return mix(valueHash * (2L * nameHash + 1));
+  }
+
+  /** Keeps zero. */
+  private static int mix(long value) {
+    long spread = (value ^ (value >>> 32)) * 0x9E3779B97F4A7C15L;
+    return (int) (((spread ^ (spread >>> 29)) * 0x9E3779B97F4A7C15L) >>> 32);
+  }
+}

@@ -1,2 +1,0 @@
-/** Reads the contents of states, in the classes of Java and Scala. */
-package io.tidemark.machine.reflect;

@@ -1,0 +1,210 @@
+package io.tidemark.recipes;
+
+import akka.Done;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.retry.Backoff;
+import io.tidemark.machine.MachineException;
+import io.tidemark.machine.MachineRef;
+import io.tidemark.recipes.internal.LockClaim;
+import io.tidemark.recipes.internal.LockClaim.Phase;
+import io.tidemark.recipes.internal.LockMachine;
+import io.tidemark.recipes.internal.LockMachine.Acquire;
+import io.tidemark.recipes.internal.LockWaiters;
+import java.time.Duration;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/** Runs a {@link LockClaim}, and shows its phase in a {@link FencedLock}. */
+final class LockClaimActor {
+  sealed interface Message {}
+
+  private record Answered(long token) implements Message {}
+
+  private record Failed(Throwable cause) implements Message {}
+
+  private enum Notice implements Message {
+    DUE,
+    SEEN_FIRST,
+    RELEASE
+  }
+
+  /**
+   * @param renewal the interval between two commands
+   */
+  record Setup(
+      MachineRef<LockMachine.Queue> machine,
+      Acquire acquire,
+      Duration renewal,
+      FencedLock lock,
+      LockWaiters waiters) {}
+
+  private static final long FIRST_PAUSE_MS = 100;
+  private static final long LAST_PAUSE_MS = 5_000;
+
+  private final ActorContext<Message> context;
+  private final TimerScheduler<Message> timers;
+  private final Setup setup;
+  private final FencedLock lock;
+  private final LockClaim claim;
+
+  private @Nullable Throwable rejection;
+
+  private LockClaimActor(
+      ActorContext<Message> context, TimerScheduler<Message> timers, Setup setup) {
+    this.context = context;
+    this.timers = timers;
+    this.setup = setup;
+    this.lock = setup.lock();
+    this.claim = new LockClaim(setup.acquire(), setup.renewal().toNanos());
+  }
+
+  static Behavior<Message> create(Setup setup) {
+    return Behaviors.setup(
+        context ->
+            Behaviors.withTimers(timers -> new LockClaimActor(context, timers, setup).start()));
+  }
+
+  private Behavior<Message> start() {
+    ActorRef<Message> self = context.getSelf();
+    lock.releaseWanted.thenRun(() -> self.tell(Notice.RELEASE));
+    self.tell(Notice.DUE);
+    return Behaviors.receive(Message.class)
+        .onMessage(Answered.class, it -> after(() -> answered(it.token())))
+        .onMessage(Failed.class, it -> after(() -> failed(it.cause())))
+        .onMessageEquals(Notice.DUE, () -> after(() -> {}))
+        .onMessageEquals(Notice.SEEN_FIRST, () -> after(claim::seenFirst))
+        .onMessageEquals(Notice.RELEASE, () -> after(claim::end))
+        .onSignal(PostStop.class, signal -> stopped())
+        .build();
+  }
+
+  private void answered(long token) {
+    lock.isTaken = token == LockMachine.NO_TOKEN;
+    claim.answered(token, lock.now());
+    if (claim.isTooSlow()) {
+      rejection =
+          new TimeoutException(
+              "%s was granted too late for its time to live of %s ms; choose a longer one"
+                  .formatted(lock, setup.acquire().timeToLiveMs()));
+    }
+    if (claim.phase() == Phase.WAITING) {
+      ActorRef<Message> self = context.getSelf();
+      // If the watch fails, the next renewal finds the grant.
+      setup
+          .waiters()
+          .add(setup.machine(), setup.acquire().claim(), () -> self.tell(Notice.SEEN_FIRST));
+    } else {
+      stopWaiting();
+    }
+  }
+
+  private void stopWaiting() {
+    setup.waiters().remove(setup.machine().id(), setup.acquire().claim());
+  }
+
+  private void failed(Throwable failure) {
+    Throwable cause = FailureCauses.cause(failure);
+    if (cause instanceof MachineException it && it.isOutcomeUnknown()) {
+      claim.outcomeUnknown();
+    }
+    claim.failed(passes(cause), lock.now());
+    rejection = claim.phase() == Phase.ENDED ? cause : null;
+  }
+
+  private static boolean passes(Throwable cause) {
+    return cause instanceof MachineException it
+        && (it.isOutcomeUnknown() || it.error().isRetriable());
+  }
+
+  private Behavior<Message> after(Runnable input) {
+    input.run();
+    if (lock.isAbandoned.get()) {
+      claim.abandoned(lock.now());
+    }
+    claim
+        .poll(lock.now())
+        .ifPresent(
+            acquire ->
+                context.pipeToSelf(
+                    setup.machine().ask(acquire),
+                    (token, failure) ->
+                        failure == null ? new Answered(token) : new Failed(failure)));
+    if (claim.phase() == Phase.ENDED) {
+      return Behaviors.stopped();
+    }
+    if (claim.phase() == Phase.HELD) {
+      long token = claim.token();
+      lock.token = token;
+      lock.heldUntil = claim.heldUntil();
+      lock.granted.complete(token);
+    }
+    if (claim.nextAt() != LockClaim.NEVER) {
+      timers.startSingleTimer(
+          Notice.DUE, Duration.ofNanos(Math.max(1, claim.nextAt() - lock.now())));
+    }
+    return Behaviors.same();
+  }
+
+  /**
+   * The release follows each command of this claim, because one caller's commands keep their order.
+   */
+  private Behavior<Message> stopped() {
+    lock.heldUntil = 0;
+    stopWaiting();
+    long token = claim.token();
+    Throwable cause =
+        rejection != null
+            ? rejection
+            : new CancellationException(lock + " ended before it was granted");
+
+    if (token == LockMachine.NO_TOKEN) {
+      lock.granted.completeExceptionally(cause);
+    } else {
+      lock.granted.complete(token);
+    }
+    lock.ended.complete(Done.done());
+    long expiresAt = lock.now() + TimeUnit.MILLISECONDS.toNanos(setup.acquire().timeToLiveMs());
+    release(claim.mayBeQueued() ? expiresAt : 0, new Backoff(FIRST_PAUSE_MS, LAST_PAUSE_MS));
+    return Behaviors.same();
+  }
+
+  /**
+   * A failed release is repeated, or the lock would be idle for the claim's time to live. The
+   * caller waits only through a short overload.
+   */
+  private void release(long retryUntil, Backoff pauses) {
+    setup
+        .machine()
+        .ask(new LockMachine.Release(setup.acquire().claim()))
+        .whenComplete(
+            (wasQueued, failure) -> {
+              if (failure == null) {
+                lock.released.complete(Done.done());
+              } else {
+                releaseFailed(FailureCauses.cause(failure), retryUntil, pauses);
+              }
+            });
+  }
+
+  private void releaseFailed(Throwable cause, long retryUntil, Backoff pauses) {
+    boolean retries = passes(cause) && lock.now() < retryUntil;
+    boolean isOverload = cause instanceof MachineException it && it.error() == ErrorCode.OVERLOADED;
+    if (!retries || !isOverload || pauses.last() == LAST_PAUSE_MS) {
+      lock.released.completeExceptionally(cause);
+    }
+    if (retries) {
+      CompletableFuture.delayedExecutor(pauses.next(), TimeUnit.MILLISECONDS, Runnable::run)
+          .execute(() -> release(retryUntil, pauses));
+    }
+  }
+}

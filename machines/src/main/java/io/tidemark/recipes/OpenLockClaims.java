@@ -1,0 +1,41 @@
+package io.tidemark.recipes;
+
+import akka.Done;
+import akka.actor.CoordinatedShutdown;
+import akka.actor.typed.ActorSystem;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/** The claims that one phase of an orderly stop releases. Thread-safe. */
+final class OpenLockClaims {
+  /** The whole cluster may be stopping. The claims then expire by themselves. */
+  private static final long WAIT_SECONDS = 3;
+
+  private final Set<FencedLock> open = ConcurrentHashMap.newKeySet();
+  private volatile boolean isClosed;
+
+  OpenLockClaims(ActorSystem<?> system, String phase) {
+    CoordinatedShutdown.get(system).addTask(phase, "tidemark-release-locks", this::close);
+  }
+
+  void add(FencedLock lock) {
+    open.add(lock);
+    lock.released.whenComplete((done, failure) -> open.remove(lock));
+    if (isClosed) {
+      lock.release();
+    }
+  }
+
+  private CompletionStage<Done> close() {
+    isClosed = true;
+    return CompletableFuture.allOf(
+            open.stream()
+                .map(lock -> lock.end().toCompletableFuture())
+                .toArray(CompletableFuture<?>[]::new))
+        .orTimeout(WAIT_SECONDS, TimeUnit.SECONDS)
+        .handle((all, failure) -> Done.done());
+  }
+}

@@ -1,0 +1,43 @@
+package io.tidemark.recipes.internal;
+
+import akka.actor.typed.Behavior;
+import akka.actor.typed.BehaviorInterceptor;
+import akka.actor.typed.Signal;
+import akka.actor.typed.TypedActorContext;
+import java.util.function.Supplier;
+
+/**
+ * Lets an {@link Error} fail only a leader's actor. Akka would end the JVM for a missing class or
+ * an overflow of the stack, and the election would carry that to each other node.
+ */
+public final class FatalErrorInterceptor extends BehaviorInterceptor<Object, Object> {
+  public FatalErrorInterceptor() {
+    super(Object.class);
+  }
+
+  @Override
+  public Behavior<Object> aroundStart(
+      TypedActorContext<Object> context, PreStartTarget<Object> target) {
+    return guarded(() -> target.start(context));
+  }
+
+  @Override
+  public Behavior<Object> aroundReceive(
+      TypedActorContext<Object> context, Object message, ReceiveTarget<Object> target) {
+    return guarded(() -> target.apply(context, message));
+  }
+
+  @Override
+  public Behavior<Object> aroundSignal(
+      TypedActorContext<Object> context, Signal signal, SignalTarget<Object> target) {
+    return guarded(() -> target.apply(context, signal));
+  }
+
+  private static Behavior<Object> guarded(Supplier<Behavior<Object>> code) {
+    try {
+      return code.get();
+    } catch (Error e) {
+      throw new IllegalStateException(e);
+    }
+  }
+}

@@ -1,0 +1,171 @@
+package io.tidemark.recipes.internal;
+
+import static io.tidemark.recipes.internal.LockMachine.NO_TOKEN;
+
+import io.tidemark.recipes.internal.LockMachine.Acquire;
+import java.util.Optional;
+
+/**
+ * One caller's claim to a lock, as a lease (Gray and Cheriton, 1989). A pure core. Times are
+ * monotonic nanoseconds, and not negative.
+ *
+ * <p>Phases: waiting → held → ended, or waiting → ended.
+ *
+ * <p>Invariant: before {@link #heldUntil}, the {@link LockMachine} has granted the lock to no other
+ * claim. This requires that the speeds of the clocks differ by less than a tenth. Only a forced
+ * release of a longer claim than {@link LockMachine#GRACE} can break it.
+ */
+public class LockClaim {
+  public static final long NEVER = Long.MAX_VALUE;
+
+  private static final long RETRY_NANOS = 100_000_000;
+
+  /** A live holder learns of a forced release before the lock passes on. */
+  private static final long MAX_RENEW_NANOS = LockMachine.GRACE.toNanos() / 2;
+
+  /** The holder stops earlier than the lock's timer fires, by this fraction of the time. */
+  private static final int MARGIN = 10;
+
+  /** For a claim that does not wait. An outage explains one late grant. */
+  private static final int MAX_LATE_GRANTS = 2;
+
+  public enum Phase {
+    WAITING,
+    HELD,
+    ENDED
+  }
+
+  private final Acquire first;
+  private final long renewNanos;
+  private Phase phase = Phase.WAITING;
+  private long token = NO_TOKEN;
+  private long heldUntil;
+  private long dueAt;
+  private int lateGrants;
+
+  /** Whether a command that has ended may have put this claim into the queue. */
+  private boolean hasJoined;
+
+  /** When the outstanding command was sent. There is at most one. */
+  private long sentAt = NEVER;
+
+  public LockClaim(Acquire first, long renewNanos) {
+    this.first = first;
+    this.renewNanos = renewNanos;
+  }
+
+  /** Returns the command to send now, if any. Call it after each input, and at {@link #nextAt}. */
+  public Optional<Acquire> poll(long now) {
+    expire(now);
+    if (phase == Phase.ENDED || sentAt != NEVER || now < dueAt) {
+      return Optional.empty();
+    }
+    sentAt = now;
+    dueAt = now + renewNanos;
+    return Optional.of(
+        phase == Phase.WAITING ? first : new Acquire(first.claim(), first.timeToLiveMs(), false));
+  }
+
+  /** Handles the reply to the outstanding command. */
+  public void answered(long replied, long now) {
+    long timeToLive = first.timeToLiveMs() * 1_000_000;
+    long until = start(sentAt, now) + timeToLive - timeToLive / MARGIN;
+    sentAt = NEVER;
+    hasJoined |= first.waits() || replied != NO_TOKEN;
+    expire(now);
+    if (phase == Phase.ENDED) {
+      return;
+    }
+    if (replied != NO_TOKEN && now < until && (phase == Phase.WAITING || replied == token)) {
+      phase = Phase.HELD;
+      token = replied;
+      heldUntil = until;
+      dueAt = Math.min(dueAt, now + MAX_RENEW_NANOS);
+    } else if (phase == Phase.HELD) {
+      end();
+    } else if (!first.waits()) {
+      lateGrants += replied == NO_TOKEN ? 0 : 1;
+      if (replied == NO_TOKEN || isTooSlow()) {
+        end();
+      }
+    }
+  }
+
+  /** Whether the lock was free, but each grant had expired when it arrived. */
+  public boolean isTooSlow() {
+    return lateGrants == MAX_LATE_GRANTS;
+  }
+
+  /** Whether the lock's queue may have this claim, so that only a release frees it in time. */
+  public boolean mayBeQueued() {
+    return hasJoined || sentAt != NEVER;
+  }
+
+  /** The command that has failed may have run. */
+  public void outcomeUnknown() {
+    hasJoined = true;
+  }
+
+  /** The time counts from the sending, because the machine may have run the command immediately. */
+  public long start(long sent, long answered) {
+    return sent;
+  }
+
+  /**
+   * The outstanding command has failed. A holder tries again in any case, until its time is over.
+   */
+  public void failed(boolean retriable, long now) {
+    sentAt = NEVER;
+    dueAt = now + RETRY_NANOS;
+    if (phase != Phase.HELD && !(retriable && first.waits())) {
+      end();
+    }
+  }
+
+  /**
+   * A watch has shown this claim as the first. That news may be old, so the claim renews itself
+   * before it believes it.
+   */
+  public void seenFirst() {
+    if (phase == Phase.WAITING) {
+      dueAt = 0;
+    }
+  }
+
+  /** No caller waits for the grant now. Until the first renewal, one may still take it. */
+  public void abandoned(long now) {
+    if (phase == Phase.HELD && now >= dueAt) {
+      end();
+    }
+  }
+
+  /** Ends the claim for good. Afterwards, the caller sends a release. */
+  public void end() {
+    phase = Phase.ENDED;
+    heldUntil = 0;
+  }
+
+  private void expire(long now) {
+    if (phase == Phase.HELD && now >= heldUntil) {
+      end();
+    }
+  }
+
+  public long nextAt() {
+    long sendAt = sentAt == NEVER && phase != Phase.ENDED ? dueAt : NEVER;
+    return phase == Phase.HELD ? Math.min(sendAt, heldUntil) : sendAt;
+  }
+
+  public Phase phase() {
+    return phase;
+  }
+
+  public long token() {
+    return token;
+  }
+
+  /** 0 unless the lock is held. */
+  public long heldUntil() {
+    return heldUntil;
+  }
+}

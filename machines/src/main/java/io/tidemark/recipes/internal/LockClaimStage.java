@@ -1,0 +1,126 @@
+package io.tidemark.recipes.internal;
+
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stage on which a caller waits for a claim, or one that depends on it. If the caller stops
+ * waiting, the claim ends. It would otherwise be renewed for ever, and nobody could release it.
+ *
+ * <p>Invariant: only a wait that has not delivered its result ends the claim. So a time-out on the
+ * work under the lock does not take the lock from that work.
+ */
+public final class LockClaimStage<T> extends CompletableFuture<T> {
+  /**
+   * @param isAbandoned whether a wait has timed out, and the caller has not used the claim since
+   */
+  public record Claim(String lock, AtomicBoolean isAbandoned, Runnable release) {}
+
+  private final Claim claim;
+  private final LockClaimStage<?> first;
+
+  private LockClaimStage(Claim claim, @Nullable LockClaimStage<?> first) {
+    this.claim = claim;
+    this.first = first == null ? this : first;
+  }
+
+  public static <T> CompletionStage<T> of(Claim claim, CompletionStage<T> result) {
+    LockClaimStage<T> stage = new LockClaimStage<>(claim, null);
+    claim.isAbandoned().set(false);
+    result.whenComplete(stage::deliver);
+    return stage;
+  }
+
+  private boolean deliver(@Nullable T value, @Nullable Throwable failure) {
+    if (getNumberOfDependents() > 0) {
+      // Another wait for the same claim may have timed out.
+      claim.isAbandoned().set(false);
+    }
+    return failure == null ? super.complete(value) : super.completeExceptionally(failure);
+  }
+
+  @Override
+  public <U> CompletableFuture<U> newIncompleteFuture() {
+    claim.isAbandoned().set(false);
+    return new LockClaimStage<>(claim, first);
+  }
+
+  @Override
+  public boolean complete(T value) {
+    return stoppedWaiting(super.complete(value));
+  }
+
+  @Override
+  public boolean completeExceptionally(Throwable failure) {
+    return stoppedWaiting(super.completeExceptionally(failure));
+  }
+
+  @Override
+  public boolean cancel(boolean mayInterrupt) {
+    return stoppedWaiting(super.cancel(mayInterrupt));
+  }
+
+  private boolean stoppedWaiting(boolean hasStopped) {
+    if (hasStopped
+        && (first == this
+            || first.deliver(
+                null,
+                new CancellationException(
+                    "the caller stopped waiting for lock '" + claim.lock() + "'")))) {
+      claim.release().run();
+    }
+    return hasStopped;
+  }
+
+  @Override
+  public T getNow(T otherwise) {
+    if (!isDone()) {
+      return otherwise;
+    }
+    return join();
+  }
+
+  @Override
+  public T join() {
+    claim.isAbandoned().set(false);
+    return super.join();
+  }
+
+  @Override
+  public T get() throws InterruptedException, ExecutionException {
+    claim.isAbandoned().set(false);
+    try {
+      return super.get();
+    } catch (InterruptedException e) {
+      leftWithoutResult();
+      throw e;
+    }
+  }
+
+  @Override
+  public T get(long timeout, TimeUnit unit)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    claim.isAbandoned().set(false);
+    try {
+      return super.get(timeout, unit);
+    } catch (InterruptedException | TimeoutException e) {
+      leftWithoutResult();
+      throw e;
+    }
+  }
+
+  /** The caller may wait again. But dependent work must not start with a claim that may end. */
+  private void leftWithoutResult() {
+    if (first == this && getNumberOfDependents() == 0) {
+      claim.isAbandoned().set(true);
+    } else {
+      stoppedWaiting(first != this);
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package io.tidemark.recipes.internal;
+
+import akka.actor.typed.ActorSystem;
+import akka.stream.KillSwitches;
+import akka.stream.SharedKillSwitch;
+import io.tidemark.machine.MachineRef;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * The waiting claims of one process. Those of one lock share a watch, so a hand-over wakes only the
+ * next holder. Thread-safe.
+ */
+public final class LockWaiters {
+  private static final class Watch {
+    private final SharedKillSwitch stop = KillSwitches.shared("lock");
+    private final Map<String, Runnable> claims = new HashMap<>();
+    private String head = "";
+    private boolean runs;
+  }
+
+  private final ActorSystem<?> system;
+  private final Map<String, Watch> byLock = new HashMap<>();
+
+  public LockWaiters(ActorSystem<?> system) {
+    this.system = system;
+  }
+
+  /**
+   * Call it after each renewal, so that a failed watch starts again.
+   *
+   * @param seenFirst runs when the claim has become the first one; it must not block
+   */
+  public synchronized void add(
+      MachineRef<LockMachine.Queue> lock, String claim, Runnable seenFirst) {
+    Watch watch = byLock.computeIfAbsent(lock.id(), it -> new Watch());
+    if (watch.claims.put(claim, seenFirst) == null && watch.head.equals(claim)) {
+      seenFirst.run();
+    }
+    if (!watch.runs) {
+      watch.runs = true;
+      lock.watch(new LockMachine.GetHead())
+          .via(watch.stop.flow())
+          .runForeach(head -> seen(watch, head.claim()), system)
+          .whenComplete((done, failure) -> ended(watch));
+    }
+  }
+
+  public synchronized void remove(String lock, String claim) {
+    Watch watch = byLock.get(lock);
+    if (watch != null && watch.claims.remove(claim) != null && watch.claims.isEmpty()) {
+      byLock.remove(lock);
+      watch.stop.shutdown();
+    }
+  }
+
+  private synchronized void seen(Watch watch, String head) {
+    watch.head = head;
+    watch.claims.getOrDefault(head, () -> {}).run();
+  }
+
+  private synchronized void ended(Watch watch) {
+    watch.runs = false;
+  }
+}

@@ -1,0 +1,78 @@
+package io.tidemark.recipes.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.machine.SchemaChange;
+import io.tidemark.machine.internal.SchemaChangeAccess;
+import io.tidemark.machine.internal.codec.AkkaSerializerBindings;
+import io.tidemark.machine.internal.codec.ValueCodec;
+import io.tidemark.machine.internal.codec.schema.SchemaChangeStep;
+import io.tidemark.machine.internal.codec.schema.SchemaHistory;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.Serializer;
+import java.nio.ByteBuffer;
+
+/**
+ * Stores values as machines do, for a replicated map. A value comes back as it was, or writing
+ * throws an {@link IllegalArgumentException}. So does reading, unless the class and its migrations
+ * explain each stored field. Thread-safe.
+ *
+ * <p>The bytes are the class's name and version, a space, and JSON.
+ *
+ * @param <V> type of the values
+ */
+public final class StrictJsonSerializer<V> implements Serializer<V>, Deserializer<V> {
+  private final ValueCodec codec;
+
+  private StrictJsonSerializer(ValueCodec codec) {
+    this.codec = codec;
+  }
+
+  /**
+   * @param migrations oldest first
+   * @param <V> type of the values
+   * @throws IllegalArgumentException when the class cannot be stored, or a migration does not fit
+   */
+  public static <V> StrictJsonSerializer<V> of(Class<V> type, SchemaChange... migrations) {
+    SchemaHistory changes = SchemaHistory.NONE;
+    for (SchemaChange each : migrations) {
+      changes = changes.plus(SchemaChangeAccess.stepsOf(each));
+    }
+    if (!changes.ofKind(SchemaChangeStep.EmptyState.class).isEmpty()) {
+      throw new IllegalArgumentException(
+          "only a machine has an empty state; remove changeEmptyState");
+    }
+    return new StrictJsonSerializer<>(
+        new ValueCodec.Factory(
+                "JSON of " + type.getSimpleName(),
+                changes,
+                new AkkaSerializerBindings(null, type.getClassLoader()))
+            .values(type));
+  }
+
+  @Override
+  public ByteBuffer serialize(String topic, V value) {
+    Payload payload = codec.encode(value);
+    byte[] name = (payload.type() + ' ').getBytes(UTF_8);
+    return ByteBuffer.allocate(name.length + payload.bytes().remaining())
+        .put(name)
+        .put(payload.bytes().duplicate())
+        .flip();
+  }
+
+  @Override
+  @SuppressWarnings("unchecked") // The codec creates only the declared type.
+  public V deserialize(String topic, ByteBuffer bytes) {
+    ByteBuffer all = bytes.slice();
+    for (int i = 0; i < all.limit(); i++) {
+      if (all.get(i) == ' ') {
+        return (V)
+            codec.decode(
+                new Payload(UTF_8.decode(all.slice(0, i)).toString(), all.position(i + 1)));
+      }
+    }
+    throw new IllegalArgumentException(
+        "another serializer has written this value; read it with that one");
+  }
+}

@@ -1,0 +1,73 @@
+package io.tidemark.internal.wire;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.platform.commons.support.ReflectionSupport.findMethod;
+import static org.junit.platform.commons.support.ReflectionSupport.invokeMethod;
+
+import io.tidemark.cluster.internal.journal.JournalCommand;
+import io.tidemark.cluster.internal.journal.Scan;
+import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.machine.internal.core.messaging.Delivery;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The bytes of 0.1.0 for calls that travel inside of other messages. {@code
+ * -Dtidemark.formats=write} writes them again. That is right only before that release.
+ */
+class FrozenCallsTest {
+  private static final Path FILE = Path.of("src/test/resources/formats/0.1.0.txt");
+
+  private final Samples samples = new Samples(null);
+  private final List<String> lines = new ArrayList<>();
+
+  @Test
+  void each_call_is_written_and_read_as_in_the_first_release() throws IOException {
+    Stream.of(
+            MachineCall.class,
+            Delivery.class,
+            Scan.class,
+            ScanPage.class,
+            JournalCommand.Result.class,
+            NodeIdentity.class)
+        .forEach(type -> samples.all(type).forEach(it -> add(type, it)));
+    Stream.of(JournalCommand.class.getPermittedSubclasses())
+        .flatMap(
+            kind ->
+                kind == JournalCommand.Before.class
+                    ? Stream.of(new JournalCommand.Before(1, new JournalCommand.Recover("key")))
+                    : samples.all(kind))
+        .forEach(it -> add(JournalCommand.class, it));
+    lines.sort(null);
+    if ("write".equals(System.getProperty("tidemark.formats"))) {
+      Files.write(FILE, lines);
+    }
+
+    assertEquals(Files.readAllLines(FILE), lines);
+  }
+
+  private void add(Class<?> type, Object sample) {
+    String hex = hexOf(type, sample);
+    var decode = findMethod(type, "decode", ByteBuffer.class).orElseThrow();
+    Object read = invokeMethod(decode, null, ByteBuffer.wrap(HexFormat.of().parseHex(hex)));
+    assertEquals(hex, hexOf(type, read), sample::toString);
+    lines.add(sample.getClass().getSimpleName() + " " + hex);
+  }
+
+  private static String hexOf(Class<?> type, Object value) {
+    Object encoded = invokeMethod(findMethod(type, "encode").orElseThrow(), value);
+    ByteBuffer buffer = encoded instanceof byte[] it ? ByteBuffer.wrap(it) : (ByteBuffer) encoded;
+    byte[] bytes = new byte[buffer.remaining()];
+    buffer.get(bytes);
+    return HexFormat.of().formatHex(bytes);
+  }
+}

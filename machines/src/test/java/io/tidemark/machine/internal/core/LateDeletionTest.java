@@ -1,0 +1,185 @@
+package io.tidemark.machine.internal.core;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.SchemaChange;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.MachineSettings;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class LateDeletionTest {
+  record Add(long n) implements Command<Long, Long> {}
+
+  record Put(String text) implements Command<String, Integer> {}
+
+  private static final String LARGE = "x".repeat(MachineSettings.DEFAULT.chunkBytes());
+
+  private final HostedPartition<String> texts = new HostedPartition<>();
+  private final HostedPartition<Long> partition = new HostedPartition<>();
+
+  private static MachineType<Add, Long> counter(long empty, long bonus) {
+    return MachineType.<Add, Long>of("counter", empty)
+        .onCommand(Add.class, (sum, add, effect) -> effect.persist(add).thenReply(it -> it))
+        .onEvent(Add.class, (sum, add) -> sum + add.n() + bonus);
+  }
+
+  private void deploy(MachineType<Add, Long> release, long... additions) {
+    partition.lead(release);
+    for (long it : additions) {
+      partition.run("m", new Add(it));
+    }
+    partition.settle();
+  }
+
+  private long storedEvents() {
+    return partition.compact().stream()
+        .filter(it -> MachineRecords.eventOf(it.value(), it.headers()) != null)
+        .count();
+  }
+
+  private void assertOnlyStateIsLeft(long state, int machines) {
+    assertEquals(0, storedEvents());
+    assertEquals(0, partition.host.parts.timers.size());
+    assertEquals(machines, partition.host.parts.store.size());
+    assertEquals(state, partition.host.parts.store.find("m").state());
+  }
+
+  @Test
+  void a_deletion_after_a_roll_back_is_parked_until_the_higher_version_returns() {
+    deploy(counter(0, 0).withVersion(2), 1);
+    deploy(counter(0, 0), -1);
+    deploy(counter(0, 0));
+    assertEquals(2, storedEvents());
+    assertEquals(1, partition.host.status().parked());
+    assertTrue(partition.host.status().oldestParked().reason().contains("version 2"));
+
+    deploy(counter(0, 0).withVersion(2));
+
+    assertOnlyStateIsLeft(0, 0);
+  }
+
+  @Test
+  void a_machine_that_was_used_again_keeps_its_new_state() {
+    deploy(counter(0, 0).withVersion(2), 1);
+    deploy(counter(0, 0), -1, 5);
+    deploy(counter(0, 0).withVersion(3));
+
+    assertOnlyStateIsLeft(5, 1);
+  }
+
+  @Test
+  void what_only_the_higher_version_computes_is_kept() {
+    deploy(counter(0, 10).withVersion(2), 1);
+    deploy(counter(0, 0), -1);
+    deploy(counter(0, 10).withVersion(2));
+
+    assertOnlyStateIsLeft(20, 1);
+  }
+
+  @Test
+  void a_release_that_has_changed_the_empty_state_erases_the_events_of_an_empty_machine() {
+    deploy(counter(7, 0).withMigration(SchemaChange.toVersion(2).changeEmptyState(0L)), 1, -1);
+    assertEquals(0, storedEvents());
+    assertEquals(7, partition.host.parts.store.find("m").state());
+    assertEquals(1, partition.host.parts.timers.size(), "a timer will remove the machine's ID");
+
+    deploy(counter(0, 0));
+    partition.settleAfter(Duration.ofDays(1));
+
+    assertOnlyStateIsLeft(7, 1);
+  }
+
+  @Test
+  void the_release_after_a_new_empty_state_removes_the_ids_that_were_kept() {
+    var changed = counter(7, 0).withMigration(SchemaChange.toVersion(2).changeEmptyState(0L));
+    deploy(changed, 1, -1);
+    partition.settleAfter(Duration.ofDays(1));
+    assertEquals(0, partition.host.status().parked());
+
+    partition.versionOfAll = 3;
+    deploy(changed.withVersion(3));
+    partition.settleAfter(Duration.ofDays(1));
+
+    assertOnlyStateIsLeft(7, 0);
+  }
+
+  private static MachineType<Put, String> text(String empty) {
+    return MachineType.<Put, String>of("text", empty)
+        .onCommand(Put.class, (text, put, effect) -> effect.persist(put).thenReply(String::length))
+        .onEvent(Put.class, (text, put) -> put.text());
+  }
+
+  /** More machines than can be saved at a time. */
+  private void putAll(String... values) {
+    for (String value : values) {
+      List.of("a", "b", "c").forEach(id -> texts.run(id, new Put(value)));
+    }
+    texts.commit();
+  }
+
+  private boolean hasSecret() {
+    return texts.compact().stream()
+        .anyMatch(it -> MachineRecords.text(it.value()).contains("secret"));
+  }
+
+  @Test
+  void large_machines_are_erased_also_while_their_snapshots_are_written() {
+    texts.lead(text("new").withMigration(SchemaChange.toVersion(2).changeEmptyState("")));
+    putAll("first", "secret" + LARGE, "new");
+    texts.settle();
+
+    assertFalse(hasSecret());
+  }
+
+  @Test
+  void a_deletion_is_remembered_until_the_snapshot_that_replaces_it_is_complete() {
+    texts.lead(text("").withVersion(2));
+    putAll("secret");
+    texts.lead(text(""));
+    putAll("", LARGE);
+    texts.lead(text("").withVersion(2));
+    texts.tick();
+    for (int timers = texts.reads.size(); timers > 0; timers--) {
+      texts.reads.remove().run();
+    }
+    texts.commit();
+
+    texts.lead(text("").withVersion(2));
+    texts.settleAfter(Duration.ofMinutes(1));
+    texts.settleAfter(Duration.ofMinutes(1));
+
+    assertFalse(hasSecret());
+    assertEquals(0, texts.host.parts.timers.size());
+    assertEquals(LARGE, texts.host.parts.store.find("c").state());
+  }
+
+  /**
+   * The snapshot that erases the events of the first deletion contains the machine's next state. If
+   * it were completed after the second deletion, it would also cancel that deletion's timer.
+   */
+  @Test
+  void a_second_deletion_abandons_the_snapshot_that_was_started_for_the_first() {
+    var type = text("new").withMigration(SchemaChange.toVersion(2).changeEmptyState(""));
+    texts.lead(type);
+    putAll("first", "new", "secret" + LARGE);
+    texts.lead(type);
+    texts.tick();
+    for (int timers = texts.reads.size(); timers > 0; timers--) {
+      texts.reads.remove().run();
+    }
+    texts.commit();
+    assertFalse(texts.reads.isEmpty(), "snapshots are being serialized");
+
+    putAll("new");
+    texts.settleAfter(Duration.ofMinutes(1));
+    texts.settleAfter(Duration.ofMinutes(1));
+
+    assertFalse(hasSecret());
+  }
+}

@@ -1,0 +1,257 @@
+package io.tidemark.machine.internal.core;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.internal.core.OutboxRequest.Action;
+import io.tidemark.machine.internal.core.lists.ListPage;
+import io.tidemark.machine.internal.core.lists.ListRecord;
+import io.tidemark.machine.internal.core.model.MachineReply;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class ListsAndHoldsTest {
+  record Put(int value) implements Command<Integer, Integer> {}
+
+  private static final Predicate<Integer> EVEN = it -> it % 2 == 0;
+  private static final Predicate<Integer> LARGE = it -> it > 2;
+  private static final MachineType<Put, Integer> PLAIN =
+      MachineType.<Put, Integer>of("cell", 0)
+          .onCommand(Put.class, (old, put, effect) -> effect.persist(put).thenReply(it -> it))
+          .onEvent(Put.class, (old, put) -> put.value())
+          .withMaxInMemory(1);
+
+  private final HostedPartition<Integer> partition = new HostedPartition<>();
+
+  private void start(MachineType<Put, Integer> type, int... values) {
+    partition.lead(type);
+    IntStream.of(values).forEach(it -> partition.run("m" + it, new Put(it)));
+    partition.settle();
+  }
+
+  private MachineReply page() {
+    List<ByteBuffer> answers = new ArrayList<>();
+    partition.host.query(new ListPage.Request("l", "", "", 100).call().encode(), answers::add);
+    return MachineReply.decode(answers.get(0));
+  }
+
+  private void assertListed(String... ids) {
+    assertEquals("", page().reason());
+    assertEquals(List.of(ids), ListPage.decode(page().value()).ids());
+  }
+
+  @Test
+  void a_filled_list_equals_its_condition_at_each_commit_whichever_releases_lead() {
+    long seed = Long.getLong("tidemark.lists.seed", System.nanoTime());
+    System.out.println("tidemark.lists.seed=" + seed);
+    Random random = new Random(seed);
+    var releases =
+        List.of(
+            PLAIN,
+            PLAIN.withList("l", EVEN),
+            PLAIN.withVersion(2).withList("l", LARGE),
+            PLAIN.withVersion(3));
+    partition.versionOfAll = 3;
+    Map<String, Integer> committed = new TreeMap<>();
+
+    for (int epoch = 0; epoch < 60; epoch++) {
+      int release = random.nextInt(releases.size());
+      partition.lead(releases.get(release));
+      Map<String, Integer> appended = new HashMap<>();
+      for (int left = random.nextInt(80); left > 0; left--) {
+        String id = "m" + random.nextInt(40);
+        switch (random.nextInt(6)) {
+          case 0 -> partition.tick();
+          case 1 -> partition.compact();
+          case 2 -> {
+            partition.commit();
+            committed.putAll(appended);
+            if (random.nextInt(8) == 0) {
+              partition.settle();
+              assertEquals(release == 1 || release == 2, partition.host.listed("l") != null);
+            }
+          }
+          default -> {
+            appended.put(id, random.nextInt(5));
+            assertEquals("", partition.run(id, new Put(appended.get(id))).reason());
+          }
+        }
+        Predicate<Integer> condition = (release == 1 ? EVEN : LARGE).and(it -> it != 0);
+        if (partition.host.listed("l") != null) {
+          assertListed(
+              committed.keySet().stream()
+                  .filter(it -> condition.test(committed.get(it)))
+                  .toArray(String[]::new));
+        }
+      }
+    }
+  }
+
+  @Test
+  void a_new_list_fails_until_all_replicas_have_it_and_a_roll_back_leaves_no_record() {
+    start(PLAIN, 1, 2);
+    start(PLAIN.withVersion(2).withList("l", EVEN), 3, 4);
+    assertTrue(page().reason().contains("when all replicas run version 2"));
+    assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, page().error());
+
+    partition.versionOfAll = 2;
+    partition.settle();
+    assertListed("m2", "m4");
+
+    start(PLAIN);
+    assertTrue(page().reason().contains("no such list"));
+    assertTrue(partition.compact().stream().allMatch(it -> ListRecord.of(it) == null));
+  }
+
+  @Test
+  void a_new_leader_of_the_same_release_serves_the_list_at_once() {
+    start(PLAIN.withList("l", EVEN), 1, 2, 4);
+
+    partition.lead(PLAIN.withList("l", EVEN));
+
+    assertListed("m2", "m4");
+    assertTrue(partition.reads.isEmpty());
+  }
+
+  @Test
+  void a_condition_that_throws_fails_its_command_and_holds_up_the_fill_until_the_machine_changes() {
+    start(PLAIN, 1, 2);
+    start(PLAIN.withList("l", it -> 1 / (it - 1) >= 0));
+    assertTrue(page().reason().contains("fails at machine 'm1'"));
+    assertEquals(ErrorCode.HANDLER_FAILED, partition.run("m2", new Put(1)).error());
+
+    partition.run("m1", new Put(5));
+    partition.settle();
+
+    assertListed("m1", "m2");
+  }
+
+  @Test
+  void a_wrong_entry_reveals_a_condition_that_has_changed_within_a_version() {
+    start(PLAIN.withList("l", EVEN), 2, 3, 5);
+
+    start(PLAIN.withList("l", LARGE), 3);
+
+    assertListed("m3", "m5");
+    assertTrue(partition.host.status().toString().contains("withVersion"));
+  }
+
+  @Test
+  void a_new_leader_notices_a_changed_condition_without_a_command() {
+    start(PLAIN.withList("l", EVEN), 2, 3, 5);
+    partition.lead(PLAIN.withList("l", LARGE));
+    assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, page().error());
+    partition.settle();
+    assertListed("m3", "m5");
+  }
+
+  @Test
+  void with_full_memory_a_machine_can_leave_a_list_but_not_enter_one() {
+    partition.memory = new MemoryBudget(1 << 20);
+    start(PLAIN.withList("l", EVEN), 1, 2);
+    partition.memory.open(MemoryCategory.INDEXES, "test").add(1 << 20);
+
+    assertEquals(ErrorCode.MEMORY_FULL, partition.run("m1", new Put(2)).error());
+    assertEquals(ErrorCode.NONE, partition.run("m2", new Put(1)).error());
+  }
+
+  @Test
+  void a_fill_adds_no_entry_while_the_memory_is_full_and_continues_when_there_is_room() {
+    partition.memory = new MemoryBudget(1 << 20);
+    start(PLAIN, 1, 2);
+    partition.lead(PLAIN.withList("l", EVEN));
+    MemoryAccount filler = partition.memory.open(MemoryCategory.INDEXES, "test");
+    MemoryEdge.leaveRoomFor(0, filler);
+
+    filler.add(1);
+    partition.settle();
+    assertEquals(ErrorCode.MEMORY_FULL, page().error());
+
+    filler.add(-1);
+    partition.settle();
+    assertListed("m2");
+  }
+
+  @Test
+  void a_fill_waits_at_a_gap_in_the_log_instead_of_omitting_a_machine() {
+    assertFillWaitsUntilRepaired(batch -> null);
+  }
+
+  @Test
+  void a_fill_waits_at_a_batch_with_a_wrong_checksum_instead_of_omitting_a_machine() {
+    assertFillWaitsUntilRepaired(
+        batch -> {
+          String bytes = ISO_8859_1.decode(batch.buffer()).toString();
+          return RecordBatch.at(ISO_8859_1.encode(bytes.replace("m4", "m5")), 0);
+        });
+  }
+
+  /** Damages the batch that holds the only event of the machine "m4". */
+  private void assertFillWaitsUntilRepaired(UnaryOperator<RecordBatch> damage) {
+    start(PLAIN, 2, 4, 6);
+    long offset = partition.host.parts.store.lastOffset("m4");
+    partition.damage = batch -> batch.baseOffset() == offset ? damage.apply(batch) : batch;
+
+    start(PLAIN.withList("l", EVEN));
+    assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, page().error());
+
+    partition.damage = UnaryOperator.identity();
+    partition.settle();
+    assertListed("m2", "m4", "m6");
+  }
+
+  private long outbox(Action action, long offset, int epoch) {
+    MachineReply reply = partition.run(new OutboxRequest(action, "o", offset, epoch, "e").call());
+    partition.commit();
+    return new FieldReader(reply.value().bytes()).number();
+  }
+
+  @Test
+  void a_hold_and_a_skip_outlast_their_leader() {
+    start(PLAIN, 1, 2, 3);
+    outbox(Action.HOLD, 2, -1);
+    assertEquals(0, outbox(Action.SKIP, -1, -1));
+    assertEquals(0, outbox(Action.FAIL, 2, -1));
+    assertEquals(1, outbox(Action.SKIP, -1, -1));
+
+    start(PLAIN);
+
+    assertEquals(2, outbox(Action.HOLD, 0, -1));
+    assertEquals(2, partition.host.compactionLimit(9));
+    assertEquals(1, outbox(Action.FAIL, 2, -1));
+    assertEquals(0, outbox(Action.FAIL, 3, -1));
+    outbox(Action.HOLD, -1, -1);
+    assertEquals(9, partition.host.compactionLimit(9));
+  }
+
+  @Test
+  void an_outbox_resumes_where_the_histories_part_and_never_below_its_hold() {
+    start(PLAIN, 1, 2, 3, 4, 5, 6);
+    partition.host.epochAt(1, 0);
+    partition.host.epochAt(3, 4);
+    outbox(Action.HOLD, 2, -1);
+
+    assertEquals(3, outbox(Action.RESUME, 3, 1));
+    assertEquals(6, outbox(Action.RESUME, 6, 3));
+    assertEquals(4, outbox(Action.RESUME, 99, 2));
+    assertEquals(2, outbox(Action.RESUME, 0, -1));
+  }
+}

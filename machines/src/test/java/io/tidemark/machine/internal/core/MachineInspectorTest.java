@@ -1,0 +1,175 @@
+package io.tidemark.machine.internal.core;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineCall.Operation;
+import io.tidemark.machine.internal.core.model.MachineReply;
+import io.tidemark.machine.internal.core.model.MachineView;
+import io.tidemark.machine.internal.core.model.MachineView.Work;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.state.Leaders;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/** The rule E15. A counter fails to add a negative number, and to take the result 13. */
+class MachineInspectorTest {
+  record Add(int n) implements Command<Integer, Integer> {}
+
+  record Later(String key, int n, int seconds) implements Command<Integer, Integer> {}
+
+  record Send(String type, String to, int n) implements Command<Integer, Integer> {}
+
+  record Added(int n) {}
+
+  private static final MachineType<Added, Integer> COUNTER = counter("counter");
+  private static final MachineType<Added, Integer> ABSENT = counter("absent");
+
+  private final Leaders leaders = new Leaders();
+  private final Leaders.Partition leader = leaders.start(COUNTER, 1);
+
+  private static MachineType<Added, Integer> counter(String name) {
+    return MachineType.<Added, Integer>of(name, 0)
+        .onCommand(Add.class, (s, it, e) -> e.persist(checked(it.n())).thenReply(now -> now))
+        .onResult(Add.class, (s, sent, sum, e) -> sum == 13 ? e.persist(checked(-1)) : e.none())
+        .onCommand(
+            Later.class,
+            (s, it, e) ->
+                e.none()
+                    .startTimer(it.key(), new Add(it.n()), Duration.ofSeconds(it.seconds()))
+                    .thenReply(now -> now))
+        .onCommand(
+            Send.class,
+            (s, it, e) ->
+                e.none()
+                    .send(it.type().equals(name) ? COUNTER : ABSENT, it.to(), new Add(it.n()))
+                    .thenReply(now -> now))
+        .onEvent(Added.class, (s, it) -> s + it.n())
+        .withMaxInMemory(2);
+  }
+
+  private static Added checked(int n) {
+    if (n < 0) {
+      throw new IllegalStateException("negative", new ArithmeticException());
+    }
+    return new Added(n);
+  }
+
+  private MachineView view(String id, long from) {
+    leaders.pass(200);
+    return MachineView.decode(leader.read(MachineView.request(id, from)).value());
+  }
+
+  private List<Work> workOf(String id) {
+    return view(id, -1).work();
+  }
+
+  @Test
+  void the_events_of_an_evicted_machine_are_paged_behind_snapshots_until_compaction() {
+    IntStream.range(0, 130).forEach(it -> leader.command("a", new Add(1)));
+    List.of("b", "c", "d").forEach(it -> leader.command(it, new Add(1)));
+
+    assertEquals("130", view("a", -1).state());
+    assertEquals(LongStream.range(0, 130).mapToObj(it -> 130 - it).toList(), numbersOf("a"));
+    assertEquals(List.of(), view("b", view("a", -1).older()).events());
+    leader.compact();
+    assertTrue(numbersOf("a").size() < 130);
+  }
+
+  private List<Long> numbersOf(String id) {
+    List<Long> numbers = new ArrayList<>();
+    long from = -1;
+    do {
+      MachineView page = view(id, from);
+      page.events().forEach(it -> numbers.add(it.number()));
+      from = page.older();
+    } while (from >= 0);
+    return numbers;
+  }
+
+  @Test
+  void a_machine_shows_only_its_own_work_even_if_hashes_collide() {
+    for (String id : List.of("costarring", "liquid", "Aa", "BB")) {
+      leader.command(id, new Later(id, 1, 60));
+      leader.command(id, new Send("absent", id, 1));
+    }
+    leaders.pass(6_000);
+
+    for (String id : List.of("liquid", "BB")) {
+      List<Work> work = workOf(id);
+      assertEquals(
+          List.of("timer '" + id + "'", "message to"), work.stream().map(Work::name).toList());
+      assertEquals(60_001, work.get(0).progress().dueMs() - work.get(0).progress().sinceMs());
+      assertTrue(work.get(1).progress().reason().contains("no node has started"));
+    }
+  }
+
+  @Test
+  void a_parked_message_has_its_sender_its_stack_trace_and_a_key_that_discards_it() {
+    leader.command("a", new Send("counter", "b", -1));
+    leader.command("a", new Send("counter", "b", 13));
+
+    Work parked = workOf("b").get(0);
+    assertEquals("a {\"n\":-1}", parked.otherId() + " " + parked.value());
+    assertTrue(parked.progress().trace().contains("MachineInspectorTest.checked"));
+    assertTrue(parked.progress().trace().contains("Caused by: java.lang.ArithmeticException"));
+    assertEquals("it waits behind a parked message", workOf("b").get(1).progress().reason());
+
+    leader.call(new MachineCall(Operation.DISCARD_TIMER, "b", parked.key(), Payload.NONE));
+    assertEquals(List.of(), workOf("b"));
+    assertEquals("{\"n\":13} -> 13", workOf("a").get(0).value());
+  }
+
+  @Test
+  void parked_work_comes_first_and_gets_a_stack_trace_however_much_work_there_is() {
+    IntStream.range(0, 1_000).forEach(it -> leader.command("b", new Later("t" + it, -1, 0)));
+    IntStream.range(0, 150).forEach(it -> leader.command("a", new Later("t" + it, 1, 60)));
+    leader.command("a", new Later("bad", -1, 0));
+
+    assertTrue(view("a", -1).hasMoreWork());
+    leader.call(new MachineCall(Operation.RETRY_TIMER, "a", "bad", Payload.NONE));
+    assertFalse(workOf("a").get(0).progress().trace().isEmpty());
+  }
+
+  @Test
+  void a_machine_that_this_code_cannot_load_still_shows_its_events() {
+    leader.command("a", new Add(1));
+    leaders.pass(0);
+    leader.update(MachineType.<Added, Integer>of("counter", 0));
+
+    assertTrue(view("a", -1).problem().contains("cannot serve"));
+    assertEquals("{\"n\":1}", view("a", -1).events().get(0).value());
+  }
+
+  @Test
+  void a_third_inspection_is_turned_away_while_two_are_running() {
+    leader.command("a", new Add(1));
+    leaders.pass(200);
+    List<ByteBuffer> firstTwo = new ArrayList<>();
+    List<ByteBuffer> third = new ArrayList<>();
+
+    leader.startRead(MachineView.request("a", -1), firstTwo::add);
+    leader.startRead(MachineView.request("a", -1), firstTwo::add);
+    leader.startRead(MachineView.request("a", -1), third::add);
+
+    assertEquals(List.of(), firstTwo);
+    assertEquals(Collections.singletonList(null), third, "null makes the client ask again");
+    leaders.pass(50);
+    assertEquals(
+        List.of("1", "1"),
+        firstTwo.stream()
+            .map(it -> MachineView.decode(MachineReply.decode(it).value()).state())
+            .toList());
+    assertEquals("1", view("a", -1).state());
+  }
+}

@@ -1,0 +1,61 @@
+package io.tidemark.machine.internal.core;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineType;
+import org.junit.jupiter.api.Test;
+
+class ReplayTest {
+  record Add(long n) implements Command<Long, Long> {}
+
+  private final HostedPartition<Long> partition = new HostedPartition<>();
+  private final MachineType<Add, Long> counter =
+      MachineType.<Add, Long>of("counter", 0L)
+          .onCommand(Add.class, (sum, add, effect) -> effect.persist(add).thenReply(it -> it))
+          .onEvent(Add.class, this::added);
+  private int failuresLeft;
+
+  private long added(long sum, Add add) {
+    if (failuresLeft > 0) {
+      failuresLeft--;
+      throw new OutOfMemoryError("Java heap space");
+    }
+    return sum + add.n();
+  }
+
+  private void restartWith(int machines, int failures) {
+    partition.lead(counter);
+    for (int i = 0; i < machines; i++) {
+      partition.run("m" + i, new Add(1));
+    }
+    partition.commit();
+    failuresLeft = failures;
+    partition.lead(counter);
+    assertEquals(machines, partition.host.status().unavailable());
+  }
+
+  @Test
+  void machines_return_after_an_error_that_passes() {
+    restartWith(50, 50);
+
+    partition.settle();
+
+    assertEquals(0, partition.host.status().unavailable());
+    assertEquals(ErrorCode.NONE, partition.run("m0", new Add(1)).error());
+  }
+
+  @Test
+  void an_error_that_stays_is_replayed_ever_more_rarely() {
+    restartWith(1, 100);
+
+    for (int i = 0; i < 10; i++) {
+      partition.settle();
+    }
+
+    assertTrue(failuresLeft > 90, failuresLeft + " left");
+    assertEquals(ErrorCode.MACHINE_UNAVAILABLE, partition.run("m0", new Add(1)).error());
+  }
+}

@@ -1,0 +1,57 @@
+package io.tidemark.machine.internal.core.lists;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import java.util.List;
+import java.util.Random;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class SortedIdSetTest {
+  private final MemoryAccount memory =
+      MemoryBudget.unlimited().open(MemoryCategory.INDEXES, "test");
+  private final SortedIdSet ids = new SortedIdSet(memory);
+
+  private static String text(Random random, int length) {
+    List<String> parts = List.of("a", "b", "\1", "é", "\uffff", "😀", "x".repeat(200));
+    return random.ints(length, 0, parts.size()).mapToObj(parts::get).collect(Collectors.joining());
+  }
+
+  @Test
+  void it_behaves_like_a_tree_set_and_frees_all_memory() {
+    long seed = Long.getLong("tidemark.lists.seed", System.nanoTime());
+    System.out.println("tidemark.lists.seed=" + seed);
+    Random random = new Random(seed);
+    TreeSet<String> model = new TreeSet<>();
+
+    for (int i = 0; i < 4_000; i++) {
+      String id = text(random, 1 + random.nextInt(4));
+      boolean adds = random.nextInt(4_000) > i;
+      assertEquals(adds ? !model.add(id) : model.remove(id), ids.contains(id));
+      ids.set(id, adds);
+      String prefix = text(random, random.nextInt(3));
+      List<String> rest =
+          model.tailSet(id, false).stream().filter(it -> it.startsWith(prefix)).limit(21).toList();
+      assertEquals(
+          new ListPage(rest.stream().limit(20).toList(), rest.size() > 20),
+          ids.page(prefix, id, 20, Integer.MAX_VALUE));
+    }
+    model.forEach(it -> ids.set(it, false));
+
+    assertEquals(0, memory.bytes());
+  }
+
+  @Test
+  void a_numbered_id_takes_under_ten_bytes_and_a_page_ends_at_its_size() {
+    IntStream.range(10_000, 20_000).forEach(it -> ids.set("customers/europe/" + it, true));
+
+    assertTrue(memory.bytes() < 100_000, () -> memory.bytes() + " bytes");
+    assertEquals(5, ids.page("", "", 1_000, 100).ids().size());
+  }
+}

@@ -1,0 +1,490 @@
+package io.tidemark.machine.internal.core.messaging;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.Effect;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.internal.core.MemoryEdge;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineReply;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.state.Leaders;
+import io.tidemark.machine.internal.core.state.Leaders.Partition;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The rules E1 to E7. Each machine's state is the text that it has received. */
+class MessagesTest {
+  record Send(String type, String to, String text, int times) implements Command<String, Boolean> {}
+
+  record Write(String text) implements Command<String, Integer> {}
+
+  record Shout() implements Command<String, Boolean> {}
+
+  record Announce(String to) implements Command<String, Boolean> {}
+
+  record ShoutLater() implements Command<String, Boolean> {}
+
+  record Clear() implements Command<String, Boolean> {}
+
+  record Became(String text) {}
+
+  private final Set<String> poison = new HashSet<>();
+  private final Map<String, MachineType<Became, String>> types =
+      Map.of("a", newer("a"), "b", newer("b"), "c", newer("c"));
+  private final Leaders leaders = new Leaders();
+  private final Partition a = leaders.start(types.get("a"), 1);
+  private final Partition b = leaders.start(types.get("b"), 1);
+
+  private MachineType<Became, String> older(String name) {
+    return MachineType.<Became, String>of(name, "")
+        .onCommand(Send.class, (s, it, e) -> send(it, e.none()).thenReply(now -> true))
+        .onCommand(
+            Write.class,
+            (s, it, e) ->
+                it.text().isEmpty()
+                    ? e.reply(0)
+                    : e.persist(written(s, it)).thenReply(String::length))
+        .onResult(
+            Write.class,
+            (s, sent, length, e) -> length == 0 ? e.none() : e.persist(new Became(s + length)))
+        .onCommand(Clear.class, (s, it, e) -> e.persist(new Became("")).thenReply(now -> true))
+        .onEvent(Became.class, (s, it) -> it.text());
+  }
+
+  private MachineType<Became, String> newer(String name) {
+    return older(name)
+        .onCommand(Shout.class, (s, it, e) -> e.persist(new Became(s + "!")).thenReply(now -> true))
+        .onCommand(
+            Announce.class,
+            (s, it, e) ->
+                e.none().send(types.get("b"), it.to(), new Shout()).thenReply(now -> true))
+        .onCommand(
+            ShoutLater.class,
+            (s, it, e) ->
+                e.none()
+                    .startTimer("shout", new Shout(), Duration.ofSeconds(1))
+                    .thenReply(now -> true));
+  }
+
+  private Effect.Builder<Became, String> send(Send it, Effect.Builder<Became, String> none) {
+    Effect.Builder<Became, String> effect = none;
+    for (int i = 0; i < it.times(); i++) {
+      effect = effect.send(types.get(it.type()), it.to(), new Write(it.text()));
+    }
+    return effect;
+  }
+
+  private Became written(String before, Write it) {
+    if (poison.contains(it.text())) {
+      throw new StackOverflowError("as the test says");
+    }
+    return new Became(before + it.text());
+  }
+
+  private void send(String from, String to, String... texts) {
+    for (String text : texts) {
+      assertEquals("", a.command(from, new Send("b", to, text, 1)).reason());
+    }
+  }
+
+  private void assertSettled() {
+    assertEquals(MessagesStatus.NONE, a.status().messages());
+    assertEquals(MessagesStatus.NONE, b.status().messages());
+  }
+
+  @Test
+  void messages_and_their_results_travel_in_batches_and_wait_for_no_tick() {
+    a.command("x", new Send("b", "y", "m", 9));
+    leaders.pass(0);
+
+    assertEquals("123456789", a.state("x"));
+    assertEquals(2, leaders.deliveries.size());
+    assertSettled();
+  }
+
+  @Test
+  void a_machine_sends_to_itself() {
+    a.command("x", new Send("a", "x", "m", 2));
+    leaders.pass(0);
+
+    assertEquals("mm12", a.state("x"));
+  }
+
+  @Test
+  void a_transfer_runs_once_whenever_a_leader_dies_or_steps_down() {
+    int run = 0;
+    for (Runnable fault : List.<Runnable>of(a::restart, b::restart, a::elect, b::elect)) {
+      boolean hasMore = true;
+      for (int steps = 0; hasMore; steps++) {
+        String id = "m" + run++;
+        a.command(id, new Send("b", id, "m", 2));
+        hasMore = leaders.run(steps);
+        fault.run();
+        leaders.pass(200);
+
+        String outcome = b.state(id) + "/" + a.state(id);
+        assertTrue(outcome.equals("mm/12") || (steps == 0 && outcome.equals("/")), id + outcome);
+        assertSettled();
+      }
+    }
+  }
+
+  @Test
+  void parked_messages_run_once_and_in_order_whenever_their_leader_changes() {
+    int run = 0;
+    for (Runnable fault : List.<Runnable>of(b::restart, b::elect)) {
+      boolean hasMore = true;
+      for (int steps = 0; hasMore; steps++) {
+        String id = "m" + run++;
+        poison.addAll(Set.of("p", "r"));
+        send(id, id, "p", "q", "r", "s");
+        leaders.pass(100);
+        poison.remove("p");
+        b.elect();
+        leaders.pass(0);
+        send(id, id, "t");
+        hasMore = leaders.run(steps);
+        fault.run();
+        leaders.pass(200);
+        assertEquals("pq", b.state(id));
+
+        poison.clear();
+        leaders.pass(3_000);
+        assertEquals("pqrst/12345", b.state(id) + "/" + a.state(id));
+        assertSettled();
+      }
+    }
+  }
+
+  @Test
+  void a_suspended_sender_repeats_nothing_after_compaction() {
+    send("x", "y", "p", "q", "r");
+    leaders.pass(100);
+    assertEquals(1, Collections.frequency(a.compact(), PendingMessages.KIND));
+    assertEquals(1, Collections.frequency(b.compact(), AcceptedMessageIds.KIND));
+    a.restart();
+    b.restart();
+    leaders.pass(100);
+
+    List.copyOf(leaders.deliveries).forEach(it -> assertTrue(leaders.deliver(it).position() > 0));
+
+    assertEquals("pqr/123", b.state("y") + "/" + a.state("x"));
+  }
+
+  @Test
+  void a_duplicate_does_not_bring_a_deleted_machine_back() {
+    send("x", "y", "p");
+    leaders.pass(100);
+    b.command("y", new Clear());
+    leaders.pass(100);
+    b.compact();
+    b.restart();
+    leaders.pass(100);
+
+    assertEquals(1, leaders.deliver(leaders.deliveries.get(0)).position());
+    assertEquals(0, b.status().machines());
+  }
+
+  @Test
+  void an_old_leader_runs_a_new_message_and_a_new_timer_after_its_update() {
+    b.command("timed", new ShoutLater());
+    leaders.pass(0);
+    assertEquals("", a.command("x", new Announce("y")).reason());
+    b.update(older("b"));
+    a.command("x", new Send("b", "y", "p", 200));
+    send("neighbour", "y", "n");
+    send("x", "neighbour", "n");
+    leaders.pass(2_000);
+    assertEquals("n/n", b.state("y") + "/" + b.state("neighbour"));
+    assertEquals(2, b.status().parked());
+    assertEquals(201, b.status().messages().parked());
+
+    b.compact();
+    b.update(types.get("b"));
+    leaders.pass(2_000);
+
+    assertEquals("n!" + "p".repeat(200), b.state("y"));
+    assertEquals("!", b.state("timed"));
+    assertSettled();
+    assertFalse(b.compact().contains(ParkedMessages.KIND));
+  }
+
+  @Test
+  void a_replica_declines_to_lead_only_until_the_type_of_a_result_starts_on_its_node() {
+    leaders.replicas = List.of(1, 2);
+    leaders.hasAblerPeer = true;
+    a.elect();
+    leaders.pass(100);
+    send("x", "y", "p");
+    var replier = leaders.codec.started().remove("b");
+    leaders.pass(2_000);
+    assertFalse(a.isFitToLead());
+
+    leaders.codec.started().put("b", replier);
+    leaders.pass(2_000);
+
+    assertTrue(a.isFitToLead());
+  }
+
+  @Test
+  void a_discarded_message_has_no_result_and_frees_those_behind_it() {
+    poison.add("p");
+    send("x", "y", "p", "q");
+    leaders.pass(100);
+    String key = b.status().oldestParked().key();
+    MachineCall discard =
+        new MachineCall(MachineCall.Operation.DISCARD_TIMER, "y", key, Payload.NONE);
+
+    assertEquals("true", b.call(discard).value().type());
+    assertEquals("false", b.call(discard).value().type());
+    leaders.pass(100);
+
+    assertEquals("q/1", b.state("y") + "/" + a.state("x"));
+    assertSettled();
+  }
+
+  @Test
+  void messages_load_the_machines_that_have_left_the_heap() {
+    b.update(types.get("b").withMaxInMemory(1));
+    for (String text : List.of("p", "q")) {
+      IntStream.range(0, 50).forEach(i -> send("x", "y" + i, text));
+      leaders.pass(200);
+    }
+
+    assertSettled();
+    IntStream.range(0, 50).forEach(i -> assertEquals("pq", b.state("y" + i)));
+  }
+
+  @Test
+  void messages_wait_for_their_type_and_find_its_partitions() {
+    for (int partitions : List.of(3, 2)) {
+      IntStream.range(0, 20)
+          .forEach(i -> a.command("x", new Send("c", "y" + i % 10, "" + i / 10, 1)));
+      leaders.pass(6_000);
+      assertTrue(a.status().messages().waiting().get("c").contains("no node has started"));
+      assertEquals(6_000, a.status().messages().oldestPendingMs());
+      a.compact();
+      a.restart();
+
+      Partition c = leaders.start(types.get("c"), partitions);
+      leaders.pass(200);
+
+      IntStream.range(0, 10).forEach(i -> assertEquals("01", c.state("y" + i)));
+      leaders.remove(c);
+    }
+  }
+
+  @Test
+  void a_removed_type_leaves_no_mark_and_its_messages_are_refused() {
+    send("x", "y", "p");
+    leaders.pass(100);
+    leaders.remove(a);
+    leaders.pass(100);
+
+    assertFalse(b.compact().contains(AcceptedMessageIds.KIND));
+    assertEquals(
+        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, leaders.deliver(leaders.deliveries.get(0)).error());
+  }
+
+  private MachineReply discardTo(String type) {
+    return a.call(new MachineCall(MachineCall.Operation.DISCARD_MESSAGES, "*", type, Payload.NONE));
+  }
+
+  @Test
+  void messages_to_a_removed_type_are_discarded_on_request_and_only_by_a_commit() {
+    assertEquals(ErrorCode.INVALID_REQUEST, discardTo("b").error());
+    leaders.remove(b);
+    send("x", "y", "p", "q");
+    leaders.pass(100);
+    discardTo("b");
+    a.elect();
+    leaders.pass(6_000);
+    assertEquals("2", discardTo("b").value().type());
+    leaders.pass(0);
+    assertEquals(MessagesStatus.NONE, a.status().messages());
+
+    send("x", "y", "r");
+    leaders.pass(100);
+    a.restart();
+    Partition again = leaders.start(types.get("b"), 3);
+    leaders.pass(200);
+    assertEquals("r", again.state("y"));
+  }
+
+  @Test
+  void a_new_type_gets_no_result_of_a_removed_one_with_its_name() {
+    poison.add("p");
+    send("x", "y", "p");
+    leaders.pass(100);
+    leaders.remove(a);
+    Partition again = leaders.start(types.get("a"), 1);
+    poison.clear();
+    leaders.pass(3_000);
+    assertEquals("p/", b.state("y") + "/" + again.state("x"));
+    assertEquals(MessagesStatus.NONE, b.status().messages());
+  }
+
+  @Test
+  void messages_stop_creating_machines_at_a_full_memory_and_all_run_with_more() {
+    leaders.memory = new MemoryBudget(256 << 10);
+    b.update(types.get("b").withList("all", it -> true));
+    for (int i = 0; i < 2_500; i++) {
+      a.command("x", new Announce(i + "y".repeat(200)));
+      leaders.pass(i % 100 == 0 ? 50 : 0);
+    }
+    leaders.pass(1_000);
+    assertTrue(b.status().machines() < 1_500, b.status().machines() + " machines");
+    assertTrue(b.status().oldestParked().reason().contains("no memory"));
+
+    leaders.memory = MemoryBudget.unlimited();
+    b.restart();
+    leaders.pass(20_000);
+    assertSettled();
+    assertEquals(2_500, b.status().machines());
+  }
+
+  @Test
+  void messages_that_multiply_stop_at_a_full_memory_and_all_run_after_the_fix() {
+    int[] left = {10_000};
+    leaders.memory = new MemoryBudget(256 << 10);
+    b.update(
+        older("b")
+            .onCommand(
+                Shout.class,
+                (s, it, e) ->
+                    left[0]-- <= 0
+                        ? e.reply(true)
+                        : e.none()
+                            .send(types.get("b"), "y", it)
+                            .send(types.get("b"), "y", it)
+                            .thenReply(now -> true)));
+    a.command("x", new Announce("y"));
+    leaders.pass(8_000);
+    assertTrue(left[0] > 0);
+    assertTrue(b.status().messages().waiting().get("b").contains("no memory"));
+
+    long sent = 1 + 2 * (b.status().commands() - b.status().failedCommands());
+    left[0] = 0;
+    leaders.pass(20_000);
+    assertSettled();
+    assertEquals(sent, b.status().commands() - b.status().failedCommands());
+  }
+
+  @Test
+  void a_lane_goes_on_after_its_sender_has_lost_records() {
+    int batches = a.log.size();
+    a.command("x", new Send("b", "y", "p", 9));
+    leaders.pass(100);
+    a.log.subList(batches, a.log.size()).clear();
+    a.restart();
+    leaders.pass(100);
+
+    send("x", "z", "q");
+    leaders.pass(100);
+
+    assertEquals("q", b.state("z"));
+  }
+
+  @Test
+  void a_delivery_of_another_cluster_and_an_invalid_one_are_refused() {
+    leaders.isCut = true;
+    send("x", "y", "p");
+    leaders.pass(0);
+    SessionRequest request = leaders.deliveries.get(0);
+    Delivery own = Delivery.decode(LengthPrefixedList.split(request.calls()).get(0));
+    ByteBuffer foreign = new Delivery(new UUID(7, 7), own.from(), "a", own.messages()).encode();
+
+    for (List<ByteBuffer> parts :
+        List.of(List.of(foreign), List.of(LengthPrefixedList.NONE), List.<ByteBuffer>of())) {
+      assertEquals(
+          ErrorCode.INVALID_REQUEST,
+          leaders.deliver(request.withCalls(LengthPrefixedList.join(parts))).error());
+    }
+    assertEquals("", b.state("y"));
+  }
+
+  @Test
+  void a_message_that_is_too_large_fails_its_command() {
+    MachineReply reply = a.command("x", new Send("b", "y", "p".repeat(500_000), 1));
+    leaders.pass(100);
+
+    assertEquals(ErrorCode.MESSAGE_TOO_LARGE, reply.error());
+    assertTrue(reply.reason().contains("to machine 'y' of type 'b'"), reply.reason());
+    assertFalse(a.compact().contains(PendingMessages.KIND));
+  }
+
+  @Test
+  @Tag("long")
+  void two_full_partitions_refuse_clients_but_not_each_other() {
+    leaders.isCut = true;
+    for (int i = 0; i < 1_000; i++) {
+      assertEquals("", a.command("x", new Send("b", "x", "", 100)).reason());
+      assertEquals("", b.command("x", new Send("a", "x", "", 100)).reason());
+      leaders.pass(0);
+    }
+    assertEquals(ErrorCode.OVERLOADED, a.command("x", new Send("b", "x", "", 1)).error());
+    assertEquals(ErrorCode.NONE, a.command("x", new Write("p")).error());
+
+    leaders.isCut = false;
+    leaders.pass(2_000);
+
+    assertSettled();
+    assertEquals(201_000, b.status().commands());
+    assertEquals(1, Collections.frequency(a.compact(), PendingMessages.KIND));
+    assertEquals(0, a.keptBytes());
+  }
+
+  @Test
+  void a_receiver_with_a_full_disk_leaves_messages_with_their_sender() {
+    send("x", "y", "m");
+    leaders.diskFull = "the disk is full";
+    leaders.pass(1_000);
+    assertEquals(ErrorCode.DISK_FULL, leaders.deliver(leaders.deliveries.get(0)).error());
+    assertEquals("", b.state("y"));
+    assertEquals(1, a.status().messages().pending());
+
+    leaders.diskFull = null;
+    leaders.pass(60_000);
+    assertEquals("m", b.state("y"));
+    assertSettled();
+  }
+
+  @Test
+  void a_command_is_refused_unless_all_of_its_messages_fit_into_memory() {
+    int bytesPerMessage = 64;
+    leaders.memory = new MemoryBudget(1 << 20);
+    a.restart();
+    leaders.pass(100);
+    MemoryAccount filler = leaders.memory.open(MemoryCategory.TIMERS, types.get("a").topic());
+    Send threeMessages = new Send("b", "y", "m", 3);
+
+    MemoryEdge.leaveRoomFor(3 * bytesPerMessage - 1, filler);
+    assertEquals(ErrorCode.MEMORY_FULL, a.command("x", threeMessages).error());
+
+    MemoryEdge.leaveRoomFor(3 * bytesPerMessage, filler);
+    assertEquals(ErrorCode.NONE, a.command("x", threeMessages).error());
+
+    filler.close();
+    leaders.pass(100);
+    assertEquals("mmm", b.state("y"));
+  }
+}

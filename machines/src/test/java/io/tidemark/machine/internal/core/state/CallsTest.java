@@ -1,0 +1,549 @@
+package io.tidemark.machine.internal.core.state;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.Effect;
+import io.tidemark.machine.ExternalCall;
+import io.tidemark.machine.ExternalCalls;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineReply;
+import io.tidemark.machine.internal.core.model.MachineView;
+import io.tidemark.machine.internal.core.model.Parked;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.Result;
+import io.tidemark.machine.internal.core.timers.CallsStatus;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The rules E8 to E11. A machine's state is the text of its results. */
+class CallsTest {
+  record Act() implements Command<String, Boolean> {}
+
+  record Expire() implements Command<String, Boolean> {}
+
+  record Charge(Object card) implements ExternalCall<String> {}
+
+  record Mail() implements ExternalCall<Thread> {}
+
+  record Unknown() implements ExternalCall<String> {}
+
+  record Noted(String text) {}
+
+  private final Leaders leaders = new Leaders();
+  private final List<CompletableFuture<String>> charges = new ArrayList<>();
+  private final Leaders.Partition orders;
+  private UnaryOperator<Effect.Builder<Noted, String>> action;
+  private int mails;
+  private boolean hasBug;
+
+  CallsTest() {
+    leaders.calls =
+        ExternalCalls.on(Charge.class, 3, it -> attemptCharge()).on(Mail.class, it -> mail());
+    orders = leaders.start(type(), 1);
+  }
+
+  private MachineType<Noted, String> type() {
+    return MachineType.<Noted, String>of("order", "")
+        .withMaxInMemory(1)
+        .onCommand(Act.class, (all, it, e) -> action.apply(e.none()).thenReply(after -> true))
+        .onCommand(
+            Expire.class,
+            (all, it, e) ->
+                e.persist(new Noted("expired")).cancelCall("card").thenReply(after -> true))
+        .onResult(
+            Charge.class,
+            (all, it, result, e) ->
+                e.persist(new Noted(unlessBuggy(result))).cancelTimer("deadline"))
+        .onEvent(Noted.class, (all, it) -> all + it.text());
+  }
+
+  private <T> T unlessBuggy(T value) {
+    if (hasBug) {
+      throw new StackOverflowError("a bug");
+    }
+    return value;
+  }
+
+  private CompletableFuture<String> attemptCharge() {
+    charges.add(new CompletableFuture<>());
+    return charges.get(charges.size() - 1);
+  }
+
+  private CompletableFuture<Thread> mail() {
+    mails++;
+    return CompletableFuture.completedFuture(unlessBuggy(Thread.currentThread()));
+  }
+
+  private MachineReply act(String id, UnaryOperator<Effect.Builder<Noted, String>> effect) {
+    action = effect;
+    return orders.command(id, new Act());
+  }
+
+  private void charge(String id) {
+    act(id, it -> it.call("card", new Charge("visa")));
+    leaders.pass(0);
+  }
+
+  private void answer(int attempt, String result) {
+    charges.get(attempt).complete(result);
+    leaders.pass(100);
+  }
+
+  private void assertEnds(String state, int attempts) {
+    leaders.pass(61_000);
+    assertEquals(state, orders.state("a"));
+    assertEquals(attempts, charges.size());
+    assertEquals(CallsStatus.NONE, orders.status().calls());
+    assertEquals(0, orders.status().parked() + orders.status().timers());
+  }
+
+  @Test
+  void a_call_runs_only_after_its_commit_and_waits_for_no_tick() {
+    act("a", it -> it.call("card", new Charge("lost")));
+    orders.elect();
+    assertEnds("", 0);
+
+    charge("a");
+    charges.get(0).complete("paid");
+    leaders.pass(0);
+
+    assertEquals("paid", orders.state("a"));
+    assertEnds("paid", 1);
+  }
+
+  @Test
+  void a_call_runs_under_a_release_without_its_result_handler() {
+    charge("a");
+    orders.update(MachineType.<Noted, String>of("order", ""));
+    leaders.pass(100);
+    answer(1, "paid");
+    assertEquals(1, orders.status().parked());
+    orders.update(type());
+    assertEnds("paid", 2);
+  }
+
+  @Test
+  void a_leader_without_the_function_looks_for_a_replica_that_has_it() {
+    charge("a");
+    ExternalCalls newer = leaders.calls;
+    leaders.replicas = List.of(1, 2);
+    leaders.calls = ExternalCalls.none();
+    assertEquals(PeerCapabilityPoller.LACKS, answerToFirstPoll());
+    leaders.calls = newer;
+    assertEquals(PeerCapabilityPoller.WOULD_LEAD, answerToFirstPoll());
+  }
+
+  private byte answerToFirstPoll() {
+    orders.update(type());
+    leaders.pass(100);
+    SessionResponse response = leaders.deliver(leaders.deliveries.get(0));
+    return LengthPrefixedList.split(response.replies()).get(0).get();
+  }
+
+  @Test
+  void a_failing_call_is_shown_and_retried_ever_more_slowly_without_a_write() {
+    hasBug = true;
+    act("a", it -> it.call("mail", new Mail()));
+    leaders.pass(0);
+    long records = orders.log.size();
+
+    leaders.pass(60_000);
+
+    assertTrue(mails == 6 || mails == 7, mails + " attempts");
+    assertEquals(records, orders.log.size());
+    assertEquals(new CallsStatus(1, 60_000), orders.status().calls());
+    assertTrue(orders.status().oldestParked().reason().contains("a bug"));
+    hasBug = false;
+    assertEnds("", 0);
+  }
+
+  @Test
+  void calls_that_fail_together_are_not_retried_together() {
+    hasBug = true;
+    for (int i = 0; i < 50; i++) {
+      act("m" + i, it -> it.call("mail", new Mail()));
+    }
+
+    leaders.pass(750);
+
+    assertTrue(mails > 55 && mails < 95, mails + " attempts");
+  }
+
+  @Test
+  void silence_causes_a_retry_and_only_the_first_result_counts() {
+    charge("a");
+    leaders.pass(30_000);
+    assertEquals(1, charges.size());
+    leaders.pass(1_100);
+
+    charges.get(0).complete("late");
+    answer(1, "second");
+
+    assertEnds("late", 2);
+  }
+
+  @Test
+  void a_result_during_the_back_off_prevents_the_retry() {
+    charge("a");
+    leaders.pass(30_100);
+
+    answer(0, "late");
+
+    assertEnds("late", 1);
+  }
+
+  @Test
+  void the_result_of_a_replaced_call_is_dropped_before_and_after_that_commit() {
+    charge("a");
+    charge("a");
+    answer(0, "first");
+    charges.get(1).complete("second");
+    charge("a");
+
+    answer(2, "third");
+
+    assertEnds("third", 3);
+  }
+
+  @Test
+  void each_new_leader_repeats_a_pending_call() {
+    charge("a");
+    orders.elect();
+    leaders.pass(100);
+    answer(0, "of the old leader");
+    orders.compact();
+    orders.restart();
+    leaders.pass(100);
+
+    answer(2, "paid");
+
+    assertEnds("paid", 3);
+  }
+
+  @Test
+  void a_leader_that_cannot_commit_leaves_its_backlog_to_the_next_one() {
+    leaders.setRehearsal(true);
+    for (int i = 0; i < 500; i++) {
+      act("m" + i, it -> it.call("mail", new Mail()));
+    }
+    leaders.pass(100);
+
+    leaders.commits = false;
+    leaders.setRehearsal(false);
+    leaders.pass(1_000);
+    leaders.commits = true;
+    orders.elect();
+
+    assertEnds("", 0);
+    assertEquals(500 + 128, mails);
+  }
+
+  @Test
+  void a_result_loads_its_machine() {
+    charge("a");
+    answer(0, "one ");
+    charge("a");
+    charge("b");
+    answer(2, "evicts a");
+
+    answer(1, "two");
+
+    assertEnds("one two", 3);
+  }
+
+  @Test
+  void a_parked_result_survives_a_restart_and_its_call_is_not_repeated() {
+    hasBug = true;
+    charge("a");
+    answer(0, "paid");
+    orders.restart();
+    leaders.pass(500);
+    assertEquals(1, orders.status().parked());
+
+    hasBug = false;
+
+    assertEnds("paid", 1);
+  }
+
+  @Test
+  void a_result_that_is_too_large_to_park_fails_only_its_attempt() {
+    charge("a");
+    answer(0, "x".repeat(2 << 20));
+    assertTrue(orders.status().oldestParked().reason().contains("too large to park"));
+    leaders.pass(1_000);
+
+    answer(1, "paid");
+
+    assertEnds("paid", 2);
+  }
+
+  @Test
+  void of_a_deadline_and_a_result_only_the_first_counts_at_each_step_of_their_commits() {
+    for (int steps = 0; steps < 4; steps++) {
+      charge("m" + steps);
+      orders.command("m" + steps, new Expire());
+      leaders.run(steps);
+      answer(steps, "paid");
+      assertEquals("expired", orders.state("m" + steps));
+    }
+    act("a", it -> it.startTimer("deadline", new Expire(), Duration.ZERO));
+    charge("a");
+
+    answer(4, "paid");
+
+    assertEnds("paid", 5);
+  }
+
+  @Test
+  void discarding_a_parked_call_spares_the_call_that_has_replaced_it() {
+    hasBug = true;
+    act("a", it -> it.call("card", new Mail()));
+    String key = parkedKey();
+    charge("a");
+    assertFalse(discard(key));
+
+    orders.elect();
+    leaders.pass(100);
+    assertFalse(discard(key));
+
+    charges.get(1).completeExceptionally(new IllegalStateException("down"));
+    String own = parkedKey();
+    assertFalse(discard(key));
+    assertEquals("call 'card'", Parked.nameOf(own));
+    assertEquals(
+        own,
+        MachineView.decode(orders.read(MachineView.request("a", -1)).value()).work().get(0).key());
+    assertTrue(discard(own));
+    assertEnds("", 2);
+  }
+
+  @Test
+  void a_new_leader_discards_no_timer_that_it_has_not_tried() {
+    act("a", it -> it.startTimerAt("deadline", new Expire(), Instant.EPOCH));
+    leaders.setRehearsal(true);
+    leaders.pass(100);
+    orders.elect();
+    leaders.pass(100);
+
+    assertFalse(discard("deadline"));
+    leaders.setRehearsal(false);
+    assertEnds("expired", 0);
+  }
+
+  private String parkedKey() {
+    leaders.pass(100);
+    return orders.status().oldestParked().key();
+  }
+
+  private boolean discard(String key) {
+    var call = new MachineCall(MachineCall.Operation.DISCARD_TIMER, "a", key, Payload.NONE);
+    return Boolean.parseBoolean(orders.call(call).value().type());
+  }
+
+  @Test
+  void a_deadline_removes_a_parked_result() {
+    hasBug = true;
+    charge("a");
+    act("a", it -> it.startTimer("deadline", new Expire(), Duration.ofMillis(500)));
+    answer(0, "paid");
+    assertEquals(1, orders.status().parked());
+
+    hasBug = false;
+
+    assertEnds("expired", 1);
+  }
+
+  @Test
+  void a_class_that_hangs_keeps_its_limit_and_holds_up_no_other() {
+    for (int i = 0; i < 200; i++) {
+      act("m" + i, it -> it.call("card", new Charge("visa")).call("mail", new Mail()));
+    }
+    leaders.pass(500);
+    assertEquals(List.of(3, 200), List.of(charges.size(), mails));
+
+    for (int i = 0; i < 200; i++) {
+      answer(i, "paid");
+    }
+
+    assertEnds("", 200);
+  }
+
+  @Test
+  void a_mute_api_keeps_a_bounded_number_of_requests_open() {
+    for (int i = 0; i < 50; i++) {
+      charge("m" + i);
+    }
+
+    leaders.pass(400_000);
+
+    assertEquals(3 + 8 * 3, charges.stream().filter(it -> !it.isCancelled()).count());
+    assertTrue(charges.get(0).isCancelled());
+  }
+
+  @Test
+  void the_retries_of_a_call_that_blocks_leave_places_for_other_calls() {
+    List<Runnable> blocked = new ArrayList<>();
+    leaders.callThreads = blocked::add;
+    charge("blocks");
+    leaders.pass(200_000);
+
+    leaders.callThreads = Runnable::run;
+    charge("a");
+
+    assertEquals(List.of(2, 1), List.of(blocked.size(), charges.size()));
+    assertTrue(orders.status().oldestParked().reason().contains("still blocks"));
+    blocked.get(0).run();
+    answer(1, "late");
+    assertEquals("late", orders.state("blocks"));
+  }
+
+  @Test
+  void a_replaced_call_counts_while_it_runs_and_never_starts_otherwise() {
+    for (int i = 0; i < 10; i++) {
+      charge("a");
+      leaders.pass(50);
+    }
+    assertEquals(3, charges.size());
+
+    answer(0, "replaced");
+    answer(3, "paid");
+
+    assertEnds("paid", 4);
+  }
+
+  @Test
+  void calls_also_wait_after_a_restore_that_is_no_rehearsal() {
+    leaders.change(new MetadataRecord.TopicRestored(orders.id.topicId(), false));
+    charge("a");
+    leaders.pass(5_000);
+    assertEquals(0, charges.size());
+
+    leaders.change(new MetadataRecord.RestoreChanged(RestoreState.NONE));
+    leaders.pass(50);
+    assertEquals(1, charges.size());
+  }
+
+  @Test
+  void calls_wait_until_a_restore_is_finished() {
+    leaders.setRehearsal(true);
+    charge("a");
+    orders.restart();
+    leaders.pass(5_000);
+    assertEquals(0, charges.size());
+
+    leaders.setRehearsal(false);
+    leaders.pass(50);
+    answer(0, "paid");
+
+    assertEnds("paid", 1);
+  }
+
+  @Test
+  void a_leader_without_the_function_keeps_the_call_for_its_update() {
+    charge("a");
+    ExternalCalls newer = leaders.calls;
+    leaders.calls = ExternalCalls.none();
+    orders.update(type());
+    leaders.pass(500);
+    assertTrue(orders.status().oldestParked().reason().contains("ExternalCalls.on(Charge.class"));
+
+    leaders.calls = newer;
+    orders.update(type());
+    leaders.pass(100);
+    answer(1, "paid");
+
+    assertEnds("paid", 2);
+  }
+
+  @Test
+  void a_call_that_cannot_be_stored_or_run_fails_its_whole_command() {
+    assertRefused(new Charge("x".repeat(2 << 20)), "bytes; allowed");
+    assertRefused(new Charge(Thread.currentThread()), "cannot store a call");
+    assertRefused(new Unknown(), "no function for the call Unknown");
+
+    assertEnds("", 0);
+  }
+
+  private void assertRefused(ExternalCall<?> call, String text) {
+    String reason = act("a", it -> it.call("good", new Charge("visa")).call("bad", call)).reason();
+    assertTrue(reason.contains(text), reason);
+  }
+
+  @Test
+  void an_effect_that_would_lose_a_call_fails_its_command() {
+    UnaryOperator<Effect.Builder<Noted, String>> ignoresBuilder =
+        it -> {
+          it.call("mail", new Mail());
+          return it;
+        };
+
+    assertTrue(act("a", ignoresBuilder).reason().contains("would lose the call 'mail'"));
+    assertTrue(
+        act("a", it -> ignoresBuilder.apply(it).cancelTimer("t")).reason().contains("would lose"));
+    assertTrue(
+        act("a", it -> it.call("k", new Mail()).call("k", new Mail()))
+            .reason()
+            .contains("two calls"));
+  }
+
+  @Test
+  void a_handler_that_drops_a_builder_fails_with_the_name_of_the_lost_part() {
+    record Drop(boolean isEvent) implements Command<String, Boolean> {}
+    orders.update(
+        type()
+            .onCommand(
+                Drop.class,
+                (all, it, e) -> {
+                  if (it.isEvent()) {
+                    e.persist(new Noted("dropped"));
+                  } else {
+                    e.none().send(type(), "b", new Expire());
+                  }
+                  return e.persist(new Noted("kept")).thenReply(after -> true);
+                }));
+    leaders.pass(100);
+
+    assertEquals(ErrorCode.HANDLER_FAILED, orders.command("a", new Drop(false)).error());
+    assertTrue(orders.command("a", new Drop(false)).reason().contains("the message Expire"));
+    assertTrue(orders.command("a", new Drop(true)).reason().contains("would lose the event Noted"));
+    assertEnds("", 0);
+  }
+
+  @Test
+  void a_client_cannot_send_a_result() {
+    Payload forged = new Result(0, Result.OUTSIDE, Payload.NONE, Payload.NONE).toCommand();
+
+    assertEquals(ErrorCode.INVALID_REQUEST, orders.call(new MachineCall("a", "", forged)).error());
+  }
+
+  @Test
+  @Tag("long")
+  void a_full_partition_refuses_only_commands_that_add_calls() {
+    for (int i = 0; i < 100_000; i++) {
+      act("m" + i, it -> it.call("card", new Charge("visa")));
+      if (i % 1_000 == 999) {
+        leaders.pass(50);
+      }
+    }
+
+    assertEquals(ErrorCode.OVERLOADED, act("a", it -> it.call("card", new Mail())).error());
+    assertEquals(ErrorCode.NONE, act("m7", it -> it.call("card", new Mail())).error());
+    leaders.pass(100);
+    assertEquals(ErrorCode.NONE, act("a", it -> it.call("card", new Mail())).error());
+  }
+}

@@ -1,0 +1,301 @@
+package io.tidemark.machine.internal.core.state;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.clock.AgreedTime;
+import io.tidemark.internal.coordinator.CoordinatorRuntimeEffect;
+import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.Origin;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.protocol.replica.ReadStreamRequest;
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.record.BatchRewriter;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.standby.Standby;
+import io.tidemark.machine.ExternalCalls;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.internal.CodecContext;
+import io.tidemark.machine.internal.MachineTypeAccess;
+import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.core.MachineHost;
+import io.tidemark.machine.internal.core.MachinesStatus;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.MachineReply;
+import io.tidemark.machine.internal.core.timers.ExternalCallAttempts;
+import io.tidemark.machine.internal.core.timers.TimerCrashGuard;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** The standbys of several partitions, with logs, a network and a clock that the test controls. */
+public final class Leaders implements ExternalCallAttempts.Port {
+  public final List<SessionRequest> deliveries = new ArrayList<>();
+  public final CodecContext codec = new CodecContext(getClass().getClassLoader());
+  private final Map<PartitionId, Partition> partitions = new LinkedHashMap<>();
+  private final Queue<Runnable> steps = new ArrayDeque<>();
+  private MetadataImage image = MetadataImage.EMPTY;
+  private long nowMs;
+  public boolean isCut;
+  boolean commits = true;
+  public boolean hasAblerPeer;
+  public String diskFull;
+  public List<Integer> replicas = List.of(1);
+  public MemoryBudget memory = MemoryBudget.unlimited();
+  ExternalCalls calls = ExternalCalls.none();
+  Consumer<Runnable> callThreads = Runnable::run;
+
+  @Override
+  public long now() {
+    return nowMs * 1_000_000;
+  }
+
+  @Override
+  public Consumer<Runnable> newExecutor() {
+    return it -> callThreads.accept(it);
+  }
+
+  /** Returns its first partition. */
+  public Partition start(MachineType<?, ?> type, int count) {
+    UUID topic = new UUID(1, image.nextOffset());
+    change(new MetadataRecord.TopicCreated(type.topic(), topic, Map.of()));
+    for (int i = count - 1; i >= 0; i--) {
+      Partition it =
+          new Partition(new PartitionId(topic, i), MachineTypeAccess.logicOf(type, calls, codec));
+      partitions.put(it.id, it);
+      it.restart();
+    }
+    pass(100);
+    return partitions.get(new PartitionId(topic, 0));
+  }
+
+  public void remove(Partition any) {
+    partitions.keySet().removeIf(it -> it.topicId().equals(any.id.topicId()));
+    change(new MetadataRecord.TopicDeleted(any.id.topicId()));
+  }
+
+  void setRehearsal(boolean isOn) {
+    change(new MetadataRecord.OriginChanged(Origin.NONE.with(Origin.NONE.order(), isOn)));
+  }
+
+  void change(MetadataRecord record) {
+    image = image.apply(image.nextOffset(), record);
+    partitions.values().forEach(it -> it.input(core -> core.imageChanged(image)));
+  }
+
+  /** Runs commits, requests and answers, without a tick. Returns whether more wait. */
+  public boolean run(int count) {
+    for (int i = 0; i < count && !steps.isEmpty(); i++) {
+      steps.remove().run();
+    }
+    return !steps.isEmpty();
+  }
+
+  public void pass(long ms) {
+    run(Integer.MAX_VALUE);
+    for (long end = nowMs + ms; nowMs < end; ) {
+      nowMs += 50;
+      partitions.values().forEach(it -> it.input(Standby::timePassed));
+      run(Integer.MAX_VALUE);
+    }
+  }
+
+  public SessionResponse deliver(SessionRequest request) {
+    List<Response> answers = new ArrayList<>();
+    partitions.get(request.partition()).input(it -> it.asked(request, answers::add));
+    pass(100);
+    return (SessionResponse) answers.get(0);
+  }
+
+  public final class Partition {
+    final PartitionId id;
+    public final List<RecordBatch> log = new ArrayList<>();
+    private final List<Runnable> fetches = new ArrayList<>();
+    private MachineTypeLogic<?> logic;
+    private MachineHost<?> machines;
+    private Standby core;
+    private int epoch;
+
+    Partition(PartitionId id, MachineTypeLogic<?> logic) {
+      this.id = id;
+      this.logic = logic;
+    }
+
+    public void update(MachineType<?, ?> type) {
+      logic = MachineTypeAccess.logicOf(type, calls, codec);
+      restart();
+    }
+
+    public void restart() {
+      Standby.Setup setup =
+          new Standby.Setup(
+              1,
+              id,
+              host ->
+                  machines =
+                      new MachineHost<>(
+                          logic,
+                          host,
+                          id.topicId(),
+                          new ExternalCallAttempts(logic, TimerCrashGuard.NONE, Leaders.this)),
+              status -> {},
+              SessionRequest.SESSION_TIMEOUT_NANOS,
+              () -> diskFull,
+              memory);
+      core = new Standby(setup, 0);
+      elect();
+    }
+
+    /** Uncommitted records are lost. */
+    public void elect() {
+      epoch++;
+      change(
+          new MetadataRecord.PartitionChanged(
+              id, new PartitionState(replicas, replicas, List.of(), 1, epoch, epoch, false)));
+    }
+
+    public MachineReply command(String machine, Object command) {
+      return call(new MachineCall(machine, "", logic.encodeCall(command)));
+    }
+
+    public MachineReply call(MachineCall call) {
+      MachineReply reply = MachineReply.decode(machines.command(call.encode()));
+      input(Standby::deadlineReached);
+      return reply;
+    }
+
+    public MachineReply read(MachineCall call) {
+      List<ByteBuffer> answers = new ArrayList<>();
+      startRead(call, answers::add);
+      pass(50);
+      return MachineReply.decode(answers.get(0));
+    }
+
+    /** If the query has to read the log, it is answered only when the test lets time pass. */
+    public void startRead(MachineCall call, Consumer<ByteBuffer> answer) {
+      machines.query(call.encode(), answer);
+    }
+
+    /** Of a machine in any partition of this type. */
+    public Object state(String machine) {
+      int count = image.topicsById().get(id.topicId()).partitions();
+      Partition own =
+          partitions.get(new PartitionId(id.topicId(), MachineCall.partitionOf(machine, count)));
+      if (own.machines.parts.store.load(machine, null)) {
+        pass(50);
+      }
+      return own.machines.parts.store.find(machine).state();
+    }
+
+    public boolean isFitToLead() {
+      return machines.isHealthy();
+    }
+
+    public long keptBytes() {
+      return machines.parts.sender.memory().bytes();
+    }
+
+    public MachinesStatus status() {
+      return machines.status();
+    }
+
+    /** Returns the kinds of the records that are left. */
+    public List<Character> compact() {
+      Map<ByteBuffer, Long> keepFrom = new HashMap<>();
+      records().forEach(it -> keepFrom.merge(it.key(), KeepFromHeader.of(it), Math::max));
+      log.replaceAll(
+          batch -> {
+            BatchRewriter rest = new BatchRewriter(batch.baseOffset(), Integer.MAX_VALUE);
+            rest.keepHeader(batch, it -> it.hasValue() && it.offset() >= keepFrom.get(it.key()));
+            return rest.take(Integer.MAX_VALUE).list().get(0);
+          });
+      return records().map(it -> MachineRecords.kindOf(it.key())).toList();
+    }
+
+    private Stream<Record> records() {
+      return log.stream().flatMap(it -> it.records().stream());
+    }
+
+    private long end() {
+      return log.isEmpty() ? 0 : log.get(log.size() - 1).nextOffset();
+    }
+
+    private RecordBatch batchAt(long offset) {
+      return log.stream().filter(it -> it.nextOffset() > offset).findFirst().orElse(null);
+    }
+
+    private void input(Function<Standby, List<CoordinatorRuntimeEffect>> input) {
+      Standby own = core;
+      for (var effect : input.apply(own.at(nowMs * 1_000_000, AgreedTime.exactly(nowMs)))) {
+        if (effect instanceof CoordinatorRuntimeEffect.Send it) {
+          steps.add(() -> serve(it.request(), answerTo(own, it.requestId())));
+        } else if (effect instanceof CoordinatorRuntimeEffect.Launch it) {
+          it.work().accept(answerTo(own, it.requestId()));
+        } else if (effect instanceof CoordinatorRuntimeEffect.Offload it) {
+          answerTo(own, it.requestId()).accept(it.work().get());
+        } else if (effect instanceof CoordinatorRuntimeEffect.Fault it) {
+          throw it.cause();
+        }
+      }
+    }
+
+    private Consumer<Response> answerTo(Standby own, long request) {
+      return answer ->
+          steps.add(() -> input(it -> it == own ? it.answered(request, answer) : List.of()));
+    }
+
+    private void serve(Object request, Consumer<Response> answer) {
+      if (request instanceof SessionRequest it) {
+        deliveries.add(it);
+        if (hasAblerPeer && it.kind() == SessionRequest.Kind.PEER) {
+          answer.accept(
+              SessionResponse.of(
+                  0, List.of(ByteBuffer.wrap(new byte[] {PeerCapabilityPoller.WOULD_LEAD}))));
+        } else if (!isCut && partitions.containsKey(it.partition())) {
+          partitions.get(it.partition()).input(other -> other.asked(it, answer));
+        }
+      } else if (request instanceof ProduceRequest it && it.leaderEpoch() == epoch && commits) {
+        answer.accept(
+            new ProduceResponse(ErrorCode.NONE, end(), 0, FetchResponse.CurrentLeader.UNKNOWN, ""));
+        log.add(RecordBatch.at(LengthPrefixedList.copyOf(it.batches()).putLong(0, end()), 0));
+        steps.addAll(fetches);
+        fetches.clear();
+      } else if (request instanceof FetchRequest it && it.fetchOffset() >= end()) {
+        fetches.add(() -> serve(it, answer));
+      } else if (request instanceof FetchRequest it) {
+        ByteBuffer one = RecordBatches.join(List.of(batchAt(it.fetchOffset())));
+        answer.accept(FetchResponse.of(end(), 0, -1, -1).withRecords(one));
+      } else if (request instanceof ReadStreamRequest it) {
+        try {
+          answer.accept(ReadStreamResponse.of(it.walk().read(this::batchAt)));
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,111 @@
+package io.tidemark.machine.internal.core.state;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.internal.core.HostedPartition;
+import io.tidemark.machine.internal.core.MemoryEdge;
+import io.tidemark.machine.internal.core.model.RequiredCapability;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Only one machine fits into memory here, so "a", "b" and "c" must be loaded from the log. */
+class MachineLoaderTest {
+  record Add(long n) implements Command<Long, Long> {}
+
+  private static final int MAX_WAITERS = 50_000;
+  private static final List<String> PASSIVATED = List.of("a", "b", "c");
+  private static final ByteBuffer WOULD_LEAD =
+      ByteBuffer.wrap(new byte[] {PeerCapabilityPoller.WOULD_LEAD});
+  private static final MachineType<Add, Long> COUNTER =
+      MachineType.<Add, Long>of("counter", 0L)
+          .onCommand(Add.class, (sum, add, effect) -> effect.persist(add).thenReply(it -> it))
+          .onEvent(Add.class, (sum, add) -> sum + add.n())
+          .withMaxInMemory(1);
+
+  private final HostedPartition<Long> partition = new HostedPartition<>();
+  private final List<String> loaded = new ArrayList<>();
+  private final List<ByteBuffer> answers = new ArrayList<>();
+  private final MachineStore<Long> store;
+  private final MemoryAccount filler;
+  private final long bytesPerMachine;
+
+  MachineLoaderTest() {
+    partition.memory = new MemoryBudget(1 << 20);
+    partition.lead(COUNTER);
+    List.of("a", "b", "c", "d").forEach(id -> partition.run(id, new Add(1)));
+    partition.settle();
+    store = partition.host.parts.store;
+    filler = partition.memory.open(MemoryCategory.READS, "test");
+    bytesPerMachine = store.find("d").storedBytes();
+  }
+
+  private void loadAll() {
+    PASSIVATED.forEach(id -> store.load(id, () -> loaded.add(id)));
+  }
+
+  /** Another replica asks whether this one has the state of the machine "a". */
+  private void askAsPeer() {
+    ByteBuffer question = new RequiredCapability.State("a", false).end(new FieldWriter().number(0));
+    partition.host.askedByPeer(question, answers::add);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 2", "1, 1"})
+  void a_second_load_starts_only_if_the_records_of_both_fit_into_memory(
+      int missingBytes, int runningLoads) {
+    MemoryEdge.leaveRoomFor(2 * bytesPerMachine - missingBytes, filler);
+
+    loadAll();
+
+    assertEquals(runningLoads, partition.reads.size());
+  }
+
+  @Test
+  void with_full_memory_machines_are_loaded_one_after_the_other() {
+    filler.set(partition.memory.total());
+
+    loadAll();
+
+    for (int done = 1; done <= PASSIVATED.size(); done++) {
+      assertEquals(1, partition.reads.size());
+      partition.reads.remove().run();
+      assertEquals(PASSIVATED.subList(0, done), loaded);
+    }
+  }
+
+  @Test
+  void a_question_about_a_passivated_machine_is_answered_when_the_machine_is_loaded() {
+    askAsPeer();
+    assertEquals(List.of(), answers);
+
+    partition.settle();
+
+    assertEquals(List.of(WOULD_LEAD), answers);
+  }
+
+  @Test
+  void a_question_is_turned_away_at_once_when_too_many_wait_for_a_load() {
+    for (int i = 0; i < MAX_WAITERS; i++) {
+      askAsPeer();
+    }
+    assertTrue(answers.isEmpty());
+
+    askAsPeer();
+    assertEquals(Collections.singletonList(null), answers);
+
+    partition.settle();
+    assertEquals(MAX_WAITERS, Collections.frequency(answers, WOULD_LEAD));
+  }
+}

@@ -1,0 +1,208 @@
+package io.tidemark.machine.internal.core.timers;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineReply;
+import io.tidemark.machine.internal.core.model.Parked;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.TimerRecord;
+import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class TimerSchedulerTest {
+  private final TimerLeader leader = new TimerLeader();
+
+  private static TimerRecord timer(int machine, long delayMs, long atMs, int bytes) {
+    Payload command = new Payload("Ring", ByteBuffer.allocate(bytes));
+    return new TimerRecord("m" + machine, new MachineLogic.Timer("t", command, delayMs, atMs), 0);
+  }
+
+  private void start(int count, int bytes) {
+    IntStream.range(0, count).forEach(i -> leader.change(timer(i, -1, 10, bytes)));
+    leader.commit();
+  }
+
+  private void breakHandler() {
+    leader.handler =
+        it -> {
+          throw new MachineFailure(ErrorCode.HANDLER_FAILED, "a bug");
+        };
+  }
+
+  @Test
+  void the_last_start_of_each_timer_fires_once_in_order_and_never_early() {
+    long seed = Long.getLong("tidemark.timers.seed", System.nanoTime());
+    System.out.println("-Dtidemark.timers.seed=" + seed);
+    Random random = new Random(seed);
+    Map<String, Long> expected = new LinkedHashMap<>();
+    leader.handler =
+        it -> {
+          var first = Collections.min(expected.entrySet(), Map.Entry.comparingByValue());
+          assertEquals(first, Map.entry(it.id(), it.timer().atMs()));
+          assertTrue(expected.remove(it.id()) <= leader.clockMs);
+        };
+    for (int i = 0; i < 8_000; i++) {
+      long atMs = leader.clockMs + 1 + random.nextInt(300);
+      TimerRecord timer = timer(random.nextInt(1_000), -1, atMs, random.nextInt(200));
+      switch (random.nextInt(20)) {
+        case 0 -> leader.commit();
+        case 1 -> leader.handleWaiting();
+        case 2 -> {
+          leader.commit();
+          leader.tick(random.nextInt(10));
+        }
+        case 3, 4 -> {
+          leader.change(timer.cancellation());
+          expected.remove(timer.id());
+        }
+        default -> {
+          leader.change(timer);
+          expected.remove(timer.id());
+          expected.put(timer.id(), atMs);
+        }
+      }
+    }
+    leader.pass(1_000);
+    assertEquals(Map.of(), expected);
+  }
+
+  @Test
+  void large_commands_stay_in_the_log_and_few_are_read_at_a_time() {
+    start(200, 100_000);
+    assertEquals(200 * 50, leader.memory.used(MemoryCategory.TIMERS));
+    leader.tick(10);
+    assertEquals(4, leader.mailbox.size());
+    leader.pass(0);
+    assertEquals(200, leader.fired.size());
+    assertTrue(leader.memory.used(MemoryCategory.TIMERS) < 1_024);
+  }
+
+  @Test
+  void short_delays_need_no_read_while_memory_is_plentiful_and_keep_their_order() {
+    IntStream.range(0, 100).forEach(i -> leader.change(timer(i, 5, -1, 0)));
+    leader.change(timer(0, 5, -1, 0).cancellation());
+    leader.commit();
+
+    leader.tick(10);
+    assertEquals("m1", leader.fired.get(0));
+    assertTrue(leader.mailbox.size() > 50);
+
+    leader.pass(0);
+    assertEquals(IntStream.range(1, 100).mapToObj(i -> "m" + i).toList(), leader.fired);
+    assertEquals(0, leader.timers.recent.bytes());
+  }
+
+  @Test
+  void full_memory_refuses_only_more_timers() {
+    MachineFailure refusal = assertThrows(MachineFailure.class, () -> start(20_000, 0));
+    assertEquals(ErrorCode.MEMORY_FULL, refusal.error);
+    leader.commit();
+    assertTrue(
+        leader.memory.used(MemoryCategory.TIMERS) < leader.memory.limit(MemoryCategory.TIMERS));
+    assertThrows(MachineFailure.class, () -> leader.change(timer(-1, 5, -1, 0)));
+
+    leader.change(timer(0, 5, -1, 0));
+    leader.change(timer(1, 5, -1, 0).cancellation());
+    leader.pass(10);
+    assertEquals(0, leader.timers.size());
+    leader.change(timer(-1, 5, -1, 0));
+  }
+
+  @Test
+  void a_call_waits_for_few_slow_timers() {
+    start(500, 0);
+    leader.handler = it -> leader.clockMs += 5;
+    leader.tick(10);
+    while (!leader.mailbox.isEmpty()) {
+      long before = leader.clockMs;
+      leader.handleWaiting();
+      assertTrue(leader.clockMs - before <= 20);
+    }
+    assertEquals(500, leader.fired.size());
+  }
+
+  @Test
+  void timers_leave_room_in_a_slow_log() {
+    start(2_000, 0);
+    for (int i = 0; i < 100; i++) {
+      leader.tick(1);
+      leader.handleWaiting();
+    }
+    assertEquals(64, leader.uncommittedBytes >> 10);
+    leader.pass(0);
+    assertEquals(2_000, leader.fired.size());
+  }
+
+  @Test
+  void all_parked_timers_are_counted_few_are_listed_and_the_next_leader_fires_all() {
+    start(1_500, 0);
+    breakHandler();
+    leader.pass(10);
+    assertEquals(1_500, leader.timers.parked());
+    assertEquals(1_000, Parked.decode(leader.due.parked.encode()).size());
+
+    leader.handler = it -> {};
+    leader.due.close();
+    leader.lead();
+    leader.pass(0);
+    assertEquals(1_500, leader.fired.size());
+    assertEquals(0, leader.timers.parked());
+  }
+
+  @Test
+  void a_timer_that_was_parked_waits_again_if_the_time_has_gone_back() {
+    start(1, 0);
+    breakHandler();
+    leader.pass(10);
+    leader.handler = it -> {};
+    leader.due.close();
+    leader.lead();
+    leader.pass(-5);
+    assertEquals(List.of(), leader.fired);
+    leader.pass(5);
+    assertEquals(List.of("m0"), leader.fired);
+  }
+
+  @Test
+  void an_unreadable_timer_is_parked_and_the_others_fire() {
+    start(2, 0);
+    leader.unreadable = 0;
+    leader.pass(10);
+    leader.pass(2_000);
+    assertEquals(1, leader.timers.parked());
+    leader.unreadable = -1;
+    leader.pass(1_000);
+    assertEquals(List.of("m1", "m0"), leader.fired);
+  }
+
+  @Test
+  void the_longest_delay_does_not_overflow() {
+    leader.change(timer(0, Long.MAX_VALUE, -1, 0));
+    leader.pass(10);
+    assertEquals(List.of(), leader.fired);
+  }
+
+  /** A job would take the answer "false" for a discard, and skip its failed run. */
+  @Test
+  void a_retry_finds_a_due_timer_before_its_first_attempt() {
+    leader.tick(10);
+    start(1, 0);
+
+    var retry = new MachineCall(MachineCall.Operation.RETRY_TIMER, "m0", "t", Payload.NONE);
+
+    assertEquals("true", MachineReply.decode(leader.due.change(retry)).value().type());
+  }
+}

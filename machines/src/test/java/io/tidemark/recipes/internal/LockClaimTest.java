@@ -1,0 +1,47 @@
+package io.tidemark.recipes.internal;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.recipes.internal.LockClaim.Phase;
+import org.junit.jupiter.api.Test;
+
+class LockClaimTest {
+  private static final long SECOND = 1_000_000_000;
+
+  private final LockClaim attempt =
+      new LockClaim(new LockMachine.Acquire("a", 4_000, false), SECOND);
+  private long now;
+
+  private void answerAfter(int seconds, long token) {
+    assertTrue(attempt.poll(now).isPresent());
+    now += seconds * SECOND;
+    attempt.answered(token, now);
+  }
+
+  @Test
+  void an_attempt_gets_a_free_lock_after_an_outage() {
+    answerAfter(5, 7);
+    answerAfter(1, 7);
+
+    assertEquals(Phase.HELD, attempt.phase());
+  }
+
+  @Test
+  void an_attempt_fails_if_each_grant_is_late() {
+    answerAfter(5, 7);
+    answerAfter(5, 7);
+
+    assertEquals(Phase.ENDED, attempt.phase());
+    assertTrue(attempt.isTooSlow() && attempt.mayBeQueued());
+  }
+
+  @Test
+  void an_attempt_ends_at_a_lock_that_is_held() {
+    answerAfter(5, LockMachine.NO_TOKEN);
+
+    assertEquals(Phase.ENDED, attempt.phase());
+    assertFalse(attempt.isTooSlow() || attempt.mayBeQueued());
+  }
+}

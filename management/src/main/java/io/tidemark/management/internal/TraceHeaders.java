@@ -1,0 +1,66 @@
+package io.tidemark.management.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.opentelemetry.api.trace.Span;
+import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
+import io.opentelemetry.context.Context;
+import io.opentelemetry.context.propagation.TextMapGetter;
+import io.opentelemetry.context.propagation.TextMapPropagator;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.common.Header;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** A W3C trace context in the headers of a record. */
+public final class TraceHeaders implements TextMapGetter<List<Header>> {
+  private static final TextMapPropagator W3C = W3CTraceContextPropagator.getInstance();
+
+  private TraceHeaders() {}
+
+  /** Replaces the trace that a forwarded record already has, unless tracing is off. */
+  public static <K, V> ProducerRecord<K, V> inject(Span span, ProducerRecord<K, V> record) {
+    if (!span.getSpanContext().isValid()) {
+      return record;
+    }
+    List<Header> headers = new ArrayList<>(record.headers());
+    headers.removeIf(it -> W3C.fields().contains(it.key()));
+    W3C.inject(
+        Context.root().with(span),
+        headers,
+        (all, key, value) -> all.add(new Header(key, ByteBuffer.wrap(value.getBytes(UTF_8)))));
+    return new ProducerRecord<>(
+        record.topic(),
+        record.partition(),
+        record.timestamp(),
+        record.key(),
+        record.value(),
+        headers);
+  }
+
+  public static Context extract(List<Header> headers) {
+    return W3C.extract(Context.root(), headers, new TraceHeaders());
+  }
+
+  @Override
+  public Iterable<String> keys(List<Header> headers) {
+    return headers.stream().map(Header::key).toList();
+  }
+
+  @Override
+  public @Nullable String get(@Nullable List<Header> headers, String key) {
+    if (headers == null) {
+      return null;
+    }
+    return headers.stream()
+        .filter(it -> it.key().equals(key))
+        .map(Header::value)
+        .filter(Objects::nonNull)
+        .reduce((earlier, later) -> later)
+        .map(it -> UTF_8.decode(it.duplicate()).toString())
+        .orElse(null);
+  }
+}

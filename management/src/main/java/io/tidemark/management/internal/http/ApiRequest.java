@@ -1,0 +1,57 @@
+package io.tidemark.management.internal.http;
+
+import akka.http.javadsl.model.StatusCodes;
+import io.tidemark.client.TopicPartition;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.security.Caller;
+import java.util.Map;
+
+/** One request to the API: who asks, and with which parameters. */
+record ApiRequest(Node node, Caller caller, Map<String, String> parameters) {
+  boolean may(RequiredPermission access) {
+    return node.broker().allows(caller, access);
+  }
+
+  void require(RequiredPermission access) {
+    if (!may(access)) {
+      throw new HttpException(
+          StatusCodes.FORBIDDEN,
+          "'%s' is not authorized for: %s; add an ACL".formatted(caller.user(), access));
+    }
+  }
+
+  boolean has(String name) {
+    return !text(name).isEmpty();
+  }
+
+  /** Empty when the parameter is missing. */
+  String text(String name) {
+    return parameters.getOrDefault(name, "");
+  }
+
+  long number(String name, long most) {
+    if (!text(name).matches("\\d{1,18}") || Long.parseLong(text(name)) > most) {
+      throw wrong(name, "a number from 0" + (most < Integer.MAX_VALUE ? " to " + most : ""));
+    }
+    return Long.parseLong(text(name));
+  }
+
+  /** The partition that the parameters name. Only authorized callers learn whether it exists. */
+  TopicPartition partition(Operation operation) {
+    require(RequiredPermission.topic(operation, text("topic")));
+    TopicImage topic = node.broker().image().topicsByName().get(text("topic"));
+    if (topic == null) {
+      throw new HttpException(
+          StatusCodes.NOT_FOUND, "Topic '%s' does not exist".formatted(text("topic")));
+    }
+    return new TopicPartition(topic.name(), (int) number("partition", topic.partitions() - 1));
+  }
+
+  HttpException wrong(String name, String allowed) {
+    return new HttpException(
+        StatusCodes.BAD_REQUEST, "%s = '%s'; allowed: %s".formatted(name, text(name), allowed));
+  }
+}

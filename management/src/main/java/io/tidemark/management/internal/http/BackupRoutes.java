@@ -1,0 +1,114 @@
+package io.tidemark.management.internal.http;
+
+import akka.http.javadsl.model.StatusCodes;
+import io.tidemark.common.Backup;
+import io.tidemark.common.BackupCheck;
+import io.tidemark.common.BackupProgress;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.BackupTask;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.regex.Pattern;
+
+/**
+ * Takes, lists, checks and restores backups. The controller does the work, and this node keeps no
+ * state. So each answer comes at once, and the caller may continue with any node.
+ */
+final class BackupRoutes {
+  private static final String ID = "\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}";
+  private static final Pattern AFTER = Pattern.compile(ID + "(_\\d{1,18}){2}");
+
+  /**
+   * Until it is done, the caller repeats its request with {@code task} and {@code after}.
+   *
+   * @param backups those that no earlier answer had
+   * @param check null unless a check is done
+   */
+  record TaskResponse(
+      UUID task,
+      String after,
+      boolean done,
+      BackupProgress progress,
+      List<Backup> backups,
+      BackupCheck check) {}
+
+  private BackupRoutes() {}
+
+  /** The broker writes one audit line for such a task, so the dashboard need not log each poll. */
+  static boolean isPolled(String method, String name) {
+    return method.equals("PUT")
+        && List.of("backup", "backups", "verify", "restore", "cancel-restore").contains(name);
+  }
+
+  /** For the cluster's own store. */
+  static CompletionStage<TaskResponse> run(ApiRequest request, BackupTask.Kind kind) {
+    return run(request, new BackupTask(kind, ""));
+  }
+
+  /** For the store in the parameter {@code from}, or the cluster's own. */
+  static CompletionStage<TaskResponse> runFrom(ApiRequest request, BackupTask.Kind kind) {
+    return run(request, new BackupTask(kind, request.text("from")));
+  }
+
+  static CompletionStage<TaskResponse> restore(ApiRequest request) {
+    if (request.has("topic") != request.has("as")) {
+      throw request.wrong("as", "the new name of the topic, together with the parameter topic");
+    }
+    return run(
+        request,
+        new BackupTask(
+            BackupTask.Kind.RESTORE,
+            request.text("from"),
+            request.has("cluster") ? id(request, "cluster") : null,
+            request.has("time") ? request.number("time", Long.MAX_VALUE) : Long.MAX_VALUE,
+            request.text("topic"),
+            request.text("as")));
+  }
+
+  private static CompletionStage<TaskResponse> run(ApiRequest request, BackupTask task) {
+    UUID id = request.has("task") ? id(request, "task") : UUID.randomUUID();
+    ControllerRequest step = new ControllerRequest.RunBackupTask(id, task, after(request));
+    request.require(step.access());
+    CompletableFuture<ControllerResponse> answer = new CompletableFuture<>();
+    request.node().broker().control(request.caller(), step, answer::complete);
+    return answer.thenApply(it -> answerOf(id, request.text("after"), it));
+  }
+
+  private static TaskResponse answerOf(UUID id, String after, ControllerResponse response) {
+    if (response instanceof ControllerResponse.Failed failed) {
+      throw new HttpException(
+          failed.error().isRetriable() ? StatusCodes.SERVICE_UNAVAILABLE : StatusCodes.CONFLICT,
+          failed.message());
+    }
+    ControllerResponse.BackupTaskState state = (ControllerResponse.BackupTaskState) response;
+    String next = after;
+    if (!state.backups().isEmpty()) {
+      Backup last = state.backups().get(state.backups().size() - 1);
+      next = last.clusterId() + "_" + last.id() + "_" + last.timeMs();
+    }
+    return new TaskResponse(
+        id, next, state.done(), state.progress(), state.backups(), state.check());
+  }
+
+  private static Backup after(ApiRequest request) {
+    if (!request.has("after")) {
+      return null;
+    }
+    if (!AFTER.matcher(request.text("after")).matches()) {
+      throw request.wrong("after", "the field after of the previous answer");
+    }
+    String[] parts = request.text("after").split("_");
+    return new Backup(
+        UUID.fromString(parts[0]), Long.parseLong(parts[1]), Long.parseLong(parts[2]));
+  }
+
+  private static UUID id(ApiRequest request, String name) {
+    if (!request.text(name).matches(ID)) {
+      throw request.wrong(name, "a UUID");
+    }
+    return UUID.fromString(request.text(name));
+  }
+}

@@ -1,0 +1,59 @@
+package io.tidemark.management.internal.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import akka.http.javadsl.model.ContentTypes;
+import akka.http.javadsl.model.HttpResponse;
+import akka.http.javadsl.model.headers.RawHeader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Base64;
+
+/**
+ * The dashboard as one document. Its policy lets the browser run only this script, and send
+ * requests only to this server.
+ */
+final class DashboardPage {
+  static final HttpResponse RESPONSE = assemble();
+
+  private DashboardPage() {}
+
+  private static HttpResponse assemble() {
+    String style = read("page.css");
+    String script =
+        read("dom.js")
+            + read("views.js")
+            + read("machine.js")
+            + read("changes.js")
+            + read("page.js");
+    String html = read("page.html").replace("/* style */", style).replace("/* script */", script);
+    String policy =
+        "default-src 'none'; connect-src 'self'; img-src data:; frame-ancestors 'self'; style-src '%s'; script-src '%s'"
+            .formatted(hash(style), hash(script));
+    return HttpResponse.create()
+        .addHeader(RawHeader.create("Content-Security-Policy", policy))
+        .withEntity(ContentTypes.TEXT_HTML_UTF8, html);
+  }
+
+  /** Browsers hash the text without carriage returns. */
+  private static String read(String name) {
+    try (InputStream in = DashboardPage.class.getResourceAsStream(name)) {
+      return new String(in.readAllBytes(), UTF_8).replace("\r", "");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static String hash(String text) {
+    try {
+      return "sha256-"
+          + Base64.getEncoder()
+              .encodeToString(MessageDigest.getInstance("SHA-256").digest(text.getBytes(UTF_8)));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+}

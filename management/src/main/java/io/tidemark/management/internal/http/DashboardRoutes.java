@@ -1,0 +1,256 @@
+package io.tidemark.management.internal.http;
+
+import akka.actor.typed.ActorSystem;
+import akka.http.javadsl.model.ContentTypes;
+import akka.http.javadsl.model.HttpRequest;
+import akka.http.javadsl.model.HttpResponse;
+import akka.http.javadsl.model.StatusCode;
+import akka.http.javadsl.model.StatusCodes;
+import akka.http.javadsl.model.headers.HttpChallenge;
+import akka.http.javadsl.model.headers.RawHeader;
+import akka.http.javadsl.model.headers.WWWAuthenticate;
+import akka.http.javadsl.server.Directives;
+import akka.http.javadsl.server.PathMatchers;
+import akka.http.javadsl.server.Route;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.metadata.BackupTask;
+import io.tidemark.internal.security.Caller;
+import io.tidemark.management.internal.monitor.ClusterMonitor;
+import java.io.UncheckedIOException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The page and its API for one caller. Changes use PUT and DELETE, because browsers do not let
+ * other web sites send those.
+ */
+public final class DashboardRoutes {
+  private static final Logger AUDIT = LoggerFactory.getLogger("io.tidemark.audit");
+  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final String ROOT = "tidemark";
+
+  private final ActorSystem<?> system;
+  private final Caller caller;
+  private final Permissions rights;
+
+  /** What visitors may do at most, whatever the ACLs allow. */
+  public enum Permissions {
+    /** Everything but records and changes. */
+    OVERVIEW,
+    READ,
+    CHANGE
+  }
+
+  public DashboardRoutes(ActorSystem<?> system, Caller caller, Permissions rights) {
+    this.system = system;
+    this.caller = caller;
+    this.rights = rights;
+  }
+
+  public Route all() {
+    return Directives.pathPrefix(
+        ROOT,
+        () ->
+            Directives.concat(
+                Directives.pathEndOrSingleSlash(
+                    () -> Directives.get(() -> Directives.complete(DashboardPage.RESPONSE))),
+                Directives.path(
+                    PathMatchers.segment("api").slash(PathMatchers.segment()),
+                    name ->
+                        Directives.extractRequest(
+                            request -> Directives.completeWithFuture(answer(name, request))))));
+  }
+
+  public static Route refuseAll(String reason) {
+    return Directives.pathPrefix(
+        ROOT, () -> Directives.complete(failure(new HttpException(StatusCodes.FORBIDDEN, reason))));
+  }
+
+  /** Asks for the password before anything else. Browsers show their dialog for it. */
+  public Route behind(DashboardLogin login) {
+    HttpResponse challenge =
+        failure(
+                new HttpException(
+                    StatusCodes.UNAUTHORIZED,
+                    "The password is missing or wrong; it is the node's "
+                        + DashboardLogin.PASSWORD))
+            .addHeader(WWWAuthenticate.create(HttpChallenge.createBasic("Tidemark")));
+    Route refusal = Directives.pathPrefix(ROOT, () -> Directives.complete(challenge));
+    Route routes = all();
+    return Directives.extractRequest(request -> login.admits(request) ? routes : refusal);
+  }
+
+  private CompletionStage<HttpResponse> answer(String name, HttpRequest request) {
+    String method = request.method().value();
+    Node node = Node.of(Tidemark.get(system).system());
+    return CompletableFuture.completedFuture(request)
+        .thenApply(it -> new ApiRequest(node, caller, HeaderParameters.queryOf(it).toMap()))
+        .thenCompose(
+            it -> {
+              it.require(RequiredPermission.cluster(Operation.DESCRIBE));
+              return (method.equals("GET") ? read(name, it) : change(method + " " + name, it))
+                  .thenApplyAsync(
+                      result -> json(StatusCodes.OK, result), system.executionContext());
+            })
+        .exceptionally(DashboardRoutes::failure)
+        .thenApply(
+            response -> {
+              if (!method.equals("GET")
+                  && !BackupRoutes.isPolled(method, name)
+                  && response.status().isSuccess()) {
+                AUDIT.info(
+                    "{} at the dashboard: {} {}: done",
+                    caller.user(),
+                    method,
+                    request.getUri().query(HeaderParameters.queryOf(request)).toRelative());
+              }
+              return response;
+            });
+  }
+
+  private CompletionStage<?> read(String name, ApiRequest apiRequest) {
+    return switch (name) {
+      case "status" ->
+          now().thenApply(it -> maySeeData(apiRequest) ? it.status() : it.status().withoutData());
+      case "topics" -> now().thenApply(it -> DashboardTables.topics(apiRequest, it));
+      case "topic" -> now().thenApply(it -> DashboardTables.topic(apiRequest, it));
+      case "rights" -> CompletableFuture.completedFuture(changesOf(apiRequest));
+      case "partitions" -> now().thenApply(it -> DashboardTables.partitions(apiRequest, it));
+      case "groups" -> now().thenApply(it -> DashboardTables.groups(apiRequest, it));
+      case "group" -> now().thenApply(it -> DashboardTables.group(apiRequest, it));
+      case "backups" -> BackupRoutes.run(apiRequest, BackupTask.Kind.LIST);
+      case "records" -> {
+        requireLogin();
+        yield RecordSearch.run(apiRequest, system);
+      }
+      case "entity" -> {
+        requireLogin();
+        yield EntityHistory.read(apiRequest);
+      }
+      case "machine" -> {
+        requireLogin();
+        yield MachineRoutes.inspect(apiRequest);
+      }
+      case "parked" -> {
+        requireLogin();
+        yield MachineRoutes.listParked(apiRequest, system);
+      }
+      case "log-levels" ->
+          CompletableFuture.completedFuture(
+              Map.of("readOnly", rights != Permissions.CHANGE, "levels", LogLevelRoutes.all()));
+      default -> throw unknown("GET " + name);
+    };
+  }
+
+  private CompletionStage<?> change(String call, ApiRequest apiRequest) {
+    requireLogin();
+    if (rights != Permissions.CHANGE) {
+      throw new HttpException(
+          StatusCodes.FORBIDDEN,
+          "The dashboard is read-only. To allow changes, set akka.management.http.route-providers-read-only = false");
+    }
+    return switch (call) {
+      case "PUT log-levels" -> CompletableFuture.completedFuture(LogLevelRoutes.set(apiRequest));
+      case "PUT offsets" -> GroupOffsetReset.run(apiRequest);
+      case "PUT voters" -> RepairRoutes.control(apiRequest, ControllerRequest.AddVoter::new);
+      case "DELETE voters" -> RepairRoutes.control(apiRequest, ControllerRequest.RemoveVoter::new);
+      case "DELETE nodes" ->
+          RepairRoutes.control(apiRequest, ControllerRequest.UnregisterBroker::new);
+      case "PUT drain" -> RepairRoutes.control(apiRequest, ControllerRequest.DrainBroker::new);
+      case "DELETE drain" ->
+          RepairRoutes.control(apiRequest, ControllerRequest.ActivateBroker::new);
+      case "PUT parked" -> MachineRoutes.retry(apiRequest, system);
+      case "DELETE parked" -> MachineRoutes.discard(apiRequest, system);
+      case "DELETE type" -> MachineRoutes.removeType(apiRequest);
+      case "DELETE lock" -> MachineRoutes.releaseLock(apiRequest, system);
+      case "PUT skip" -> EntityHistory.skip(apiRequest);
+      case "PUT level" -> RepairRoutes.raiseLevel(apiRequest);
+      case "PUT pause" ->
+          RepairRoutes.send(apiRequest, ControllerRequest.AlterSettings.pauseMoves(true));
+      case "DELETE pause" ->
+          RepairRoutes.send(apiRequest, ControllerRequest.AlterSettings.pauseMoves(false));
+      case "PUT backup" -> BackupRoutes.run(apiRequest, BackupTask.Kind.TAKE);
+      case "PUT backups" -> BackupRoutes.runFrom(apiRequest, BackupTask.Kind.LIST);
+      case "PUT verify" -> BackupRoutes.runFrom(apiRequest, BackupTask.Kind.VERIFY);
+      case "PUT restore" -> BackupRoutes.restore(apiRequest);
+      case "PUT cancel-restore" -> BackupRoutes.run(apiRequest, BackupTask.Kind.CANCEL_RESTORE);
+      case "DELETE restore" -> RepairRoutes.send(apiRequest, new ControllerRequest.FinishRestore());
+      case "PUT loss" -> RepairRoutes.acceptLoss(apiRequest);
+      case "DELETE records" -> RepairRoutes.deleteRecords(apiRequest);
+      default -> throw unknown(call);
+    };
+  }
+
+  /** Which buttons the page shows. Each change is checked again when it is requested. */
+  private Map<String, Boolean> changesOf(ApiRequest apiRequest) {
+    boolean mayChange = rights == Permissions.CHANGE;
+    return Map.of(
+        "cluster",
+        mayChange && apiRequest.may(RequiredPermission.cluster(Operation.ALTER)),
+        "machine",
+        mayChange
+            && apiRequest.may(
+                RequiredPermission.topic(
+                    Operation.WRITE, TopicName.MACHINES + apiRequest.text("type"))),
+        "group",
+        mayChange
+            && apiRequest.has("group")
+            && apiRequest.may(RequiredPermission.group(Operation.READ, apiRequest.text("group"))));
+  }
+
+  private boolean maySeeData(ApiRequest apiRequest) {
+    return rights != Permissions.OVERVIEW
+        && apiRequest.node().broker().image().topicsByName().keySet().stream()
+            .filter(it -> it.startsWith(TopicName.MACHINES) || it.startsWith(TopicName.JOURNAL))
+            .allMatch(it -> apiRequest.may(RequiredPermission.topic(Operation.READ, it)));
+  }
+
+  private void requireLogin() {
+    if (rights == Permissions.OVERVIEW) {
+      throw new HttpException(
+          StatusCodes.FORBIDDEN,
+          "Records and changes need a login; set " + DashboardLogin.PASSWORD);
+    }
+  }
+
+  private CompletionStage<ClusterMonitor.Snapshot> now() {
+    return ClusterMonitor.get(system).snapshot();
+  }
+
+  private static HttpException unknown(String call) {
+    return new HttpException(
+        StatusCodes.NOT_FOUND, call + " is not part of the API; see docs/how-to/dashboard.md");
+  }
+
+  private static HttpResponse failure(Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    StatusCode status =
+        cause instanceof HttpException refusal ? refusal.status() : StatusCodes.SERVICE_UNAVAILABLE;
+    return json(
+        status, Map.of("error", Objects.requireNonNullElse(cause.getMessage(), cause.toString())));
+  }
+
+  private static HttpResponse json(StatusCode status, Object content) {
+    try {
+      return HttpResponse.create()
+          .withStatus(status)
+          .addHeader(RawHeader.create("Cache-Control", "no-store"))
+          .addHeader(RawHeader.create("X-Content-Type-Options", "nosniff"))
+          .withEntity(ContentTypes.APPLICATION_JSON, JSON.writeValueAsBytes(content));
+    } catch (JsonProcessingException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,122 @@
+package io.tidemark.management.internal.http;
+
+import akka.http.javadsl.model.StatusCodes;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.management.internal.monitor.ClusterMonitor.Snapshot;
+import io.tidemark.management.internal.status.GroupLag;
+import io.tidemark.management.internal.status.PartitionRow;
+import io.tidemark.management.internal.status.TopicRow;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** The dashboard's tables, a page at a time, with the rows that the caller may describe. */
+final class DashboardTables {
+  private static final int PAGE_ROWS = 50;
+
+  /**
+   * @param foldable how many rows the parameter {@code fold} leaves out
+   */
+  record Page<T>(int total, int from, int pageRows, int foldable, List<T> rows) {}
+
+  record GroupRow(String id, int coordinator, int members, long lag, long stalledMs) {}
+
+  private DashboardTables() {}
+
+  /** Internal topics come last. */
+  static Page<TopicRow> topics(ApiRequest apiRequest, Snapshot now) {
+    return page(
+        apiRequest,
+        now.view().image().topicsByName().keySet().stream()
+            .filter(it -> showsTopic(apiRequest, it))
+            .sorted(Comparator.comparing(TopicName::isInternal))
+            .toList(),
+        TopicName::isInternal,
+        it -> rowOf(apiRequest, now, it));
+  }
+
+  static TopicRow topic(ApiRequest apiRequest, Snapshot now) {
+    String name = apiRequest.text("id");
+    apiRequest.require(RequiredPermission.topic(Operation.DESCRIBE, name));
+    if (!now.view().image().topicsByName().containsKey(name)) {
+      throw new HttpException(StatusCodes.NOT_FOUND, "Topic '%s' does not exist".formatted(name));
+    }
+    return rowOf(apiRequest, now, name);
+  }
+
+  private static TopicRow rowOf(ApiRequest apiRequest, Snapshot now, String topic) {
+    return TopicRow.of(
+        now.view(),
+        topic,
+        apiRequest.may(RequiredPermission.topic(Operation.DESCRIBE_CONFIGS, topic)));
+  }
+
+  static Page<PartitionRow> partitions(ApiRequest apiRequest, Snapshot now) {
+    return page(
+        apiRequest,
+        PartitionRow.worstFirst(now.view().image(), it -> showsTopic(apiRequest, it)),
+        it -> PartitionRow.isInternalAndInSync(now.view(), it),
+        it -> PartitionRow.of(now.view(), it));
+  }
+
+  /** The groups that have stood still longest come first. */
+  static Page<GroupRow> groups(ApiRequest apiRequest, Snapshot now) {
+    List<GroupLag> shown =
+        now.groups().stream()
+            .filter(
+                it ->
+                    it.id().contains(apiRequest.text("filter"))
+                        && apiRequest.may(RequiredPermission.group(Operation.DESCRIBE, it.id())))
+            .sorted(Comparator.comparingLong(it -> -it.stalledMs()))
+            .toList();
+    return page(
+        apiRequest,
+        shown,
+        it ->
+            new GroupRow(it.id(), it.coordinator(), it.members().size(), it.lag(), it.stalledMs()));
+  }
+
+  static Page<GroupLag.Position> group(ApiRequest apiRequest, Snapshot now) {
+    String id = apiRequest.text("id");
+    apiRequest.require(RequiredPermission.group(Operation.DESCRIBE, id));
+    GroupLag group =
+        now.groups().stream()
+            .filter(it -> it.id().equals(id))
+            .findAny()
+            .orElseThrow(
+                () ->
+                    new HttpException(
+                        StatusCodes.NOT_FOUND,
+                        "Group '%s' does not exist, or its coordinator does not answer"
+                            .formatted(id)));
+    return page(
+        apiRequest,
+        group.partitions().stream().filter(it -> showsTopic(apiRequest, it.topic())).toList(),
+        it -> it);
+  }
+
+  private static boolean showsTopic(ApiRequest apiRequest, String topic) {
+    return topic.contains(apiRequest.text("filter"))
+        && apiRequest.may(RequiredPermission.topic(Operation.DESCRIBE, topic));
+  }
+
+  private static <A, T> Page<T> page(ApiRequest apiRequest, List<A> all, Function<A, T> row) {
+    return page(apiRequest, all, it -> false, row);
+  }
+
+  private static <A, T> Page<T> page(
+      ApiRequest apiRequest, List<A> all, Predicate<A> isFoldable, Function<A, T> row) {
+    int from = apiRequest.has("from") ? (int) apiRequest.number("from", Integer.MAX_VALUE) : 0;
+    List<A> unfolded = all.stream().filter(isFoldable.negate()).toList();
+    List<A> shown = apiRequest.text("fold").equals("true") ? unfolded : all;
+    return new Page<>(
+        shown.size(),
+        from,
+        PAGE_ROWS,
+        all.size() - unfolded.size(),
+        shown.stream().skip(from).limit(PAGE_ROWS).map(row).toList());
+  }
+}

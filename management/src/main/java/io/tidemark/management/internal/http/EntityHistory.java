@@ -1,0 +1,165 @@
+package io.tidemark.management.internal.http;
+
+import akka.http.javadsl.model.StatusCodes;
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.cluster.internal.journal.JournalPartitions;
+import io.tidemark.cluster.internal.journal.JournalRecord;
+import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.store.EventReplay;
+import io.tidemark.cluster.internal.journal.store.EventStore;
+import io.tidemark.cluster.internal.journal.store.SkippedEventStore;
+import io.tidemark.cluster.internal.journal.store.StateStore;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.machine.internal.OutboxClient;
+import io.tidemark.machine.internal.RuntimeRequestSender;
+import io.tidemark.machine.internal.core.model.StoredValueFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+
+/** One page of an entity's events in the replicated journal, and its durable state. */
+final class EntityHistory {
+  private static final int MAX_EVENTS = 100;
+  private static final String OUTBOX = "outbox/";
+
+  /**
+   * @param type the serializer's manifest, usually a class name
+   * @param value its first bytes, as text or in hexadecimal
+   */
+  record DisplayedEntry(
+      long sequenceNr, long timeMs, String type, List<String> tags, String value) {}
+
+  /**
+   * @param highest the highest sequence number of its events; 0 for none
+   * @param deletedTo events up to it are deleted; 0 if none from the page's start on is
+   * @param next where the next page begins; 0 at the end
+   * @param state its durable state, with the revision as the number; null for none
+   */
+  record HistoryPage(
+      long highest, long deletedTo, List<DisplayedEntry> events, long next, DisplayedEntry state) {}
+
+  private EntityHistory() {}
+
+  /** Lets an outbox or a projection pass the event at which it fails. */
+  static CompletionStage<?> skip(ApiRequest request) {
+    if (request.has("topic") && request.text("topic").startsWith(TopicName.MACHINES)) {
+      return skipOfMachine(request, request.text("topic"));
+    }
+    JournalPartitions streams = journalOf(request, Operation.WRITE);
+    if (!request.has("reader")) {
+      throw request.wrong("reader", "outbox/NAME or projection/NAME");
+    }
+    return new SkippedEventStore(streams, request.text("reader"))
+        .skip(request.text("id"), request.number("number", Long.MAX_VALUE))
+        .handle(
+            (done, failure) -> {
+              if (failure == null) {
+                return Map.of("skipped", true);
+              }
+              throw FailureCauses.cause(failure) instanceof JournalException it
+                      && it.error() == ErrorCode.INVALID_REQUEST
+                  ? new HttpException(StatusCodes.NOT_FOUND, it.getMessage())
+                  : new CompletionException(FailureCauses.cause(failure));
+            });
+  }
+
+  private static CompletionStage<?> skipOfMachine(ApiRequest request, String topic) {
+    MachineRoutes.requireType(
+        request, Operation.WRITE, topic.substring(TopicName.MACHINES.length()));
+    if (!request.text("reader").startsWith(OUTBOX)) {
+      throw request.wrong("reader", "outbox/NAME");
+    }
+    RuntimeRequestSender calls =
+        new RuntimeRequestSender(
+            request.node().standbys().client(topic)::call,
+            request.node().system().settings().config().getDuration("tidemark.client.api-timeout"),
+            (error, isUnknown, message) ->
+                new HttpException(
+                    error == ErrorCode.INVALID_REQUEST
+                        ? StatusCodes.NOT_FOUND
+                        : StatusCodes.SERVICE_UNAVAILABLE,
+                    message));
+    return new OutboxClient(calls, request.text("reader").substring(OUTBOX.length()))
+        .skip(request.text("id"), request.number("number", Long.MAX_VALUE))
+        .thenApply(done -> Map.of("skipped", true));
+  }
+
+  private static JournalPartitions journalOf(ApiRequest request, Operation operation) {
+    String topic = request.has("topic") ? request.text("topic") : TopicName.JOURNAL;
+    request.require(RequiredPermission.topic(operation, topic));
+    if (!request.has("id")) {
+      throw request.wrong("id", "a persistence ID, such as Account|7");
+    }
+    JournalPartitions streams = request.node().journals().find(topic).orElse(null);
+    if (streams == null) {
+      throw new HttpException(
+          StatusCodes.NOT_FOUND,
+          "No entity has used the replicated journal; see docs/how-to/entities.md");
+    }
+    return streams;
+  }
+
+  static CompletionStage<HistoryPage> read(ApiRequest request) {
+    JournalPartitions streams = journalOf(request, Operation.READ);
+    String id = request.text("id");
+    long from = request.has("from") ? request.number("from", Long.MAX_VALUE) : 1;
+
+    EventStore store = new EventStore(streams);
+    CompletionStage<DisplayedEntry> state =
+        new StateStore(streams).get(id).thenApply(it -> it.map(EntityHistory::show).orElse(null));
+    return store
+        .head(id)
+        .thenCompose(
+            head -> {
+              EventReplay replay = store.replay(id, head, from, Long.MAX_VALUE);
+              return fill(replay, new ArrayList<>())
+                  .thenCombine(
+                      state,
+                      (events, shown) -> {
+                        long next =
+                            events.size() > MAX_EVENTS ? events.remove(MAX_EVENTS).sequenceNr() : 0;
+                        return new HistoryPage(
+                            head.number(), replay.deletedTo(), events, next, shown);
+                      });
+            });
+  }
+
+  /** Reads one event more than a page has, where the next page begins. */
+  private static CompletionStage<List<DisplayedEntry>> fill(
+      EventReplay replay, List<DisplayedEntry> shown) {
+    if (!replay.hasNext() || shown.size() > MAX_EVENTS) {
+      return CompletableFuture.completedFuture(shown);
+    }
+    return replay
+        .next()
+        .thenCompose(
+            events -> {
+              events.stream()
+                  .limit(MAX_EVENTS + 1L - shown.size())
+                  .forEach(
+                      it ->
+                          shown.add(
+                              show(it.sequenceNr(), it.timestamp(), it.tags(), it.payload())));
+              return fill(replay, shown);
+            });
+  }
+
+  private static DisplayedEntry show(JournalRecord.State it) {
+    List<String> tags = it.tag().isEmpty() ? List.of() : List.of(it.tag());
+    return it.value()
+        .map(value -> show(it.revision(), it.timestamp(), tags, value))
+        .orElse(new DisplayedEntry(it.revision(), it.timestamp(), "", tags, "(deleted)"));
+  }
+
+  private static DisplayedEntry show(long number, long timeMs, List<String> tags, Payload it) {
+    return new DisplayedEntry(
+        number, timeMs, it.manifest(), tags, StoredValueFormatter.of(it.bytes()));
+  }
+}

@@ -1,0 +1,118 @@
+package io.tidemark.management.internal.http;
+
+import akka.http.javadsl.model.StatusCodes;
+import akka.stream.javadsl.Sink;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.GroupDescription;
+import io.tidemark.client.PartitionReader;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.TopicPartition;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.protocol.RequiredPermission;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * Moves the offsets of a group without members. The node's own client may do everything, so this
+ * class checks the caller's rights: READ on the group and its topics, as for a commit.
+ */
+final class GroupOffsetReset {
+  private static final int PARALLELISM = 16;
+
+  private interface Target extends Function<PartitionReader, CompletionStage<Long>> {}
+
+  private GroupOffsetReset() {}
+
+  static CompletionStage<Map<String, Integer>> run(ApiRequest request) {
+    String id = request.text("id");
+    if (id.isEmpty()) {
+      throw request.wrong("id", "the ID of a group");
+    }
+    request.require(RequiredPermission.group(Operation.READ, id));
+    Target target = targetOf(request);
+    TidemarkClient client = request.node().client();
+    return client
+        .admin()
+        .describeGroup(id)
+        .thenCompose(
+            group ->
+                Source.from(partitionsOf(request, group))
+                    .mapAsync(PARALLELISM, it -> offsetOf(client, it, target))
+                    .runWith(Sink.seq(), request.node().system()))
+        .thenCompose(
+            found ->
+                client
+                    .admin()
+                    .setGroupOffsets(
+                        id,
+                        found.stream()
+                            .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)))
+                    .thenApply(done -> Map.of("partitions", found.size())));
+  }
+
+  private static Target targetOf(ApiRequest request) {
+    String to = request.text("to");
+    if (to.equals("earliest")) {
+      return PartitionReader::earliest;
+    }
+    if (to.equals("latest")) {
+      return PartitionReader::latest;
+    }
+    try {
+      Instant time = Instant.ofEpochMilli(Instant.parse(to).toEpochMilli());
+      // The end comes first: a record that arrives between the two answers must not be skipped.
+      return reader ->
+          reader
+              .latest()
+              .thenCompose(end -> reader.firstSince(time).thenApply(it -> it.orElse(end)));
+    } catch (DateTimeParseException | ArithmeticException e) {
+      throw request.wrong("to", "earliest, latest, or a time such as 2030-01-31T12:00:00Z");
+    }
+  }
+
+  private static List<TopicPartition> partitionsOf(ApiRequest request, GroupDescription group) {
+    if (request.has("topic")) {
+      request.require(RequiredPermission.topic(Operation.READ, request.text("topic")));
+    }
+    List<TopicPartition> chosen =
+        group.partitions().keySet().stream()
+            .filter(it -> !request.has("topic") || it.topic().equals(request.text("topic")))
+            .toList();
+    if (!chosen.stream()
+        .allMatch(it -> request.may(RequiredPermission.topic(Operation.READ, it.topic())))) {
+      // The caller may not even be allowed to know the topic's name.
+      throw new HttpException(
+          StatusCodes.FORBIDDEN,
+          "'%s' may not read all topics of group '%s'; name one topic, or add an ACL"
+              .formatted(request.caller().user(), group.groupId()));
+    }
+    if (!group.members().isEmpty()) {
+      throw new HttpException(
+          StatusCodes.CONFLICT,
+          "Group '%s' has members; stop its consumers first".formatted(group.groupId()));
+    }
+    if (chosen.isEmpty()) {
+      throw new HttpException(
+          StatusCodes.NOT_FOUND,
+          "Group '%s' has no offsets%s"
+              .formatted(
+                  group.groupId(),
+                  request.has("topic") ? " in topic '" + request.text("topic") + "'" : ""));
+    }
+    return chosen;
+  }
+
+  private static CompletionStage<Map.Entry<TopicPartition, Long>> offsetOf(
+      TidemarkClient client, TopicPartition partition, Target target) {
+    return client
+        .reader(partition.topic(), partition.partition())
+        .thenCompose(
+            reader -> target.apply(reader).whenComplete((found, failure) -> reader.close()))
+        .thenApply(offset -> Map.entry(partition, offset));
+  }
+}

@@ -1,0 +1,66 @@
+package io.tidemark.management.internal.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import akka.http.javadsl.model.HttpHeader;
+import akka.http.javadsl.model.HttpRequest;
+import akka.http.javadsl.model.Query;
+import akka.http.javadsl.model.StatusCodes;
+import java.net.URI;
+import java.net.URLDecoder;
+import java.util.Base64;
+import java.util.StringJoiner;
+import java.util.function.BiConsumer;
+
+/**
+ * Parameters that travel in headers. The server belongs to the application, and by default takes
+ * URIs of 2 KiB and headers of 8 KiB each. A machine's ID can take 9,000 bytes in a URI, but only
+ * 4,000 in Base64.
+ */
+public final class HeaderParameters {
+  /** A number follows it. The value is {@code name=value} in UTF-8 and Base64. */
+  private static final String HEADER = "tidemark-parameter-";
+
+  private static final int MAX_IN_URI = 500;
+
+  private HeaderParameters() {}
+
+  /** Passes each long parameter as a header's name and value, and returns the URI without them. */
+  public static URI moveToHeaders(URI uri, BiConsumer<String, String> headers) {
+    if (uri.getRawQuery() == null) {
+      return uri;
+    }
+    StringJoiner rest = new StringJoiner("&", uri.toString().split("\\?", 2)[0] + "?", "");
+    int moved = 0;
+    for (String it : uri.getRawQuery().split("&", -1)) {
+      if (it.length() > MAX_IN_URI) {
+        byte[] plain = URLDecoder.decode(it, UTF_8).getBytes(UTF_8);
+        headers.accept(HEADER + moved++, Base64.getEncoder().encodeToString(plain));
+      } else {
+        rest.add(it);
+      }
+    }
+    return URI.create(rest.toString());
+  }
+
+  /** The parameters of the URI and of the headers. */
+  static Query queryOf(HttpRequest request) {
+    Query all = request.getUri().query();
+    for (HttpHeader it : request.getHeaders()) {
+      if (it.lowercaseName().startsWith(HEADER)) {
+        String[] parts = decode(it).split("=", 2);
+        all = all.withParam(parts[0], parts.length == 2 ? parts[1] : "");
+      }
+    }
+    return all;
+  }
+
+  private static String decode(HttpHeader header) {
+    try {
+      return new String(Base64.getDecoder().decode(header.value()), UTF_8);
+    } catch (IllegalArgumentException e) {
+      throw new HttpException(
+          StatusCodes.BAD_REQUEST, "The header %s must be in Base64".formatted(header.name()));
+    }
+  }
+}

@@ -1,0 +1,69 @@
+package io.tidemark.management.internal.http;
+
+import akka.http.javadsl.model.StatusCodes;
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.protocol.RequiredPermission;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.slf4j.LoggerFactory;
+
+/** Reads and sets the log levels of this process. SLF4J has no API for it, so it needs Logback. */
+final class LogLevelRoutes {
+  private static final List<String> LEVELS =
+      List.of("TRACE", "DEBUG", "INFO", "WARN", "ERROR", "OFF", "INHERIT");
+
+  private LogLevelRoutes() {}
+
+  /** The loggers that have a level of their own. */
+  static Map<String, String> all() {
+    requireLogback();
+    return Logback.all();
+  }
+
+  static Map<String, String> set(ApiRequest apiRequest) {
+    apiRequest.require(RequiredPermission.cluster(Operation.ALTER));
+    requireLogback();
+    if (!LEVELS.contains(apiRequest.text("level"))) {
+      throw apiRequest.wrong("level", String.join(", ", LEVELS));
+    }
+    Logback.set(apiRequest);
+    return all();
+  }
+
+  private static void requireLogback() {
+    String backend = LoggerFactory.getILoggerFactory().getClass().getName();
+    if (!backend.startsWith("ch.qos.logback.")) {
+      throw new HttpException(
+          StatusCodes.NOT_IMPLEMENTED,
+          "Log levels need Logback, but this process logs with " + backend);
+    }
+  }
+
+  /** Only loaded where Logback is. */
+  private static final class Logback {
+    private static final LoggerContext CONTEXT = (LoggerContext) LoggerFactory.getILoggerFactory();
+
+    static Map<String, String> all() {
+      Map<String, String> levels = new TreeMap<>();
+      CONTEXT.getLoggerList().stream()
+          .filter(it -> it.getLevel() != null)
+          .forEach(it -> levels.put(it.getName(), it.getLevel().toString()));
+      return levels;
+    }
+
+    /** Creates no loggers, because Logback never forgets one. */
+    static void set(ApiRequest apiRequest) {
+      var logger = CONTEXT.exists(apiRequest.text("logger"));
+      Level level = Level.toLevel(apiRequest.text("level"), null);
+      if (logger == null) {
+        throw apiRequest.wrong("logger", "an existing logger, such as io.tidemark or ROOT");
+      } else if (level == null && logger.getName().equals("ROOT")) {
+        throw apiRequest.wrong("level", "any other, because ROOT has no parent");
+      }
+      logger.setLevel(level);
+    }
+  }
+}

@@ -1,0 +1,151 @@
+package io.tidemark.management.internal.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import akka.actor.typed.ActorSystem;
+import akka.http.javadsl.model.StatusCodes;
+import akka.stream.ActorAttributes;
+import akka.stream.javadsl.Keep;
+import akka.stream.javadsl.Sink;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.ConsumerRecord;
+import io.tidemark.client.PartitionReader;
+import io.tidemark.client.TopicPartition;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.internal.replica.actor.LogAccess;
+import io.tidemark.machine.internal.core.model.StoredValueFormatter;
+import java.nio.ByteBuffer;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Reads some records of a partition: from an offset, from a time, with a key, or the last ones.
+ * Logs have no index of keys. So a search reads for a second, and says where to continue.
+ */
+final class RecordSearch {
+  private static final int MAX_RECORDS = 50;
+  private static final int MAX_HEADERS = 20;
+  private static final Duration SCAN = Duration.ofSeconds(1);
+
+  /** Each search holds a fetch in memory. */
+  private static final Semaphore SEARCHES = new Semaphore(8);
+
+  /**
+   * @param next the first offset that was not looked at
+   * @param end the last stable offset
+   * @param partitions how many the topic has
+   */
+  record SearchResult(List<DisplayedRecord> records, long next, long end, int partitions) {}
+
+  record DisplayedRecord(
+      int partition, long offset, long timeMs, String key, String value, List<String> headers) {}
+
+  private RecordSearch() {}
+
+  static CompletionStage<SearchResult> run(ApiRequest apiRequest, ActorSystem<?> system) {
+    TopicPartition at = apiRequest.partition(Operation.READ);
+    if (!SEARCHES.tryAcquire()) {
+      throw new HttpException(
+          StatusCodes.TOO_MANY_REQUESTS, "Too many searches run on this node; try again");
+    }
+    return apiRequest
+        .node()
+        .client()
+        .reader(at.topic(), at.partition(), IsolationLevel.READ_COMMITTED)
+        .thenCompose(
+            reader ->
+                reader
+                    .latest()
+                    .thenCompose(
+                        end ->
+                            start(apiRequest, reader, end)
+                                .thenCompose(from -> scan(apiRequest, reader, from, end, system)))
+                    .whenComplete((found, failure) -> reader.close()))
+        .whenComplete((found, failure) -> SEARCHES.release());
+  }
+
+  private static CompletionStage<Long> start(
+      ApiRequest apiRequest, PartitionReader reader, long end) {
+    if (apiRequest.has("offset")) {
+      long offset = apiRequest.number("offset", Long.MAX_VALUE);
+      return reader.earliest().thenApply(first -> Math.max(first, offset));
+    } else if (apiRequest.has("time")) {
+      return reader.firstSince(timeOf(apiRequest)).thenApply(it -> it.orElse(end));
+    }
+    return reader
+        .earliest()
+        .thenApply(first -> apiRequest.has("key") ? first : Math.max(first, end - MAX_RECORDS));
+  }
+
+  private static Instant timeOf(ApiRequest apiRequest) {
+    try {
+      return Instant.parse(apiRequest.text("time"));
+    } catch (DateTimeException e) {
+      throw apiRequest.wrong("time", "a time such as 2025-01-31T12:00:00Z");
+    }
+  }
+
+  private static CompletionStage<SearchResult> scan(
+      ApiRequest apiRequest, PartitionReader reader, long from, long end, ActorSystem<?> system) {
+    int partitions =
+        apiRequest.node().broker().image().partitionsOf(apiRequest.text("topic")).size();
+    if (from >= end) {
+      return CompletableFuture.completedFuture(new SearchResult(List.of(), end, end, partitions));
+    }
+    ByteBuffer key = apiRequest.has("key") ? UTF_8.encode(apiRequest.text("key")) : null;
+    AtomicLong next = new AtomicLong(from);
+    return reader
+        .source(from, end)
+        .map(Optional::of)
+        // The log may end with transaction markers, so its end needs an element of its own.
+        .concat(Source.single(Optional.<ConsumerRecord<ByteBuffer, ByteBuffer>>empty()))
+        .takeWithin(SCAN)
+        .filter(
+            it -> {
+              next.set(it.map(record -> record.offset() + 1).orElse(end));
+              return it.isPresent() && (key == null || key.equals(it.get().key()));
+            })
+        .take(MAX_RECORDS)
+        .map(it -> show(it.orElseThrow()))
+        .toMat(Sink.seq(), Keep.right())
+        .addAttributes(ActorAttributes.dispatcher(LogAccess.CLIENT_DISPATCHER))
+        .run(system)
+        // The stream may have looked at a record beyond the last one that it took.
+        .thenApply(
+            found ->
+                new SearchResult(
+                    found,
+                    found.size() == MAX_RECORDS
+                        ? found.get(MAX_RECORDS - 1).offset() + 1
+                        : next.get(),
+                    end,
+                    partitions));
+  }
+
+  private static DisplayedRecord show(ConsumerRecord<ByteBuffer, ByteBuffer> record) {
+    List<String> headers =
+        record.headers().stream()
+            .limit(MAX_HEADERS)
+            .map(
+                it ->
+                    StoredValueFormatter.of(UTF_8.encode(it.key()))
+                        + ": "
+                        + StoredValueFormatter.of(it.value()))
+            .toList();
+    return new DisplayedRecord(
+        record.partition(),
+        record.offset(),
+        record.timestamp(),
+        StoredValueFormatter.of(record.key()),
+        StoredValueFormatter.of(record.value()),
+        headers);
+  }
+}

@@ -1,0 +1,83 @@
+package io.tidemark.management.internal.http;
+
+import akka.http.javadsl.model.StatusCodes;
+import io.tidemark.client.TopicPartition;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.IntFunction;
+
+/** The changes that the advice for problems asks for. */
+final class RepairRoutes {
+  private static final int MAX_ELECTIONS = 500;
+
+  private RepairRoutes() {}
+
+  /** Sends a request about the node that the parameter {@code node} names. */
+  static CompletionStage<Map<String, Boolean>> control(
+      ApiRequest apiRequest, IntFunction<ControllerRequest> about) {
+    return send(apiRequest, about.apply((int) apiRequest.number("node", Integer.MAX_VALUE)));
+  }
+
+  static CompletionStage<Map<String, Boolean>> send(
+      ApiRequest apiRequest, ControllerRequest request) {
+    return ask(apiRequest, request).thenApply(response -> Map.of("done", true));
+  }
+
+  static CompletionStage<Map<String, Integer>> raiseLevel(ApiRequest apiRequest) {
+    return ask(apiRequest, new ControllerRequest.RaiseLevel())
+        .thenApply(it -> Map.of("level", ((ControllerResponse.LevelRaised) it).level()));
+  }
+
+  /** Elects leaders for some lost partitions. The caller repeats it until it is done. */
+  static CompletionStage<Map<String, Object>> acceptLoss(ApiRequest apiRequest) {
+    MetadataImage image = apiRequest.node().broker().image();
+    List<PartitionId> lost =
+        image.partitions().keySet().stream().filter(image::isLost).limit(MAX_ELECTIONS).toList();
+    return CompletableFuture.allOf(
+            lost.stream()
+                .map(
+                    it ->
+                        new ControllerRequest.ElectLeader(
+                            image.topicsById().get(it.topicId()).name(), it.partition(), true))
+                .map(it -> ask(apiRequest, it).toCompletableFuture())
+                .toArray(CompletableFuture<?>[]::new))
+        .thenApply(
+            all ->
+                Map.of(
+                    "done",
+                    lost.size() < MAX_ELECTIONS,
+                    "partitions",
+                    lost.stream().map(image::nameOf).sorted().toList()));
+  }
+
+  private static CompletionStage<ControllerResponse> ask(
+      ApiRequest apiRequest, ControllerRequest request) {
+    apiRequest.require(request.access());
+    CompletableFuture<ControllerResponse> answer = new CompletableFuture<>();
+    apiRequest.node().broker().control(apiRequest.caller(), request, answer::complete);
+    return answer.thenApply(
+        response -> {
+          if (response instanceof ControllerResponse.Failed failed) {
+            throw new HttpException(StatusCodes.CONFLICT, failed.message());
+          }
+          return response;
+        });
+  }
+
+  static CompletionStage<Map<String, Long>> deleteRecords(ApiRequest apiRequest) {
+    TopicPartition at = apiRequest.partition(Operation.DELETE);
+    return apiRequest
+        .node()
+        .client()
+        .admin()
+        .deleteRecords(at.topic(), at.partition(), apiRequest.number("before", Long.MAX_VALUE))
+        .thenApply(start -> Map.of("startOffset", start));
+  }
+}

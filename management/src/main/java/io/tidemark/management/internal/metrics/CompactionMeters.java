@@ -1,0 +1,35 @@
+package io.tidemark.management.internal.metrics;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tidemark.internal.replica.ReplicaStatus;
+import io.tidemark.internal.replica.compaction.CompactionStatus;
+import io.tidemark.management.internal.monitor.ClusterMonitor;
+import io.tidemark.management.internal.status.NodeReport;
+import java.util.List;
+
+/** Failed and overdue compaction of a node's replicas. */
+public final class CompactionMeters {
+  private volatile long failed;
+  private volatile double overdueSeconds;
+
+  public CompactionMeters(MeterRegistry registry) {
+    Gauge.builder("tidemark.compaction.failed", () -> failed)
+        .description("Replicas on this node whose last pass of compaction has failed")
+        .register(registry);
+    Gauge.builder("tidemark.compaction.overdue", () -> overdueSeconds)
+        .baseUnit("seconds")
+        .description("Longest time for which a pass on this node has been overdue")
+        .register(registry);
+  }
+
+  public void update(ClusterMonitor.Snapshot snapshot) {
+    NodeReport own = snapshot.view().peer(snapshot.view().self()).report();
+    if (own != null) {
+      List<CompactionStatus> all =
+          own.broker().replicas().stream().map(ReplicaStatus::compaction).toList();
+      failed = all.stream().filter(it -> it.failure() != null).count();
+      overdueSeconds = all.stream().mapToLong(CompactionStatus::overdueMs).max().orElse(0) / 1e3;
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package io.tidemark.management.internal.metrics;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+import io.tidemark.management.internal.monitor.ClusterMonitor;
+import io.tidemark.management.internal.status.GroupLag;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** The lag of the groups that a node coordinates, and of the followers that it leads. */
+public final class LagMeters {
+  /** Those with the largest lag have series. Some applications make a new group at each start. */
+  private static final int MAX_GROUPS = 500;
+
+  private final MultiGauge lag;
+  private final MultiGauge stalled;
+  private volatile Map<String, GroupLag> groups = Map.of();
+  private volatile long followerLag;
+
+  public LagMeters(MeterRegistry registry) {
+    lag =
+        MultiGauge.builder("tidemark.group.lag")
+            .description("Records that the group has not committed")
+            .register(registry);
+    stalled =
+        MultiGauge.builder("tidemark.group.stalled")
+            .baseUnit("seconds")
+            .description("Time without a commit in a partition with lag; 0 without members")
+            .register(registry);
+    Gauge.builder("tidemark.follower.lag.max", () -> followerLag)
+        .description("Largest lag of a follower of this node, in records")
+        .register(registry);
+  }
+
+  public void update(ClusterMonitor.Snapshot snapshot) {
+    followerLag = snapshot.view().maxFollowerLag();
+    groups =
+        snapshot.groups().stream()
+            .filter(it -> it.coordinator() == snapshot.view().self())
+            .sorted(Comparator.comparingLong(GroupLag::lag).reversed())
+            .limit(MAX_GROUPS)
+            .collect(Collectors.toMap(GroupLag::id, it -> it));
+    register(lag, GroupLag::lag);
+    register(stalled, it -> it.members().isEmpty() ? 0 : it.stalledMs() / 1_000);
+  }
+
+  /** Rows read the newest value themselves. A row that is replaced could miss a scrape. */
+  private void register(MultiGauge gauge, Function<GroupLag, Long> value) {
+    List<MultiGauge.Row<?>> rows = new ArrayList<>();
+    for (String id : groups.keySet()) {
+      rows.add(
+          MultiGauge.Row.of(
+              Tags.of("group", id),
+              () -> Optional.ofNullable(groups.get(id)).map(value).orElse(0L)));
+    }
+    gauge.register(rows);
+  }
+}

@@ -1,0 +1,99 @@
+package io.tidemark.management.internal.metrics;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.machine.internal.core.MachinesStatus;
+import io.tidemark.management.internal.monitor.ClusterMonitor;
+import io.tidemark.management.internal.status.MachineReplica;
+import io.tidemark.management.internal.status.NodeReport;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToLongFunction;
+
+/** The replicated state machines of a node. */
+public final class MachineMeters {
+  private final MeterRegistry registry;
+  private final Map<Counter, ToLongFunction<MachinesStatus>> counters = new HashMap<>();
+  private volatile List<MachineReplica> replicas = List.of();
+
+  public MachineMeters(MeterRegistry registry) {
+    this.registry = registry;
+    gauge(
+        "machines", "Machines that this node leads", it -> it.leads() ? it.state().machines() : 0);
+    gauge("machines.in.memory", "Machines in this node's heap", it -> it.state().inMemory());
+    gauge(
+        "machines.timers",
+        "Timers that this node leads",
+        it -> it.leads() ? it.state().timers() : 0);
+    gauge(
+        "machines.parked",
+        "Timers, calls and messages that fail on this leader",
+        it -> it.state().parked());
+    gauge(
+        "machines.pending",
+        "Messages and calls that this node has to complete",
+        it -> it.leads() ? it.state().pending() : 0);
+    Gauge.builder("tidemark.machines.pending.age", this::oldestPendingSeconds)
+        .description("The age of the oldest pending message or call")
+        .baseUnit("seconds")
+        .register(registry);
+    gauge(
+        "machines.unavailable",
+        "Machines that this node cannot serve",
+        it -> it.state().unavailable());
+    gauge(
+        "machines.replicas.not.loaded",
+        "Replicas that could not lead at once",
+        it -> it.loaded() ? 0 : 1);
+    counter("machines.commands", "Commands that this node has run", MachinesStatus::commands);
+    counter(
+        "machines.commands.failed", "Commands that have failed", MachinesStatus::failedCommands);
+    counter(
+        "machines.divergences",
+        "Snapshots that differed from this node's state",
+        MachinesStatus::divergences);
+  }
+
+  private double oldestPendingSeconds() {
+    return replicas.stream()
+            .filter(MachineReplica::leads)
+            .mapToLong(it -> it.state().oldestPendingMs())
+            .max()
+            .orElse(0)
+        / 1e3;
+  }
+
+  private void gauge(String name, String description, ToLongFunction<MachineReplica> value) {
+    Gauge.builder("tidemark." + name, () -> replicas.stream().mapToLong(value).sum())
+        .description(description)
+        .register(registry);
+  }
+
+  private void counter(String name, String description, ToLongFunction<MachinesStatus> value) {
+    counters.put(
+        Counter.builder("tidemark." + name).description(description).register(registry), value);
+  }
+
+  /** A replica counts from 0 again when it loads, and a counter must never fall. */
+  public synchronized void update(ClusterMonitor.Snapshot snapshot) {
+    NodeReport own = snapshot.view().peer(snapshot.view().self()).report();
+    if (own == null) {
+      return;
+    }
+    Map<PartitionId, MachinesStatus> earlier = new HashMap<>();
+    replicas.forEach(it -> earlier.put(it.partition(), it.state()));
+    replicas = own.machines();
+    for (MachineReplica replica : own.machines()) {
+      MachinesStatus last = earlier.get(replica.partition());
+      counters.forEach(
+          (counter, value) -> {
+            long now = value.applyAsLong(replica.state());
+            long before = last == null ? 0 : value.applyAsLong(last);
+            counter.increment((double) (now >= before ? now - before : now));
+          });
+    }
+  }
+}

@@ -1,0 +1,74 @@
+package io.tidemark.management.internal.metrics;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.FunctionTimer;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.internal.metrics.LatencyHistogram;
+import io.tidemark.internal.security.RequestStatistics;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The requests that a node answers. Rare kinds have no metrics, to keep the number of series low.
+ */
+public final class RequestMeters {
+  private static final List<String> KINDS =
+      List.of(
+          "Produce",
+          "Fetch",
+          "FetchFollower",
+          "ListOffsets",
+          "Group.Heartbeat",
+          "Group.CommitOffsets");
+
+  private final Node node;
+
+  public RequestMeters(Node node) {
+    this.node = node;
+  }
+
+  public void bindTo(MeterRegistry registry) {
+    KINDS.forEach(kind -> bind(registry, kind));
+  }
+
+  private void bind(MeterRegistry registry, String kind) {
+    FunctionTimer.builder(
+            "tidemark.requests",
+            node,
+            it -> count(kind, RequestStatistics::answered),
+            it -> count(kind, request -> request.times().sumNanos()),
+            TimeUnit.NANOSECONDS)
+        .tag("request", kind)
+        .description("Answered requests, and their time with waits for records and replicas")
+        .register(registry);
+    FunctionCounter.builder(
+            "tidemark.request.errors", node, it -> count(kind, RequestStatistics::errors))
+        .tag("request", kind)
+        .description("Requests that were answered with an error")
+        .register(registry);
+    if (kind.equals("Produce") || kind.startsWith("Fetch")) {
+      FunctionCounter.builder(
+              "tidemark.request.records", node, it -> count(kind, RequestStatistics::bytes))
+          .tag("request", kind)
+          .baseUnit("bytes")
+          .description("Size of the records that were written or read")
+          .register(registry);
+    }
+    HistogramCounters.bind(registry, "request", List.of("request", kind), () -> timesOf(kind));
+  }
+
+  private long count(String kind, ToLongFunction<RequestStatistics> value) {
+    return node.requests().stream().filter(it -> it.request().equals(kind)).mapToLong(value).sum();
+  }
+
+  private @Nullable LatencyHistogram timesOf(String kind) {
+    return node.requests().stream()
+        .filter(it -> it.request().equals(kind))
+        .map(RequestStatistics::times)
+        .findAny()
+        .orElse(null);
+  }
+}

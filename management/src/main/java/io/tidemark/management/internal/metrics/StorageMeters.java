@@ -1,0 +1,49 @@
+package io.tidemark.management.internal.metrics;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tidemark.internal.journal.LocalStorage;
+import java.io.IOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.util.List;
+
+/** The storage of a node, and its disk. */
+public final class StorageMeters {
+  private interface Space {
+    long of(FileStore store) throws IOException;
+  }
+
+  private final LocalStorage storage;
+
+  public StorageMeters(LocalStorage storage) {
+    this.storage = storage;
+  }
+
+  public void bindTo(MeterRegistry registry) {
+    space(registry, "free", "Free space on the disk of the logs", FileStore::getUsableSpace);
+    space(registry, "size", "Size of the disk of the logs", FileStore::getTotalSpace);
+    FunctionCounter.builder("tidemark.storage.written", storage, it -> it.metrics().bytes())
+        .baseUnit("bytes")
+        .description("Written to logs and journals")
+        .register(registry);
+    HistogramCounters.bind(registry, "flush", List.of(), () -> storage.metrics().flush());
+  }
+
+  private void space(MeterRegistry registry, String name, String description, Space space) {
+    Gauge.builder("tidemark.disk." + name, storage, it -> read(it, space))
+        .baseUnit("bytes")
+        .description(description)
+        .register(registry);
+  }
+
+  /** A disk that cannot be read has no value: 0 would look like a full one. */
+  private static double read(LocalStorage storage, Space space) {
+    try {
+      return space.of(Files.getFileStore(storage.directory().path()));
+    } catch (IOException e) {
+      return Double.NaN;
+    }
+  }
+}

@@ -1,0 +1,9 @@
+/**
+ * The Micrometer meters that {@code TidemarkMetrics} registers, with one class for each subject.
+ * {@code docs/reference/metrics.md} lists their names. {@code StorageMeters} is a short example to
+ * start with.
+ */
+@NullMarked
+package io.tidemark.management.internal.metrics;
+
+import org.jspecify.annotations.NullMarked;

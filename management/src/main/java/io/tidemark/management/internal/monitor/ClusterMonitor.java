@@ -1,0 +1,175 @@
+package io.tidemark.management.internal.monitor;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.Extension;
+import akka.actor.typed.ExtensionId;
+import akka.actor.typed.javadsl.Adapter;
+import akka.actor.typed.javadsl.Behaviors;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.internal.metadata.MetadataChange;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.management.internal.status.ClusterHistory;
+import io.tidemark.management.internal.status.ClusterView;
+import io.tidemark.management.internal.status.EntityFailoverEvent;
+import io.tidemark.management.internal.status.GroupLag;
+import io.tidemark.management.internal.status.GroupLagTracker;
+import io.tidemark.management.internal.status.diagnosis.Status;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Watches the cluster from one node, for its metrics and its dashboard. It asks all nodes for their
+ * reports every five seconds for each thousand partitions, and more often while somebody looks.
+ * Thread-safe.
+ */
+public final class ClusterMonitor implements Extension {
+  private static final Duration INTERVAL = Duration.ofSeconds(5);
+
+  /** A report names each replica. So a larger cluster is asked less often, at the same cost. */
+  private static final int PARTITIONS_FOR_AN_INTERVAL = 1_000;
+
+  private static final Duration FRESH = Duration.ofMillis(300);
+
+  private static final ExtensionId<ClusterMonitor> ID =
+      new ExtensionId<>() {
+        @Override
+        public ClusterMonitor createExtension(ActorSystem<?> system) {
+          return new ClusterMonitor(system);
+        }
+      };
+
+  /** All that is known at one time. */
+  public record Snapshot(ClusterView view, List<GroupLag> groups, Status status) {}
+
+  private final Node node;
+  private final UnreadRecordsProbe unread;
+  private final SingleFlight<Snapshot> snapshot;
+  private final GroupLagTracker progress;
+  private final List<Consumer<Snapshot>> listeners = new CopyOnWriteArrayList<>();
+  private final ClusterHistory history = new ClusterHistory();
+  private final Map<ClusterHistory.Kind, Long> counts = new ConcurrentHashMap<>();
+  private int controller = -1;
+  private long seenOffset;
+
+  /** Since the last regular request. Only one run of the timer uses it at a time. */
+  private int intervals;
+
+  private ClusterMonitor(ActorSystem<?> system) {
+    this.node = Node.of(Tidemark.get(system).system());
+    long stalledMs =
+        system
+            .settings()
+            .config()
+            .getDuration("tidemark.management.group-stalled-after")
+            .toMillis();
+    this.unread = new UnreadRecordsProbe(node);
+    this.progress = new GroupLagTracker(stalledMs, unread::of);
+    NodeReportCollector peers = new NodeReportCollector(system);
+    node.observe(peers);
+    this.snapshot = new SingleFlight<>(FRESH, () -> peers.refresh().thenApply(this::judge));
+    long process = akka.cluster.typed.Cluster.get(system).selfMember().uniqueAddress().longUid();
+    var changes =
+        system.systemActorOf(
+            ActorFailurePolicy.KEEP_RESTARTING.supervise(
+                Behaviors.<MetadataChange>receiveMessage(
+                    change -> {
+                      changed(change, process);
+                      return Behaviors.same();
+                    })),
+            "tidemark-history",
+            DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"));
+    system
+        .classicSystem()
+        .getEventStream()
+        .subscribe(Adapter.toClassic(changes), MetadataChange.class);
+    system
+        .scheduler()
+        .scheduleWithFixedDelay(
+            Duration.ZERO,
+            INTERVAL,
+            FatalFailureMonitor.get(system).vital(this::refresh),
+            system.executionContext());
+  }
+
+  private void refresh() {
+    if (++intervals * PARTITIONS_FOR_AN_INTERVAL >= node.broker().image().partitions().size()) {
+      intervals = 0;
+      snapshot.get();
+    }
+  }
+
+  /** Starts to watch at the first call. */
+  public static ClusterMonitor get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  /** Does not wait for nodes that are down, nor for a controller. */
+  public CompletionStage<Snapshot> snapshot() {
+    return snapshot.get().copy();
+  }
+
+  /** The listener gets each later snapshot, one at a time. */
+  public void onSnapshot(Consumer<Snapshot> listener) {
+    listeners.add(listener);
+  }
+
+  /** How often this has happened while this node was the active controller. */
+  public long count(ClusterHistory.Kind kind) {
+    return counts.getOrDefault(kind, 0L);
+  }
+
+  /** Records from before this process registered, and those that it reads again, are no news. */
+  private synchronized void changed(MetadataChange change, long process) {
+    RegisteredBroker self = change.before().brokers().get(node.brokerId());
+    if (self == null
+        || self.incarnation().getLeastSignificantBits() != process
+        || change.before().nextOffset() < seenOffset) {
+      return;
+    }
+    seenOffset = change.after().nextOffset();
+    for (ClusterHistory.Change each : ClusterHistory.changesIn(change)) {
+      history.add(each, System.currentTimeMillis());
+      if (node.isController()) {
+        counts.merge(each.kind(), 1L, Long::sum);
+      }
+    }
+  }
+
+  private synchronized Snapshot judge(ClusterView view) {
+    if (view.controller() >= 0 && view.controller() != controller) {
+      controller = view.controller();
+      history.add(
+          new ClusterHistory.Change(ClusterHistory.Kind.CONTROLLER, controller, null),
+          System.currentTimeMillis());
+    }
+    List<GroupLag> groups = progress.update(view, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+    unread.forgetOthers();
+    List<GroupLag> stalled = groups.stream().filter(it -> it.stalledMs() > 0).toList();
+    Snapshot made = new Snapshot(view, groups, Status.of(view, stalled, history, failovers()));
+    listeners.forEach(it -> it.accept(made));
+    return made;
+  }
+
+  private List<EntityFailoverEvent> failovers() {
+    return node.failovers().recent().stream()
+        .map(
+            it ->
+                new EntityFailoverEvent(
+                    it.at().toEpochMilli(),
+                    it.brokerId(),
+                    it.silent(),
+                    it.controllerId(),
+                    it.downtime().toMillis()))
+        .toList();
+  }
+}

@@ -1,0 +1,86 @@
+package io.tidemark.management.internal.monitor;
+
+import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.metrics.LatencyHistogram;
+import io.tidemark.management.internal.status.NodeReport.Disk;
+import java.io.IOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/** Looks at a node's disk in the background. A disk that hangs blocks one thread at most. */
+final class DiskProbe {
+  private static final long HANGS_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long WAIT_MS = 100;
+
+  /** Flushes are averaged over so long, so that a single slow one is no problem. */
+  private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private final LocalStorage storage;
+  private final String directory;
+  private final SingleFlight<Disk> look;
+  private volatile Disk last;
+  private volatile long lookingSince;
+  private LatencyHistogram windowStart;
+  private long windowStartedAt = System.nanoTime();
+  private long flushMs;
+
+  DiskProbe(LocalStorage storage, Executor blocking) {
+    this.storage = storage;
+    this.directory = storage.directory().path().toString();
+    this.windowStart = storage.metrics().flush();
+    this.last = unknown(null);
+    this.look =
+        new SingleFlight<>(
+            Duration.ofSeconds(1),
+            () -> {
+              lookingSince = System.nanoTime();
+              return CompletableFuture.supplyAsync(() -> last = read(), blocking);
+            });
+  }
+
+  CompletionStage<Disk> get() {
+    CompletableFuture<Disk> answer = look.get();
+    if (!answer.isDone() && System.nanoTime() - lookingSince > HANGS_NANOS) {
+      return CompletableFuture.completedFuture(unknown("does not answer"));
+    }
+    return answer.copy().completeOnTimeout(last, WAIT_MS, TimeUnit.MILLISECONDS);
+  }
+
+  private Disk read() {
+    if (storage.directory().isGone()) {
+      return unknown("is gone or unreadable");
+    }
+    try {
+      FileStore store = Files.getFileStore(storage.directory().path());
+      return new Disk(
+          directory,
+          store.getUsableSpace(),
+          store.getTotalSpace(),
+          storage.diskFull() != null,
+          flushMs(),
+          null);
+    } catch (IOException e) {
+      return unknown("cannot be read (" + e + ")");
+    }
+  }
+
+  private long flushMs() {
+    if (System.nanoTime() - windowStartedAt >= WINDOW_NANOS) {
+      LatencyHistogram now = storage.metrics().flush();
+      long flushes = Math.max(1, now.count() - windowStart.count());
+      flushMs = TimeUnit.NANOSECONDS.toMillis((now.sumNanos() - windowStart.sumNanos()) / flushes);
+      windowStart = now;
+      windowStartedAt = System.nanoTime();
+    }
+    return flushMs;
+  }
+
+  private Disk unknown(String failure) {
+    return new Disk(directory, 0, 0, false, 0, failure);
+  }
+}

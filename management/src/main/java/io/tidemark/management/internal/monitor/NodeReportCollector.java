@@ -1,0 +1,121 @@
+package io.tidemark.management.internal.monitor;
+
+import akka.actor.typed.ActorSystem;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.NodeObserver;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.management.internal.status.ClusterView;
+import io.tidemark.management.internal.status.NodeObservation;
+import io.tidemark.management.internal.status.NodeObservation.Contact;
+import io.tidemark.management.internal.status.NodeReport;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/** The last report of each node, with one request to each at a time. Thread-safe. */
+final class NodeReportCollector implements NodeObserver {
+  /** A slower node is shown with its previous report. */
+  private static final long WAIT_MS = 300;
+
+  private final ActorSystem<?> system;
+  private final Node node;
+  private final NodeReporter own;
+  private final Map<UUID, Link> links = new ConcurrentHashMap<>();
+  private final Set<UUID> ended = ConcurrentHashMap.newKeySet();
+
+  /** The requests to one incarnation of a node. */
+  private final class Link {
+    private final SingleFlight<NodeObservation> request;
+    private volatile NodeObservation last = NodeObservation.without(Contact.AWAITED);
+
+    Link(String address) {
+      request =
+          new SingleFlight<>(
+              Duration.ZERO,
+              () ->
+                  NodeReportServer.fetch(system, address)
+                      .handle(
+                          (peer, failure) ->
+                              last =
+                                  failure == null
+                                      ? peer
+                                      : NodeObservation.without(Contact.SILENT)));
+    }
+  }
+
+  NodeReportCollector(ActorSystem<?> system) {
+    this.system = system;
+    this.node = Node.of(Tidemark.get(system).system());
+    this.own = NodeReporter.get(system);
+  }
+
+  @Override
+  public void metadataChanged(MetadataImage metadata) {}
+
+  @Override
+  public void processEnded(UUID incarnation) {
+    ended.add(incarnation);
+  }
+
+  /** Asks all nodes, and returns what is known a moment later. */
+  CompletionStage<ClusterView> refresh() {
+    List<CompletableFuture<NodeObservation>> awaited = new ArrayList<>();
+    Set<UUID> registered = new HashSet<>();
+    for (RegisteredBroker broker : node.broker().image().brokers().values()) {
+      registered.add(broker.incarnation());
+      if (broker.id() != node.brokerId() && !hasEnded(broker)) {
+        Link link = linkTo(broker);
+        CompletableFuture<NodeObservation> answer = link.request.get();
+        if (link.last.contact() != Contact.SILENT) {
+          awaited.add(answer);
+        }
+      }
+    }
+    links.keySet().retainAll(registered);
+    ended.retainAll(registered);
+    return CompletableFuture.allOf(awaited.toArray(CompletableFuture<?>[]::new))
+        .completeOnTimeout(null, WAIT_MS, TimeUnit.MILLISECONDS)
+        .thenCombineAsync(
+            own.report(), (done, report) -> view(report), NodeReportServer.executorOf(system));
+  }
+
+  /** A broker that was fenced and is in service again has survived the report of its end. */
+  private boolean hasEnded(RegisteredBroker broker) {
+    return ended.contains(broker.incarnation()) && !(broker.interrupted() && !broker.fenced());
+  }
+
+  private Link linkTo(RegisteredBroker broker) {
+    return links.computeIfAbsent(broker.incarnation(), it -> new Link(broker.address()));
+  }
+
+  private ClusterView view(NodeReport report) {
+    MetadataImage image = node.broker().image();
+    Map<Integer, NodeObservation> peers = new TreeMap<>();
+    for (RegisteredBroker broker : image.brokers().values()) {
+      peers.put(
+          broker.id(),
+          hasEnded(broker) ? NodeObservation.without(Contact.ENDED) : linkTo(broker).last);
+    }
+    peers.put(node.brokerId(), NodeObservation.of(report, 0));
+    own.silent(
+        peers.keySet().stream().filter(it -> peers.get(it).contact() == Contact.SILENT).toList());
+    return new ClusterView(
+        node.brokerId(),
+        image,
+        report.broker().controller(),
+        report.broker().voters(),
+        peers,
+        System.currentTimeMillis());
+  }
+}

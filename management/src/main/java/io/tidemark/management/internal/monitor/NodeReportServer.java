@@ -1,0 +1,161 @@
+package io.tidemark.management.internal.monitor;
+
+import akka.actor.AbstractActor;
+import akka.actor.ActorSelection;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Props;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.javadsl.Receive;
+import akka.pattern.Patterns;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.wire.ControlMessage;
+import io.tidemark.management.internal.status.NodeObservation;
+import io.tidemark.management.internal.status.NodeReport;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Supplier;
+
+/** Sends this node's report to other nodes, in parts that fit the frames of any transport. */
+final class NodeReportServer extends AbstractActor {
+  private static final String NAME = "tidemark-reports";
+  private static final int PART_BYTES = 30_000;
+  private static final int KEPT_REPORTS = 16;
+  private static final Duration ANSWER = Duration.ofSeconds(3);
+
+  /** A smaller difference of clocks cannot be distinguished from the time that the answer took. */
+  private static final long CLOCK_ERROR_MS = ANSWER.toMillis();
+
+  /** Requests a part. From 0, it requests a new report. */
+  @ControlMessage.Name("report-read")
+  record Read(long report, int from) implements ControlMessage {}
+
+  @ControlMessage.Name("report-part")
+  record Part(long report, int totalBytes, byte[] bytes, long clockMs) implements ControlMessage {}
+
+  private record ReportEncoded(byte[] bytes) {}
+
+  /** Loaded at the first request, so that nodes start as fast as without it. */
+  private static final class Codec {
+    static final ObjectMapper CBOR =
+        CBORMapper.builder().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).build();
+  }
+
+  private final Supplier<CompletionStage<byte[]>> source;
+  private final Map<Long, byte[]> kept = new HashMap<>();
+  private long last = ThreadLocalRandom.current().nextLong();
+
+  private NodeReportServer(Supplier<CompletionStage<byte[]>> source) {
+    this.source = source;
+  }
+
+  static void start(ActorSystem<?> system, Supplier<CompletionStage<NodeReport>> reports) {
+    Executor executor = executorOf(system);
+    Supplier<CompletionStage<byte[]>> source =
+        () -> reports.get().thenApplyAsync(NodeReportServer::encode, executor);
+    ((ExtendedActorSystem) system.classicSystem())
+        .systemActorOf(
+            Props.create(NodeReportServer.class, () -> new NodeReportServer(source)), NAME);
+  }
+
+  @Override
+  public void preStart() {
+    FatalFailureMonitor.get(context().system()).watch(self());
+  }
+
+  @Override
+  public Receive createReceive() {
+    return receiveBuilder()
+        .match(Read.class, this::onRead)
+        .match(ReportEncoded.class, this::onMade)
+        .build();
+  }
+
+  private void onRead(Read read) {
+    if (read.from() == 0) {
+      var self = getSelf();
+      var requester = getSender();
+      source.get().thenAccept(bytes -> self.tell(new ReportEncoded(bytes), requester));
+    } else {
+      send(read.report(), read.from());
+    }
+  }
+
+  private void onMade(ReportEncoded made) {
+    kept.put(++last, made.bytes());
+    kept.remove(last - KEPT_REPORTS);
+    send(last, 0);
+  }
+
+  private void send(long report, int from) {
+    byte[] bytes = kept.get(report);
+    if (bytes != null && from >= 0 && from < bytes.length) {
+      byte[] part = Arrays.copyOfRange(bytes, from, Math.min(bytes.length, from + PART_BYTES));
+      getSender().tell(new Part(report, bytes.length, part, System.currentTimeMillis()), getSelf());
+    }
+  }
+
+  /** Fetches the report of the node at {@code host:port}. Fails when that does not answer. */
+  static CompletionStage<NodeObservation> fetch(ActorSystem<?> system, String address) {
+    ActorSelection server =
+        system
+            .classicSystem()
+            .actorSelection(
+                "%s://%s@%s/system/%s"
+                    .formatted(system.address().protocol(), system.name(), address, NAME));
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    return fetch(server, 0, bytes)
+        .thenApplyAsync(
+            ahead -> NodeObservation.of(decode(bytes.toByteArray()), ahead), executorOf(system));
+  }
+
+  /** Returns how far the server's clock is ahead. */
+  private static CompletionStage<Long> fetch(
+      ActorSelection server, long report, ByteArrayOutputStream bytes) {
+    return Patterns.ask(server, new Read(report, bytes.size()), ANSWER)
+        .thenCompose(
+            answer -> {
+              Part part = (Part) answer;
+              bytes.writeBytes(part.bytes());
+              long ahead = part.clockMs() - System.currentTimeMillis();
+              return bytes.size() < part.totalBytes()
+                  ? fetch(server, part.report(), bytes)
+                  : CompletableFuture.completedFuture(Math.abs(ahead) < CLOCK_ERROR_MS ? 0 : ahead);
+            });
+  }
+
+  private static byte[] encode(NodeReport report) {
+    try {
+      return Codec.CBOR.writeValueAsBytes(report);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static NodeReport decode(byte[] bytes) {
+    try {
+      return Codec.CBOR.readValue(bytes, NodeReport.class);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Reports of large clusters take milliseconds, which the data path's threads do not have. */
+  static Executor executorOf(ActorSystem<?> system) {
+    return system
+        .dispatchers()
+        .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"));
+  }
+}

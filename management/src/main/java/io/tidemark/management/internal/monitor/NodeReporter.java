@@ -1,0 +1,146 @@
+package io.tidemark.management.internal.monitor;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Extension;
+import akka.actor.typed.ExtensionId;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.internal.broker.access.BrokerStatus;
+import io.tidemark.internal.clock.actor.ClusterClock;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.group.GroupResponse.GroupsListed;
+import io.tidemark.internal.protocol.group.GroupResponse.ListedGroup;
+import io.tidemark.internal.security.Caller;
+import io.tidemark.internal.standby.StandbyStatus;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.machine.internal.core.MachinesStatus;
+import io.tidemark.management.internal.status.MachineReplica;
+import io.tidemark.management.internal.status.NodeReport;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/** Makes this node's report when a node asks for it. It does no work in between. */
+public final class NodeReporter implements Extension {
+  private static final Duration FRESH = Duration.ofMillis(100);
+  private static final long COORDINATOR_MS = 500;
+  private static final long BROKER_MS = 5_000;
+
+  private static final ExtensionId<NodeReporter> ID =
+      new ExtensionId<>() {
+        @Override
+        public NodeReporter createExtension(ActorSystem<?> system) {
+          return new NodeReporter(system);
+        }
+      };
+
+  private final ActorSystem<?> system;
+  private final Node node;
+  private final DiskProbe disk;
+  private final SingleFlight<NodeReport> report = new SingleFlight<>(FRESH, this::make);
+  private final Map<Integer, List<ListedGroup>> lastGroups = new ConcurrentHashMap<>();
+  private volatile List<Integer> silent = List.of();
+
+  private NodeReporter(ActorSystem<?> system) {
+    this.system = system;
+    this.node = Node.of(Tidemark.get(system).system());
+    this.disk = new DiskProbe(node.storage(), NodeReportServer.executorOf(system));
+    NodeReportServer.start(system, report::get);
+  }
+
+  /** Starts to answer other nodes at the first call. */
+  public static NodeReporter get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  CompletionStage<NodeReport> report() {
+    return report.get();
+  }
+
+  void silent(List<Integer> nodes) {
+    silent = nodes;
+  }
+
+  private CompletionStage<NodeReport> make() {
+    CompletableFuture<BrokerStatus> broker = new CompletableFuture<>();
+    node.broker().status(broker::complete);
+    CompletionStage<List<ListedGroup>> groups = groups();
+    return broker
+        .orTimeout(BROKER_MS, TimeUnit.MILLISECONDS)
+        .thenComposeAsync(
+            status ->
+                disk.get()
+                    .thenCombine(
+                        groups,
+                        (space, listed) ->
+                            new NodeReport(
+                                system.uptime() * 1_000,
+                                status,
+                                space,
+                                listed,
+                                silent,
+                                machines(),
+                                ClusterClock.get(system).skew(),
+                                BackgroundFailures.get(system).current(),
+                                Set.copyOf(node.standbys().loaded()),
+                                node.hasOutdatedVoters())),
+            NodeReportServer.executorOf(system));
+  }
+
+  private List<MachineReplica> machines() {
+    List<MachineReplica> found = new ArrayList<>();
+    long now = ClusterClock.get(system).now().earliestMs();
+    for (StandbyStatus it : node.standbys().status()) {
+      if (it.state() instanceof MachinesStatus state) {
+        found.add(
+            new MachineReplica(it.partition(), it.leads(), it.loaded(), now - it.atMs(), state));
+      }
+    }
+    return found;
+  }
+
+  /** A coordinator answers when its log is committed. While it cannot, its last answer counts. */
+  private CompletionStage<List<ListedGroup>> groups() {
+    MetadataImage image = node.broker().image();
+    List<Integer> led =
+        image.partitionsOf(TopicName.GROUPS).stream()
+            .filter(it -> image.partition(it).leader() == node.brokerId())
+            .map(PartitionId::partition)
+            .toList();
+    lastGroups.keySet().retainAll(led);
+    return CompletableFuture.allOf(
+            led.stream()
+                .map(it -> list(it, new ArrayList<>()))
+                .toArray(CompletableFuture<?>[]::new))
+        .completeOnTimeout(null, COORDINATOR_MS, TimeUnit.MILLISECONDS)
+        .thenApply(done -> lastGroups.values().stream().flatMap(List::stream).toList());
+  }
+
+  private CompletableFuture<Void> list(int partition, List<ListedGroup> known) {
+    String after = known.isEmpty() ? "" : known.get(known.size() - 1).id();
+    CompletableFuture<GroupResponse> answer = new CompletableFuture<>();
+    node.broker()
+        .group(Caller.APPLICATION, new GroupRequest.ListGroups(partition, after), answer::complete);
+    return answer.thenCompose(
+        response -> {
+          if (response instanceof GroupsListed page) {
+            known.addAll(page.groups());
+            if (page.more()) {
+              return list(partition, known);
+            }
+            lastGroups.put(partition, known);
+          }
+          return CompletableFuture.completedFuture(null);
+        });
+  }
+}

@@ -1,0 +1,85 @@
+package io.tidemark.management.internal.monitor;
+
+import akka.stream.BoundedSourceQueue;
+import akka.stream.javadsl.Sink;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.PartitionReader;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.management.internal.status.GroupLagTracker.Content;
+import io.tidemark.management.internal.status.GroupLagTracker.Range;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Finds out in the background whether a range of offsets has a record for consumers. */
+final class UnreadRecordsProbe {
+  private static final int MAX_WAITING = 1_000;
+  private static final int PARALLELISM = 2;
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  private final Node node;
+  private final Map<Range, Content> known = new ConcurrentHashMap<>();
+  private final Set<Range> asked = new HashSet<>();
+  private final BoundedSourceQueue<Range> waiting;
+
+  UnreadRecordsProbe(Node node) {
+    this.node = node;
+    this.waiting =
+        Source.<Range>queue(MAX_WAITING)
+            .mapAsyncUnordered(PARALLELISM, this::scanRange)
+            .to(Sink.ignore())
+            .run(node.system());
+  }
+
+  /** One thread at a time may call this and {@link #forgetOthers}. */
+  Content of(Range range) {
+    asked.add(range);
+    if (known.putIfAbsent(range, Content.UNKNOWN) == null && !waiting.offer(range).isEnqueued()) {
+      known.remove(range);
+    }
+    // This answer is used once, because the transaction will end.
+    return known.remove(range, Content.OPEN_TRANSACTION)
+        ? Content.OPEN_TRANSACTION
+        : known.getOrDefault(range, Content.UNKNOWN);
+  }
+
+  /** Forgets the ranges that nobody has asked about since the last call. */
+  void forgetOthers() {
+    known.keySet().retainAll(asked);
+    asked.clear();
+  }
+
+  /** A range that cannot be read stops its consumers, too. */
+  private CompletionStage<Range> scanRange(Range range) {
+    return node.client()
+        .reader(range.topic(), range.partition(), IsolationLevel.READ_COMMITTED)
+        .thenCompose(
+            reader -> contentOf(reader, range).whenComplete((found, failure) -> reader.close()))
+        .handle(
+            (found, failure) -> {
+              known.replace(range, failure == null ? found : Content.RECORDS);
+              return range;
+            });
+  }
+
+  private CompletionStage<Content> contentOf(PartitionReader reader, Range range) {
+    return reader
+        .earliest()
+        .thenCompose(
+            first -> reader.latest().thenCompose(end -> contentOf(reader, range, first, end)));
+  }
+
+  private CompletionStage<Content> contentOf(
+      PartitionReader reader, Range range, long first, long stable) {
+    Content otherwise = stable < range.until() ? Content.OPEN_TRANSACTION : Content.NOTHING;
+    return reader
+        .source(Math.max(first, range.from()), Math.min(stable, range.until()))
+        .completionTimeout(TIMEOUT)
+        .runWith(Sink.headOption(), node.system())
+        .thenApply(record -> record.isPresent() ? Content.RECORDS : otherwise);
+  }
+}

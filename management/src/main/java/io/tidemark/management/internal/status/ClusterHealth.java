@@ -1,0 +1,96 @@
+package io.tidemark.management.internal.status;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import java.util.List;
+import java.util.function.IntPredicate;
+
+/**
+ * Counts of brokers and partitions in the metadata.
+ *
+ * @param fenced brokers that are down; drained ones count neither here nor in {@code brokers}
+ * @param offline partitions without a leader
+ * @param underReplicated partitions with a replica that is not in sync
+ * @param underMinIsr partitions that reject writes with {@code acks = all}; offline ones count, too
+ */
+public record ClusterHealth(
+    long brokers,
+    long fenced,
+    long partitions,
+    long offline,
+    long underReplicated,
+    long underMinIsr) {
+
+  public static ClusterHealth of(MetadataImage image) {
+    return of(image, leader -> true);
+  }
+
+  /** Counts only the partitions with these leaders. */
+  public static ClusterHealth of(MetadataImage image, IntPredicate leaders) {
+    long partitions = 0;
+    long offline = 0;
+    long underReplicated = 0;
+    long underMinIsr = 0;
+    for (var partition : image.partitions().entrySet()) {
+      PartitionState state = partition.getValue();
+      if (!leaders.test(state.leader())) {
+        continue;
+      }
+      partitions++;
+      TopicImage topic = image.topicsById().get(partition.getKey().topicId());
+      offline += state.leader() == PartitionState.NO_LEADER ? 1 : 0;
+      underReplicated += state.isr().size() < state.replicationFactor() ? 1 : 0;
+      underMinIsr += state.isr().size() < topic.config().minIsr(state.replicationFactor()) ? 1 : 0;
+    }
+    List<RegisteredBroker> needed =
+        image.brokers().values().stream()
+            .filter(it -> !it.fenced() || !isSpare(it.id(), image))
+            .toList();
+    return new ClusterHealth(
+        needed.size(),
+        needed.stream().filter(RegisteredBroker::fenced).count(),
+        partitions,
+        offline,
+        underReplicated,
+        underMinIsr);
+  }
+
+  /** Whether a broker is drained or has no storage, so that no partition misses it. */
+  static boolean isSpare(int broker, MetadataImage image) {
+    return image.nodes().of(broker).mode() != NodeState.Mode.ACTIVE
+        && replicasOn(broker, image) == 0;
+  }
+
+  public static long moving(MetadataImage image) {
+    return image.partitions().values().stream()
+        .filter(it -> !it.adding().isEmpty() || !it.removing().isEmpty())
+        .count();
+  }
+
+  public static long ledBy(int broker, MetadataImage image) {
+    return image.partitions().values().stream().filter(it -> it.leader() == broker).count();
+  }
+
+  /**
+   * Whether all replicas of a broker are in sync, except those that move there or have no leader.
+   */
+  public static boolean isInSync(int broker, MetadataImage image) {
+    var assigned = image.assignments().get(broker);
+    return assigned == null
+        || assigned.stream()
+            .map(image::partition)
+            .allMatch(
+                it ->
+                    it.isr().contains(broker)
+                        || it.adding().contains(broker)
+                        || it.leader() == PartitionState.NO_LEADER);
+  }
+
+  public static long replicasOn(int broker, MetadataImage image) {
+    var assigned = image.assignments().get(broker);
+    return assigned == null ? 0 : assigned.size();
+  }
+}

@@ -1,0 +1,174 @@
+package io.tidemark.management.internal.status;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.metadata.MetadataChange;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+
+/**
+ * Turns changes of the metadata into sentences. Equal changes of many partitions become one
+ * sentence. A pure core.
+ */
+public final class ClusterHistory {
+  private static final int MAX_EVENTS = 100;
+  private static final long MERGE_MS = 3_000;
+
+  /** The kinds of changes. Each text takes a node and its partitions. */
+  public enum Kind {
+    ELECTED(Severity.INFO, "Node %s became the leader of %s"),
+    ELECTED_UNCLEANLY(
+        Severity.CRITICAL,
+        "Node %s became the leader of %s in an unclean election. Records may be lost"),
+    LEADERLESS(Severity.CRITICAL, "Node %s no longer leads %s, and no other node can"),
+    ISR_SHRANK(Severity.WARNING, "Node %s left the in-sync replicas of %s"),
+    ISR_EXPANDED(Severity.INFO, "Node %s is in sync in %s"),
+    CREATED(Severity.INFO, "Node %s is the first leader of %s"),
+    DIED(Severity.WARNING, "Node %s was fenced, because its process ended"),
+    EXPIRED(
+        Severity.WARNING, "Node %s was fenced, because the controller got no heartbeats from it"),
+    STOPPING(Severity.INFO, "Node %s is shutting down"),
+    UNFENCED(Severity.INFO, "Node %s is in service"),
+    NEW_DIRECTORY(Severity.WARNING, "Node %s started with a new directory"),
+    UNREGISTERED(Severity.INFO, "Node %s was unregistered"),
+    CONTROLLER(Severity.INFO, "Node %s is the active controller");
+
+    private final Severity severity;
+    private final String text;
+
+    Kind(Severity severity, String text) {
+      this.severity = severity;
+      this.text = text;
+    }
+  }
+
+  /**
+   * One change.
+   *
+   * @param partition null for a change of the node itself
+   */
+  public record Change(Kind kind, int node, PartitionId partition) {}
+
+  private record Entry(long timeMs, Change first, int count) {}
+
+  private final List<Entry> entries = new ArrayList<>();
+
+  /** Looks only at the partitions that the records have touched. */
+  public static List<Change> changesIn(MetadataChange change) {
+    List<Change> found = new ArrayList<>();
+    for (RegisteredBroker before : change.before().brokers().values()) {
+      compare(before, change.after().brokers().get(before.id()))
+          .ifPresent(kind -> found.add(new Change(kind, before.id(), null)));
+    }
+    for (PartitionId id : change.partitions()) {
+      compare(
+          change.before().partition(id),
+          change.after().partition(id),
+          (kind, node) -> found.add(new Change(kind, node, id)));
+    }
+    return found;
+  }
+
+  private static Optional<Kind> compare(RegisteredBroker before, RegisteredBroker after) {
+    if (after == null) {
+      return Optional.of(Kind.UNREGISTERED);
+    } else if (!before.directoryId().equals(after.directoryId())) {
+      return Optional.of(Kind.NEW_DIRECTORY);
+    } else if (before.eligible() == after.eligible()) {
+      return Optional.empty();
+    } else if (after.fenced()) {
+      return Optional.of(after.expired() ? Kind.EXPIRED : Kind.DIED);
+    }
+    return Optional.of(after.shuttingDown() ? Kind.STOPPING : Kind.UNFENCED);
+  }
+
+  private static void compare(
+      PartitionState before, PartitionState after, BiConsumer<Kind, Integer> found) {
+    if (after == null) {
+      return;
+    }
+    boolean isLed = after.leader() != PartitionState.NO_LEADER;
+    if (before == null) {
+      if (isLed) {
+        found.accept(Kind.CREATED, after.leader());
+      }
+      return;
+    }
+    before.isr().stream()
+        .filter(it -> !after.isr().contains(it))
+        .forEach(it -> found.accept(Kind.ISR_SHRANK, it));
+    after.isr().stream()
+        .filter(it -> !before.isr().contains(it))
+        .forEach(it -> found.accept(Kind.ISR_EXPANDED, it));
+    if (isLed
+        && (after.leader() != before.leader() || after.recovering() && !before.recovering())) {
+      found.accept(after.recovering() ? Kind.ELECTED_UNCLEANLY : Kind.ELECTED, after.leader());
+    } else if (!isLed && before.leader() != after.leader()) {
+      found.accept(Kind.LEADERLESS, before.leader());
+    }
+  }
+
+  public void add(Change change, long timeMs) {
+    for (int i = entries.size() - 1; i >= 0 && timeMs - entries.get(i).timeMs() < MERGE_MS; i--) {
+      Entry entry = entries.get(i);
+      if (change.partition() != null
+          && entry.first().kind() == change.kind()
+          && entry.first().node() == change.node()) {
+        entries.set(i, new Entry(entry.timeMs(), entry.first(), entry.count() + 1));
+        return;
+      }
+    }
+    if (entries.size() == MAX_EVENTS) {
+      entries.remove(0);
+    }
+    entries.add(new Entry(timeMs, change, 1));
+  }
+
+  /** These events, the nodes' notices and the fail-overs: newest first, on this node's clock. */
+  public List<ClusterHistoryEvent> events(ClusterView view, List<EntityFailoverEvent> failovers) {
+    List<ClusterHistoryEvent> all = new ArrayList<>();
+    for (Entry entry : entries) {
+      Change first = entry.first();
+      String name = first.partition() == null ? "" : view.image().nameOf(first.partition());
+      String text =
+          first
+              .kind()
+              .text
+              .formatted(first.node(), QuantityFormatter.partitions(entry.count(), name));
+      all.add(new ClusterHistoryEvent(entry.timeMs(), first.kind().severity, text));
+    }
+    view.peers().values().stream()
+        .filter(it -> it.report() != null)
+        .flatMap(ClusterHistory::noticesOf)
+        .forEach(all::add);
+    failovers.forEach(it -> all.add(it.event()));
+    all.sort(Comparator.comparingLong(ClusterHistoryEvent::timeMs));
+    Collections.reverse(all);
+    return all.stream().limit(MAX_EVENTS).toList();
+  }
+
+  /**
+   * The first sentence of a log line has the fact. The rest is a forecast, which may be outdated.
+   */
+  private static String factOf(String line) {
+    return line.split("\\. ", 2)[0].replaceAll("broker(?= \\d)", "node");
+  }
+
+  /** Leaves out the counts of running nodes: the events of fencing say it more exactly. */
+  private static Stream<ClusterHistoryEvent> noticesOf(NodeObservation peer) {
+    return peer.report().broker().notices().stream()
+        .filter(it -> !it.message().contains("nodes are running"))
+        .map(
+            it ->
+                new ClusterHistoryEvent(
+                    it.timeMs() - peer.clockAheadMs(),
+                    it.error() ? Severity.WARNING : Severity.INFO,
+                    factOf(it.message())));
+  }
+}

@@ -1,0 +1,110 @@
+package io.tidemark.management.internal.status;
+
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.ReplicaStatus;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * The cluster as one node sees it: its metadata, and the last report of each node.
+ *
+ * @param controller −1 for none
+ * @param wallClockMs ms since the epoch
+ */
+public record ClusterView(
+    int self,
+    MetadataImage image,
+    int controller,
+    List<Voter> voters,
+    Map<Integer, NodeObservation> peers,
+    long wallClockMs) {
+  /** The condition of a node. */
+  public enum State {
+    UP,
+    /** It runs, but the controller has not accepted it. */
+    FENCED,
+    UNREACHABLE,
+    DOWN
+  }
+
+  public NodeObservation peer(int id) {
+    return peers.getOrDefault(id, NodeObservation.without(NodeObservation.Contact.AWAITED));
+  }
+
+  public State stateOf(RegisteredBroker broker) {
+    return switch (peer(broker.id()).contact()) {
+      case ENDED -> State.DOWN;
+      case ANSWERED -> broker.eligible() ? State.UP : State.FENCED;
+      case AWAITED -> {
+        if (broker.eligible()) {
+          yield State.UP;
+        }
+        yield broker.interrupted() || broker.shuttingDown() ? absence(broker) : State.FENCED;
+      }
+      case SILENT -> absence(broker);
+    };
+  }
+
+  /** A broker is fenced before its session expires only when its process has ended. */
+  private static State absence(RegisteredBroker broker) {
+    if (broker.shuttingDown() || broker.fenced() && broker.interrupted() && !broker.expired()) {
+      return State.DOWN;
+    }
+    return State.UNREACHABLE;
+  }
+
+  public List<Integer> nodesThatAre(State state) {
+    return image.brokers().values().stream()
+        .filter(it -> stateOf(it) == state && !mayStop(it.id()))
+        .map(RegisteredBroker::id)
+        .toList();
+  }
+
+  /** Whether the node has no replicas and no vote, and gets none. */
+  public boolean mayStop(int id) {
+    return ClusterHealth.isSpare(id, image) && voters.stream().noneMatch(it -> it.id() == id);
+  }
+
+  public boolean isVoter(int id) {
+    UUID directory = image.brokers().get(id).directoryId();
+    return voters.stream().anyMatch(it -> it.id() == id && it.directoryId().equals(directory));
+  }
+
+  /** Has the offsets −1 when the node has not reported the replica. */
+  public ReplicaStatus replica(PartitionId partition, int node) {
+    ReplicaStatus known = peer(node).replicas().get(partition);
+    return known != null ? known : new ReplicaStatus(partition, -1, -1, -1, null, false);
+  }
+
+  /** The replica with the highest high watermark. It stands in for a leader that is missing. */
+  public ReplicaStatus furthest(PartitionId partition) {
+    return image.partition(partition).replicas().stream()
+        .map(node -> replica(partition, node))
+        .max(Comparator.comparingLong(ReplicaStatus::highWatermark))
+        .orElseThrow();
+  }
+
+  /** Records of the leader that a replica lacks; −1 when unknown. */
+  public long lag(PartitionId partition, int node) {
+    long leader = replica(partition, image.partition(partition).leader()).endOffset();
+    long own = replica(partition, node).endOffset();
+    return leader < 0 || own < 0 ? -1 : Math.max(0, leader - own);
+  }
+
+  /** The largest lag of a follower in the partitions that this node leads. */
+  public long maxFollowerLag() {
+    return image.partitionsOn(self).stream()
+        .filter(it -> image.partition(it).leader() == self)
+        .flatMap(it -> image.partition(it).replicas().stream().map(node -> lag(it, node)))
+        .reduce(0L, Math::max);
+  }
+
+  public String topicOf(PartitionId partition) {
+    return image.topicsById().get(partition.topicId()).name();
+  }
+}

@@ -1,0 +1,152 @@
+package io.tidemark.management.internal.status;
+
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.group.GroupResponse.ListedGroup;
+import io.tidemark.internal.protocol.group.GroupResponse.ListedMember;
+import io.tidemark.internal.replica.ReplicaStatus;
+import io.tidemark.management.internal.status.GroupLag.Position;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+/** Computes the lag of groups, and remembers since when each has not moved. A pure core. */
+public final class GroupLagTracker {
+  private record Key(String group, PartitionId partition) {}
+
+  /** Offsets of a partition that a group has not committed; {@code until} is exclusive. */
+  public record Range(String topic, int partition, long from, long until) {}
+
+  /** No consumer commits markers, aborted records, and offsets that compaction has removed. */
+  public enum Content {
+    UNKNOWN,
+    RECORDS,
+    /** No record comes before an open transaction. */
+    OPEN_TRANSACTION,
+    NOTHING
+  }
+
+  /**
+   * A group's offset, since when it has lagged there, and the high watermark at that time.
+   *
+   * @param unread there is no record between the offset and this one
+   */
+  private record LastProgress(long offset, long unread, boolean lags, long sinceMs, long until) {}
+
+  /** A compacted log often ends with removed offsets, so its lag is checked early. */
+  private static final long COMPACTED_CHECK_MS = 1_000;
+
+  private final long stalledAfterMs;
+  private final Function<Range, Content> contents;
+
+  private Map<Key, LastProgress> marks = new HashMap<>();
+
+  /**
+   * @param contents is only asked about groups that do not move
+   */
+  public GroupLagTracker(long stalledAfterMs, Function<Range, Content> contents) {
+    this.stalledAfterMs = stalledAfterMs;
+    this.contents = contents;
+  }
+
+  /**
+   * Returns the groups by name.
+   *
+   * @param nowMs a monotonic time
+   */
+  public List<GroupLag> update(ClusterView view, long nowMs) {
+    Map<Key, LastProgress> before = marks;
+    marks = new HashMap<>();
+    Map<String, GroupLag> groups = new TreeMap<>();
+    view.peers()
+        .forEach(
+            (node, peer) -> {
+              if (peer.report() != null) {
+                for (ListedGroup group : peer.report().groups()) {
+                  groups.put(group.id(), sum(group, node, positions(group, view, before, nowMs)));
+                }
+              }
+            });
+    return List.copyOf(groups.values());
+  }
+
+  private static GroupLag sum(ListedGroup group, int coordinator, List<Position> positions) {
+    return new GroupLag(
+        group.id(),
+        coordinator,
+        group.members().stream().map(ListedMember::id).toList(),
+        positions.stream().mapToLong(Position::lag).sum(),
+        positions.stream().mapToLong(Position::stalledMs).max().orElse(0),
+        positions);
+  }
+
+  private List<Position> positions(
+      ListedGroup group, ClusterView view, Map<Key, LastProgress> before, long nowMs) {
+    Map<PartitionId, String> readers = new HashMap<>();
+    group
+        .members()
+        .forEach(member -> member.partitions().forEach(it -> readers.put(it, member.id())));
+    Map<PartitionId, Long> offsets = new HashMap<>();
+    readers.keySet().forEach(it -> offsets.put(it, -1L));
+    group.offsets().forEach(it -> offsets.put(it.partition(), it.offset()));
+    offsets.keySet().removeIf(it -> view.image().partition(it) == null);
+
+    List<Position> positions = new ArrayList<>();
+    offsets.forEach(
+        (partition, committed) -> {
+          Key key = new Key(group.id(), partition);
+          ReplicaStatus log = view.furthest(partition);
+          LastProgress last = before.get(key);
+          long offset = committed >= 0 ? committed : assumedStart(last, log);
+          boolean isSame = last != null && last.offset() == offset;
+          long unread = isSame ? last.unread() : offset;
+          // A group with members keeps the offsets of topics that it no longer reads.
+          boolean isRead = readers.isEmpty() || readers.containsKey(partition);
+          boolean stands = isSame && last.lags() && isRead && lagOf(unread, log) > 0;
+          long standsMs = stands ? nowMs - last.sinceMs() : 0;
+          Content content =
+              standsMs > checkAfterMs(view, partition)
+                  ? contents.apply(
+                      new Range(
+                          view.topicOf(partition), partition.partition(), unread, last.until()))
+                  : Content.UNKNOWN;
+          unread = content == Content.NOTHING ? Math.max(unread, last.until()) : unread;
+          long lag = lagOf(unread, log);
+          marks.put(
+              key,
+              stands && (content == Content.UNKNOWN || content == Content.RECORDS)
+                  ? last
+                  : new LastProgress(
+                      offset, unread, isRead && lag > 0, nowMs, log.highWatermark()));
+          positions.add(
+              new Position(
+                  view.topicOf(partition),
+                  partition.partition(),
+                  readers.get(partition),
+                  committed,
+                  log.highWatermark(),
+                  lag,
+                  content == Content.RECORDS && standsMs > stalledAfterMs ? standsMs : 0));
+        });
+    positions.sort(Comparator.comparing(Position::topic).thenComparingInt(Position::partition));
+    return positions;
+  }
+
+  private static long lagOf(long offset, ReplicaStatus log) {
+    return Math.max(0, log.highWatermark() - Math.max(offset, log.startOffset()));
+  }
+
+  private long checkAfterMs(ClusterView view, PartitionId partition) {
+    return view.image().topicsById().get(partition.topicId()).config().compaction() == null
+        ? stalledAfterMs
+        : Math.min(stalledAfterMs, COMPACTED_CHECK_MS);
+  }
+
+  /** Without a commit, a group may have started at the end of the log. */
+  private static long assumedStart(LastProgress last, ReplicaStatus log) {
+    return last == null || last.offset() < 0 ? log.highWatermark() : last.offset();
+  }
+}

@@ -1,0 +1,79 @@
+package io.tidemark.management.internal.status;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.replica.ReplicaStatus;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/**
+ * A partition in the dashboard's table. Unknown offsets are −1.
+ *
+ * @param leader −1 for none
+ */
+public record PartitionRow(
+    String topic, int partition, int leader, int epoch, List<Replica> replicas) {
+  private static final int IN_SYNC = 2;
+
+  /**
+   * @param lag records of the leader that it lacks
+   * @param failed whether its log has failed or is damaged
+   * @param joining whether a move adds it
+   */
+  public record Replica(
+      int node,
+      boolean inSync,
+      boolean failed,
+      boolean joining,
+      long endOffset,
+      long highWatermark,
+      long lag) {}
+
+  /** Partitions without a leader come first, then those that lack replicas. */
+  public static List<PartitionId> worstFirst(MetadataImage image, Predicate<String> topics) {
+    List<List<PartitionId>> ranks =
+        List.of(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+    image.topicsByName().keySet().stream()
+        .filter(topics)
+        .sorted(Comparator.comparing(TopicName::isInternal))
+        .flatMap(it -> image.partitionsOf(it).stream())
+        .forEach(it -> ranks.get(rankOf(image.partition(it))).add(it));
+    return ranks.stream().flatMap(List::stream).toList();
+  }
+
+  public static boolean isInternalAndInSync(ClusterView view, PartitionId id) {
+    return TopicName.isInternal(view.topicOf(id)) && rankOf(view.image().partition(id)) == IN_SYNC;
+  }
+
+  private static int rankOf(PartitionState state) {
+    if (state.leader() == PartitionState.NO_LEADER) {
+      return 0;
+    }
+    return state.isr().size() < state.replicas().size() ? 1 : IN_SYNC;
+  }
+
+  public static PartitionRow of(ClusterView view, PartitionId id) {
+    PartitionState state = view.image().partition(id);
+    List<Replica> replicas = new ArrayList<>();
+    for (int node : new TreeSet<>(state.replicas())) {
+      ReplicaStatus log = view.replica(id, node);
+      boolean failed = log.damaged() || state.offline().contains(node);
+      replicas.add(
+          new Replica(
+              node,
+              state.isr().contains(node),
+              failed,
+              state.adding().contains(node),
+              log.endOffset(),
+              log.highWatermark(),
+              view.lag(id, node)));
+    }
+    return new PartitionRow(
+        view.topicOf(id), id.partition(), state.leader(), state.leaderEpoch(), replicas);
+  }
+}

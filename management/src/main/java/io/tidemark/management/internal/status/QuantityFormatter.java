@@ -1,0 +1,38 @@
+package io.tidemark.management.internal.status;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/** Numbers as parts of sentences. */
+public final class QuantityFormatter {
+  private QuantityFormatter() {}
+
+  /** "1 node", "3,000 partitions". */
+  public static String count(long number, String noun) {
+    return String.format(Locale.ROOT, "%,d %s%s", number, noun, number == 1 ? "" : "s");
+  }
+
+  /** "node 1", "nodes 1, 2 and 3". */
+  public static String nodes(List<Integer> ids) {
+    String all = ids.stream().sorted().map(String::valueOf).collect(Collectors.joining(", "));
+    return (ids.size() == 1 ? "node " : "nodes ") + all.replaceFirst(", (\\d+)$", " and $1");
+  }
+
+  /** The name of the only partition, or the number of several. */
+  public static String partitions(long number, String first) {
+    return number == 1 ? first : count(number, "partition");
+  }
+
+  public static String capital(String text) {
+    return Character.toUpperCase(text.charAt(0)) + text.substring(1);
+  }
+
+  public static String duration(long ms) {
+    long seconds = Math.round(ms / 1e3);
+    if (seconds < 120) {
+      return seconds + " s";
+    }
+    return seconds < 7_200 ? seconds / 60 + " min" : seconds / 3_600 + " h";
+  }
+}

@@ -1,0 +1,74 @@
+package io.tidemark.management.internal.status;
+
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.replica.ReplicaStatus;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * A topic in the dashboard's table.
+ *
+ * @param replicas the most that one of its partitions has, without those that a move adds
+ * @param bytes of one replica of each partition on the nodes' disks; −1 if a partition has no
+ *     replica that answers
+ * @param offsets between the start and the high watermark of each partition; −1 like the bytes
+ * @param settings null for a caller who may not see them
+ */
+public record TopicRow(
+    String name,
+    boolean internal,
+    int partitions,
+    int replicas,
+    long bytes,
+    long offsets,
+    Settings settings) {
+  /**
+   * @param retentionBytes of each partition; −1 for no limit
+   * @param retentionMs −1 for no limit
+   * @param own those that were set for this topic
+   * @param all these, and the defaults
+   */
+  public record Settings(
+      boolean compacted,
+      long retentionBytes,
+      long retentionMs,
+      Map<String, String> own,
+      Map<String, String> all) {
+    static Settings of(TopicImage topic) {
+      TopicConfig config = topic.config();
+      boolean keepsAll = TopicConfig.isOnlyCompacted(topic.allConfigs());
+      return new Settings(
+          config.compaction() != null,
+          keepsAll ? TopicConfig.UNLIMITED : config.retentionBytes(),
+          keepsAll ? TopicConfig.UNLIMITED : config.retentionMs(),
+          new TreeMap<>(topic.configs()),
+          topic.allConfigs());
+    }
+  }
+
+  public static TopicRow of(ClusterView view, String name, boolean withSettings) {
+    List<PartitionId> partitions = view.image().partitionsOf(name);
+    List<ReplicaStatus> logs = partitions.stream().map(view::furthest).toList();
+    boolean isKnown = logs.stream().allMatch(it -> it.highWatermark() >= 0);
+    return new TopicRow(
+        name,
+        TopicName.isInternal(name),
+        partitions.size(),
+        partitions.stream()
+            .map(view.image()::partition)
+            .mapToInt(it -> it.replicas().size() - it.adding().size())
+            .max()
+            .orElse(0),
+        isKnown ? logs.stream().mapToLong(ReplicaStatus::bytes).sum() : -1,
+        isKnown
+            ? logs.stream()
+                .mapToLong(it -> Math.max(0, it.highWatermark() - it.startOffset()))
+                .sum()
+            : -1,
+        withSettings ? Settings.of(view.image().topicsByName().get(name)) : null);
+  }
+}

@@ -1,0 +1,219 @@
+package io.tidemark.management.internal.status.diagnosis;
+
+import io.tidemark.common.BackupStatus;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import io.tidemark.management.internal.status.ClusterHealth;
+import io.tidemark.management.internal.status.ClusterView;
+import io.tidemark.management.internal.status.ClusterView.State;
+import io.tidemark.management.internal.status.GroupLag;
+import io.tidemark.management.internal.status.QuantityFormatter;
+import io.tidemark.management.internal.status.diagnosis.Problem.Kind;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+
+/** Finds the problems of a cluster, and sums its state up in words. A pure core. */
+final class ClusterDiagnosis {
+  /** More stalled groups would bury the other problems. */
+  private static final int MAX_GROUPS = 5;
+
+  private ClusterDiagnosis() {}
+
+  static List<Problem> problems(ClusterView view, ClusterHealth counts, List<GroupLag> stalled) {
+    List<Problem> found = new ArrayList<>();
+    view.image().brokers().values().forEach(it -> found.addAll(NodeDiagnosis.of(view, it)));
+    checkQuorum(view, found);
+    found.addAll(ReassignmentDiagnosis.of(view));
+    found.addAll(RedundancyDiagnosis.of(view));
+    checkBackups(view, found);
+    if (counts.offline() > 0) {
+      checkLosses(view.image(), found);
+      found.add(
+          Kind.PARTITIONS_OFFLINE.of(
+              "Reads and writes fail in %s without a leader.",
+              QuantityFormatter.count(counts.offline(), "partition")));
+    }
+    if (counts.underMinIsr() > counts.offline()) {
+      found.add(
+          Kind.UNDER_MIN_ISR.of(
+              "Writes with acks = all fail in %s with too few replicas in sync.",
+              QuantityFormatter.count(counts.underMinIsr() - counts.offline(), "partition")));
+    }
+    stalled.stream()
+        .sorted(
+            Comparator.comparing((GroupLag it) -> it.members().isEmpty())
+                .thenComparingLong(it -> -it.lag()))
+        .limit(MAX_GROUPS)
+        .forEach(it -> found.add(problemOf(it)));
+    found.sort(Comparator.comparing(Problem::kind));
+    return found;
+  }
+
+  private static void checkBackups(ClusterView view, List<Problem> found) {
+    BackupStatus status = view.image().backups().status();
+    RestoreState restore = view.image().backups().restore();
+    if (status.overdue(view.wallClockMs())) {
+      found.add(
+          Kind.BACKUP_OVERDUE.of(
+              "No backup has completed for %s%s.",
+              QuantityFormatter.duration(status.ageMs(view.wallClockMs())),
+              status.problem().isEmpty() ? "" : ": " + status.problem()));
+    } else if (!status.problem().isEmpty()) {
+      found.add(Kind.BACKUP_FAILED.of("Backups have a problem: %s.", status.problem()));
+    } else if (status.enabled() && status.lastCompleteMs() == 0 && !restore.running()) {
+      found.add(Kind.BACKUP_OVERDUE.of("The first backup is not complete yet."));
+    }
+    if (restore.cancelled()) {
+      found.add(
+          Kind.RESTORE_CANCELLED.of("The restore was cancelled, so the cluster serves no calls."));
+    } else if (restore.running()) {
+      found.add(
+          Kind.RESTORING.of(
+              "The backup of %s is being restored. Its topics have no leaders yet.",
+              restore.backup().time()));
+    } else if (view.image().backups().isClosed()) {
+      found.add(
+          Kind.RESTORE_AWAITED.of(
+              "The cluster serves no calls until tidemark.restore.from has filled it."));
+    } else if (view.image().backups().holdsWork()) {
+      found.add(
+          Kind.RESTORE_UNFINISHED.of(
+              "Timers, calls, jobs, outboxes, projections%s wait, because this cluster is a rehearsal: by its settings, as a fork, or because the original still ran.",
+              view.image().backups().topics().isEmpty()
+                  ? " and elections"
+                  : ", elections, retention and compaction"));
+    } else if (!view.image().backups().topics().isEmpty()) {
+      found.add(
+          Kind.RESTORE_UNFINISHED.of(
+              "Retention and compaction wait in %s, because a restore is not finished. Restored machines make no calls to the outside.",
+              QuantityFormatter.count(view.image().backups().topics().size(), "topic")));
+    }
+  }
+
+  private static void checkLosses(MetadataImage image, List<Problem> found) {
+    List<String> lost =
+        image.partitions().keySet().stream().filter(image::isLost).map(image::nameOf).toList();
+    if (!lost.isEmpty()) {
+      found.add(
+          Kind.PARTITIONS_LOST.of(
+              "No replica is known to have the records of %s, such as %s.",
+              QuantityFormatter.count(lost.size(), "partition"), Collections.min(lost)));
+    }
+  }
+
+  private static void checkQuorum(ClusterView view, List<Problem> found) {
+    if (view.controller() < 0) {
+      found.add(
+          Kind.NO_CONTROLLER.of(
+              "Node %s knows no controller. Leaders cannot move, and this view may be out of date.",
+              view.self()));
+    } else if (!view.image().brokers().containsKey(view.self())) {
+      found.add(Kind.NODE_FENCED.of("Node %s is not registered.", view.self()));
+      return;
+    }
+    for (Voter voter : view.voters()) {
+      RegisteredBroker broker = view.image().brokers().get(voter.id());
+      if (broker == null) {
+        found.add(
+            Kind.NODE_DOWN.of("Voter %s (%s) is not registered.", voter.id(), voter.address()));
+      } else if (!broker.directoryId().equals(voter.directoryId())) {
+        found.add(
+            Kind.VOTER_LOST.of(
+                "The controller quorum has lost voter %s of its %s voters. That node has a new directory, so it cannot vote yet.",
+                voter.id(), view.voters().size()));
+      }
+    }
+    view.image()
+        .nodes()
+        .states()
+        .forEach(
+            (id, node) -> {
+              if (node.takesVoteOf() == id
+                  && view.voters().stream().noneMatch(it -> it.id() == id)) {
+                found.add(
+                    Kind.VOTER_LOST.of(
+                        "Node %s is meant to be a voter, but does not vote yet.", id));
+              }
+            });
+  }
+
+  private static Problem problemOf(GroupLag group) {
+    String lag = QuantityFormatter.count(group.lag(), "record");
+    String time = QuantityFormatter.duration(group.stalledMs());
+    if (group.members().isEmpty()) {
+      return Kind.GROUP_EMPTY.of(
+          "Group '%s' has no members, and has not moved for %s. Its lag is %s.",
+          group.id(), time, lag);
+    }
+    GroupLag.Position worst =
+        Collections.max(group.partitions(), Comparator.comparingLong(GroupLag.Position::stalledMs));
+    return Kind.GROUP_STALLED.of(
+        "Group '%s' has not moved for %s in partition %s of topic '%s', %s. It has %s, and a lag of %s.",
+        group.id(),
+        time,
+        worst.partition(),
+        worst.topic(),
+        worst.committed() < 0 ? "where it has never committed" : "at offset " + worst.committed(),
+        QuantityFormatter.count(group.members().size(), "member"),
+        lag);
+  }
+
+  /**
+   * @param problems how many need attention
+   */
+  static String summary(ClusterView view, ClusterHealth counts, long problems) {
+    List<String> parts = new ArrayList<>();
+    addNodes(view.nodesThatAre(State.DOWN), "down", parts);
+    addNodes(view.nodesThatAre(State.UNREACHABLE), "unreachable", parts);
+    if (view.controller() < 0) {
+      parts.add("Node %s knows no controller".formatted(view.self()));
+    } else if (counts.offline() > 0) {
+      parts.add(share(counts.offline(), counts, "has", "have") + " no leader");
+    } else if (counts.underMinIsr() > 0) {
+      parts.add(share(counts.underMinIsr(), counts, "rejects", "reject") + " writes");
+    } else if (counts.underReplicated() > 0) {
+      parts.add(share(counts.underReplicated(), counts, "is", "are") + " under-replicated");
+    } else if (parts.isEmpty()) {
+      String but =
+          problems == 1 ? ", but there is a problem" : ", but there are " + problems + " problems";
+      parts.add(inSync(counts) + (problems == 0 ? "" : but));
+    }
+    return String.join(". ", parts);
+  }
+
+  private static void addNodes(List<Integer> ids, String state, List<String> parts) {
+    if (!ids.isEmpty()) {
+      parts.add(
+          QuantityFormatter.capital(QuantityFormatter.nodes(ids))
+              + (ids.size() == 1 ? " is " : " are ")
+              + state);
+    }
+  }
+
+  private static String share(long some, ClusterHealth counts, String singular, String plural) {
+    return String.format(
+        Locale.ROOT,
+        "%,d of %s %s",
+        some,
+        QuantityFormatter.count(counts.partitions(), "partition"),
+        some == 1 ? singular : plural);
+  }
+
+  private static String inSync(ClusterHealth counts) {
+    String nodes = QuantityFormatter.count(counts.brokers() - counts.fenced(), "node");
+    if (counts.partitions() == 0) {
+      return "The cluster runs on " + nodes + " and has no topics yet";
+    }
+    return counts.partitions() == 1
+        ? "The only partition is in sync on " + nodes
+        : "All "
+            + QuantityFormatter.count(counts.partitions(), "partition")
+            + " are in sync on "
+            + nodes;
+  }
+}

@@ -1,0 +1,252 @@
+package io.tidemark.management.internal.status.diagnosis;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.ReplicaStatus;
+import io.tidemark.internal.replica.compaction.CompactionStatus;
+import io.tidemark.management.internal.status.ClusterView;
+import io.tidemark.management.internal.status.NodeReport;
+import io.tidemark.management.internal.status.QuantityFormatter;
+import io.tidemark.management.internal.status.diagnosis.Problem.Kind;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+
+/** Finds the problems of one node. A pure core. */
+final class NodeDiagnosis {
+  private static final long SLOW_FLUSH_MS = 250;
+
+  private static final int LOW_PERCENT = 10;
+
+  /** More would bury the other problems. */
+  private static final int MAX_FAILURES = 10;
+
+  private final ClusterView view;
+  private final RegisteredBroker broker;
+  private final int id;
+  private final NodeReport report;
+  private final List<Problem> found = new ArrayList<>();
+
+  private NodeDiagnosis(ClusterView view, RegisteredBroker broker) {
+    this.view = view;
+    this.broker = broker;
+    this.id = broker.id();
+    this.report = view.peer(id).report();
+  }
+
+  static List<Problem> of(ClusterView view, RegisteredBroker broker) {
+    NodeDiagnosis node = new NodeDiagnosis(view, broker);
+    if (node.report != null) {
+      node.checkReport();
+    } else if (!view.mayStop(broker.id())) {
+      node.checkAbsence();
+    }
+    return node.found;
+  }
+
+  private void checkAbsence() {
+    ClusterView.State state = view.stateOf(broker);
+    if (state == ClusterView.State.DOWN) {
+      String how = broker.shuttingDown() ? "it was shut down" : "its process has ended";
+      found.add(
+          Kind.NODE_DOWN.of("Node %s (%s) is down: %s.%s", id, broker.address(), how, votesLeft()));
+    } else if (state == ClusterView.State.FENCED) {
+      found.add(Kind.NODE_FENCED.of("Node %s has registered, and is not in service yet.", id));
+    } else if (state == ClusterView.State.UNREACHABLE) {
+      String why =
+          broker.fenced() || view.controller() < 0
+              ? "Its process was not seen to end: the network is cut, or its machine hangs or is off."
+                  + votesLeft()
+              : "The controller still receives its heartbeats: the network between the two is cut, or it does not run the module management.";
+      found.add(
+          Kind.NODE_UNREACHABLE.of(
+              "Node %s (%s) does not answer node %s. %s", id, broker.address(), view.self(), why));
+    }
+  }
+
+  private String votesLeft() {
+    if (!view.isVoter(id)) {
+      return "";
+    }
+    long left = view.nodesThatAre(ClusterView.State.UP).stream().filter(view::isVoter).count();
+    int all = view.voters().size();
+    return " It is a voter: the controller quorum has %s of %s left, and needs %s."
+        .formatted(left, all, all / 2 + 1);
+  }
+
+  private void checkReport() {
+    checkStorage();
+    checkNetwork();
+    // Each of these faults explains why a node is fenced or behind.
+    if (found.isEmpty()) {
+      checkReplication();
+    }
+    checkDiskLimits();
+    checkCompaction();
+    checkObjectStore();
+    checkBackgroundWork();
+    found.addAll(MachineDiagnosis.of(view, id, report));
+    checkClock();
+  }
+
+  private void checkStorage() {
+    NodeReport.Disk disk = report.disk();
+    List<ReplicaStatus> replicas = report.broker().replicas();
+    List<ReplicaStatus> failed =
+        replicas.stream().filter(it -> it.failure() != null && !it.damaged()).toList();
+    List<ReplicaStatus> damaged = replicas.stream().filter(ReplicaStatus::damaged).toList();
+    if (disk.failure() != null) {
+      found.add(
+          Kind.DISK_FAILED.of(
+              "The disk of node %s has failed: %s %s.", id, disk.directory(), disk.failure()));
+    } else if (disk.full()) {
+      found.add(
+          Kind.DISK_FULL.of(
+              "The disk of node %s is full: %s. The node rejects records, to keep its reserve and tidemark.storage.min-free.",
+              id, space()));
+    } else if (!failed.isEmpty()) {
+      found.add(
+          Kind.DISK_FAILED.of(
+              "Node %s cannot use the log of %s: %s.", id, names(failed), failed.get(0).failure()));
+    }
+    List<ReplicaStatus> ahead = replicas.stream().filter(ReplicaStatus::aheadOfLeader).toList();
+    if (!ahead.isEmpty()) {
+      found.add(
+          Kind.LEADER_LACKS_RECORDS.of(
+              "Node %s has committed records of %s that the leader lacks. It keeps them, and does not follow.",
+              id, names(ahead)));
+    }
+    if (!damaged.isEmpty()) {
+      found.add(Kind.LOG_DAMAGED.of("The log of %s on node %s is damaged.", names(damaged), id));
+    }
+  }
+
+  private String names(List<ReplicaStatus> replicas) {
+    return QuantityFormatter.partitions(
+        replicas.size(), view.image().nameOf(replicas.get(0).partition()));
+  }
+
+  private String space() {
+    NodeReport.Disk disk = report.disk();
+    return String.format(
+        Locale.ROOT,
+        "%,d of %,d MiB are free in %s",
+        disk.freeBytes() >> 20,
+        disk.sizeBytes() >> 20,
+        disk.directory());
+  }
+
+  /** Both nodes must miss each other. One alone may not have noticed the other's restart yet. */
+  private void checkNetwork() {
+    for (int other : report.silent()) {
+      NodeReport theirs = view.peer(other).report();
+      if (id < other && theirs != null && theirs.silent().contains(id)) {
+        found.add(
+            Kind.NODE_UNREACHABLE.of(
+                "Nodes %s and %s both run, but do not reach each other: the network between them is cut.",
+                id, other));
+      }
+    }
+  }
+
+  private void checkReplication() {
+    String age = QuantityFormatter.duration(report.uptimeMs());
+    if (!broker.eligible()) {
+      found.add(Kind.NODE_FENCED.of("Node %s started %s ago, and is not in service.", id, age));
+      return;
+    }
+    List<PartitionId> behind =
+        view.image().partitionsOn(id).stream().filter(this::isBehind).toList();
+    if (!behind.isEmpty()) {
+      long lag = behind.stream().mapToLong(it -> Math.max(0, view.lag(it, id))).sum();
+      found.add(
+          Kind.FOLLOWER_BEHIND.of(
+              "Node %s is %sbehind the leader in %s. The node has been running for %s.",
+              id,
+              lag == 0 ? "" : QuantityFormatter.count(lag, "record") + " ",
+              QuantityFormatter.partitions(behind.size(), view.image().nameOf(behind.get(0))),
+              age));
+    }
+  }
+
+  private boolean isBehind(PartitionId partition) {
+    PartitionState state = view.image().partition(partition);
+    return state.leader() != PartitionState.NO_LEADER
+        && !state.isr().contains(id)
+        && !state.adding().contains(id);
+  }
+
+  private void checkDiskLimits() {
+    NodeReport.Disk disk = report.disk();
+    if (disk.flushMs() > SLOW_FLUSH_MS) {
+      found.add(
+          Kind.DISK_SLOW.of(
+              "The disk of node %d is slow: a flush takes %,d ms.", id, disk.flushMs()));
+    }
+    if (!disk.full() && disk.freeBytes() < disk.sizeBytes() / 100 * LOW_PERCENT) {
+      found.add(Kind.DISK_LOW.of("The disk of node %s is almost full: %s.", id, space()));
+    }
+  }
+
+  private void checkCompaction() {
+    List<ReplicaStatus> replicas = report.broker().replicas();
+    List<ReplicaStatus> failed =
+        replicas.stream().filter(it -> it.compaction().failure() != null).toList();
+    List<ReplicaStatus> overdue =
+        replicas.stream()
+            .filter(it -> it.compaction().failure() == null && it.compaction().overdueMs() > 0)
+            .sorted(Comparator.comparingLong(it -> -it.compaction().overdueMs()))
+            .toList();
+    if (!failed.isEmpty()) {
+      found.add(
+          Kind.COMPACTION_FAILED.of(
+              "Node %s cannot compact %s: %s.",
+              id, names(failed), failed.get(0).compaction().failure()));
+    }
+    if (!overdue.isEmpty()) {
+      CompactionStatus longest = overdue.get(0).compaction();
+      found.add(
+          Kind.COMPACTION_OVERDUE.of(
+              "Compaction of %s on node %s is %s overdue: %s.",
+              names(overdue),
+              id,
+              QuantityFormatter.duration(longest.overdueMs()),
+              longest.overdueReason()));
+    }
+  }
+
+  private void checkObjectStore() {
+    List<ReplicaStatus> failed =
+        report.broker().replicas().stream().filter(it -> it.archive().failure() != null).toList();
+    if (!failed.isEmpty()) {
+      found.add(
+          Kind.OBJECT_STORE_FAILED.of(
+              "Node %s cannot use the object store for %s: %s.",
+              id, names(failed), failed.get(0).archive().failure()));
+    }
+  }
+
+  private void checkBackgroundWork() {
+    report.failures().stream()
+        .limit(MAX_FAILURES)
+        .map(it -> Kind.WORK_FAILED.of("%s fails on node %s: %s", it.work(), id, it.reason()))
+        .forEach(found::add);
+  }
+
+  private void checkClock() {
+    long ahead = report.clock().aheadMs();
+    if (ahead != 0) {
+      found.add(
+          Kind.CLOCK_SKEW.of(
+              "The clock of node %s is %s %s %s.",
+              id,
+              QuantityFormatter.duration(Math.abs(ahead)),
+              ahead > 0 ? "ahead of" : "behind",
+              report.clock().disputed()
+                  ? "another node's, and no majority says which is right"
+                  : "the cluster's time"));
+    }
+  }
+}

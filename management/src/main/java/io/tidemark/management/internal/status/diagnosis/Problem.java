@@ -1,0 +1,152 @@
+package io.tidemark.management.internal.status.diagnosis;
+
+import io.tidemark.management.internal.status.Severity;
+import java.util.Locale;
+
+/**
+ * Something that is wrong now.
+ *
+ * @param kind for scripts
+ * @param text says what is wrong
+ * @param advice says what to do
+ */
+public record Problem(Kind kind, Severity severity, String text, String advice) {
+
+  /** The same without the application's IDs and exceptions, which may quote its records. */
+  Problem withoutData() {
+    int end =
+        switch (kind) {
+          case WORK_PARKED, MACHINE_FAILED, MACHINE_DIVERGED -> text.indexOf(". ");
+          case WORK_FAILED -> text.indexOf(": ");
+          default -> -1;
+        };
+    String hint = ". The details need a login that may read machines and entities.";
+    return end < 0 ? this : new Problem(kind, severity, text.substring(0, end) + hint, advice);
+  }
+
+  /** Causes come before their effects. {@code docs/how-to/operating.md} explains each kind. */
+  public enum Kind {
+    RESTORE_AWAITED(
+        Severity.CRITICAL,
+        "Start all voters. If the restore does not begin then, another problem names the reason."),
+    RESTORING(
+        Severity.INFO,
+        "Wait. Repeat the command of the restore to see its progress and its errors."),
+    RESTORE_CANCELLED(Severity.CRITICAL, "Start all nodes again with empty directories."),
+    LEADER_LACKS_RECORDS(
+        Severity.CRITICAL,
+        "The leader probably runs on an old copy of its directory. Stop it, and see 'A leader lacks committed records' in docs/how-to/operating.md."),
+    DISK_FAILED(
+        Severity.CRITICAL,
+        "Check the disk and its mount, and restart the node. If the data is lost, start the node with the same id and an empty directory."),
+    DISK_FULL(
+        Severity.CRITICAL,
+        "Delete records, or enlarge the disk. The node then continues by itself."),
+    NODE_DOWN(
+        Severity.WARNING,
+        "Start the node again. If it is gone for good, drain it, or wait: other nodes replace it after tidemark.healing.heal-after."),
+    NODE_UNREACHABLE(
+        Severity.WARNING,
+        "Ask that node for its status, too. If it answers, check the network and firewalls between the nodes. If not, check its machine."),
+    NODE_FENCED(
+        Severity.WARNING,
+        "This is usual for some seconds after a start. If it lasts, read the node's log."),
+    VOTER_LOST(
+        Severity.WARNING,
+        "Wait: the controller makes it a voter again when it has caught up. Stop no other voter until then."),
+    NO_CONTROLLER(
+        Severity.CRITICAL,
+        "Start the missing voters, and check that they reach each other. If most are lost for good, see 'tidemark quorum recover'."),
+    LOG_DAMAGED(
+        Severity.WARNING,
+        "The node fetches the lost records from the other replicas. If none has a copy, they are lost. Check the disk."),
+    DISK_SLOW(
+        Severity.WARNING, "Writes wait for this disk. Look for other load on it, or replace it."),
+    COMPACTION_FAILED(
+        Severity.WARNING,
+        "No record is lost, and the node retries. Free space on its disk, and read its log."),
+    COMPACTION_OVERDUE(
+        Severity.WARNING,
+        "Old values stay on the disk meanwhile. Remove the cause, or run a pass with TidemarkAdmin.compact."),
+    OBJECT_STORE_FAILED(
+        Severity.WARNING,
+        "Check the store, tidemark.backup.url and the credentials. The node retries, and keeps new records on its disk meanwhile."),
+    WORK_FAILED(
+        Severity.WARNING, "Remove the cause; that node's log has the details. The node retries."),
+    DISK_LOW(Severity.INFO, "Delete records, or enlarge the disk."),
+    FOLLOWER_BEHIND(
+        Severity.WARNING,
+        "Wait if the lag shrinks. If it grows, check the node's disk, processor and network, and tidemark.replication.throttled-rate."),
+    CLOCK_SKEW(
+        Severity.WARNING,
+        "Synchronize the clocks, for example with NTP. Timers and retention use the time that most nodes agree on."),
+    PARTITIONS_LOST(
+        Severity.CRITICAL,
+        "Restore the cluster with tidemark.restore.from. Or run 'tidemark restore --accept-loss': they then continue with what is left, which may be nothing."),
+    PARTITIONS_OFFLINE(Severity.CRITICAL, "Bring back the nodes whose replicas were in sync last."),
+    UNDER_MIN_ISR(Severity.CRITICAL, "Bring back the missing replicas. Producers retry meanwhile."),
+    MACHINES_NOT_STARTED(
+        Severity.WARNING,
+        "Start the type on each node, with Machines.init. If it is no longer used, delete its topic."),
+    MACHINES_BLOCKED(
+        Severity.WARNING,
+        "A handler or a serializer does not return. Take a thread dump, and restart the node."),
+    WORK_PARKED(
+        Severity.WARNING,
+        "Fix the handler or the called service: the work is retried each minute. The view 'Machines' and 'tidemark machine' show, retry and discard it."),
+    MESSAGES_WAITING(
+        Severity.WARNING,
+        "Start the receiving type, or repair its partitions. The messages are kept and retried."),
+    MACHINE_FAILED(
+        Severity.WARNING,
+        "The machine's data is unchanged. Its calls fail unless another replica can read it. Deploy code that can read it to this node."),
+    MACHINE_DIVERGED(
+        Severity.WARNING,
+        "The node takes the leader's state. Look for a clock, randomness or a changed state in the event handlers."),
+    BACKUP_FAILED(
+        Severity.WARNING,
+        "The controller retries, and the leaders upload lost objects again. 'tidemark backup' tries at once, and shows what it waits for."),
+    ALONE(Severity.WARNING, "Start two more nodes. Replicas and votes follow by themselves."),
+    FEW_VOTERS(
+        Severity.WARNING,
+        "Run three nodes with storage. They get votes by themselves, unless you have removed a voter: then call TidemarkAdmin.addVoter."),
+    FEW_REPLICAS(
+        Severity.WARNING,
+        "Run three nodes, and wait for the moves. If you chose the number of replicas, raise it with TidemarkAdmin.reassignPartition."),
+    NO_STANDBY(
+        Severity.WARNING, "Wait while the nodes load. Start each type of machines on each node."),
+    VOTERS_OUTDATED(
+        Severity.INFO, "List three nodes in that setting before the node's next start."),
+    BACKUP_OVERDUE(
+        Severity.WARNING,
+        "Check the store, and end transactions that hang. All partitions need a leader. 'tidemark backup' shows what a backup waits for."),
+    RESTORE_UNFINISHED(
+        Severity.WARNING,
+        "Check the restored data, and raise the retention of old records that you need. Then run 'tidemark restore --finish'."),
+    GROUP_STALLED(
+        Severity.WARNING,
+        "Read the consumer's log, and look at that record. The consumer hangs, fails on the record, or does not commit."),
+    GROUP_EMPTY(Severity.INFO, "Start its consumers, unless the group is no longer needed."),
+    DRAINING(Severity.INFO, "Stop the node when it is drained."),
+    MOVING(
+        Severity.INFO,
+        "Wait. If the moves take too long or disturb clients, change their rate, or pause them."),
+    MOVES_WAITING(Severity.INFO, "They start by themselves when that has changed.");
+
+    private final Severity severity;
+    private final String advice;
+
+    Kind(Severity severity, String advice) {
+      this.severity = severity;
+      this.advice = advice;
+    }
+
+    public Severity severity() {
+      return severity;
+    }
+
+    Problem of(String format, Object... arguments) {
+      return new Problem(this, severity, String.format(Locale.ROOT, format, arguments), advice);
+    }
+  }
+}

@@ -1,0 +1,77 @@
+package io.tidemark.management.internal.status.diagnosis;
+
+import io.tidemark.internal.controller.placement.ReassignmentPlan;
+import io.tidemark.internal.controller.placement.ReassignmentPlanner;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.management.internal.status.ClusterHealth;
+import io.tidemark.management.internal.status.ClusterView;
+import io.tidemark.management.internal.status.QuantityFormatter;
+import io.tidemark.management.internal.status.diagnosis.Problem.Kind;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Describes drains and moves of replicas. It runs the controller's planner. A pure core. */
+final class ReassignmentDiagnosis {
+  private ReassignmentDiagnosis() {}
+
+  static List<Problem> of(ClusterView view) {
+    List<Problem> found = new ArrayList<>();
+    view.image()
+        .nodes()
+        .states()
+        .forEach(
+            (id, node) -> {
+              if (node.mode() == NodeState.Mode.DRAINING) {
+                found.add(drainOf(id, view));
+              }
+            });
+    ReassignmentPlan plan = ReassignmentPlanner.plan(view.image());
+    if (plan.running() > 0) {
+      found.add(
+          Kind.MOVING.of(
+              "Moving %s. The new replicas still lack %s.",
+              QuantityFormatter.count(plan.running(), "partition"),
+              QuantityFormatter.count(recordsToCopy(view), "record")));
+    }
+    plan.waiting()
+        .forEach(
+            (obstacle, count) ->
+                found.add(Kind.MOVES_WAITING.of("%s, because %s.", waits(count), obstacle.text())));
+    if (plan.running() == 0
+        && !plan.moves().isEmpty()
+        && !plan.moves().get(0).purpose().isUrgent()) {
+      found.add(
+          Kind.MOVES_WAITING.of(
+              "%s until the same nodes have run for tidemark.healing.balance-after.",
+              waits(plan.moves().size())));
+    }
+    return found;
+  }
+
+  private static String waits(int moves) {
+    return QuantityFormatter.count(moves, "move") + (moves == 1 ? " waits" : " wait");
+  }
+
+  private static Problem drainOf(int id, ClusterView view) {
+    long replicas = ClusterHealth.replicasOn(id, view.image());
+    if (view.mayStop(id)) {
+      return Kind.DRAINING.of("Node %s is drained: it has no replicas and no vote.", id);
+    }
+    return replicas > 0
+        ? Kind.DRAINING.of(
+            "Node %s is draining, and still has %s.",
+            id, QuantityFormatter.count(replicas, "replica"))
+        : Kind.DRAINING.of(
+            "Node %s is draining, and has only its vote left. If all other nodes vote already, add a node or remove this voter.",
+            id);
+  }
+
+  private static long recordsToCopy(ClusterView view) {
+    return view.image().partitions().entrySet().stream()
+        .flatMap(
+            it ->
+                it.getValue().adding().stream()
+                    .map(node -> Math.max(0, view.lag(it.getKey(), node))))
+        .reduce(0L, Long::sum);
+  }
+}

@@ -1,0 +1,129 @@
+package io.tidemark.management.internal.status.diagnosis;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.metadata.ReplicaCount;
+import io.tidemark.management.internal.status.ClusterView;
+import io.tidemark.management.internal.status.QuantityFormatter;
+import io.tidemark.management.internal.status.diagnosis.Problem.Kind;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BiPredicate;
+
+/**
+ * Finds why a cluster could not lose one node, although all its nodes and replicas work. A pure
+ * core.
+ */
+final class RedundancyDiagnosis {
+  private static final int MAX_NAMES = 3;
+
+  private final ClusterView view;
+  private final MetadataImage image;
+  private final List<Problem> found = new ArrayList<>();
+
+  private RedundancyDiagnosis(ClusterView view) {
+    this.view = view;
+    this.image = view.image();
+  }
+
+  static List<Problem> of(ClusterView view) {
+    List<Integer> needed =
+        view.image().brokers().values().stream()
+            .map(RegisteredBroker::id)
+            .filter(it -> !view.mayStop(it))
+            .toList();
+    if (needed.size() == 1 && view.voters().size() == 1) {
+      return List.of(
+          Kind.ALONE.of("Node %s is alone: no other node has a copy of its data.", needed.get(0)));
+    }
+    RedundancyDiagnosis cluster = new RedundancyDiagnosis(view);
+    cluster.checkVoters();
+    cluster.checkReplicas();
+    return cluster.found;
+  }
+
+  /** A new voter helps only when the others have its record. */
+  private void checkVoters() {
+    int voters =
+        view.voters().stream()
+            .map(it -> view.peer(it.id()).report())
+            .filter(Objects::nonNull)
+            .mapToInt(it -> it.broker().voters().size())
+            .filter(it -> it > 0)
+            .reduce(view.voters().size(), Math::min);
+    if (voters > 0 && voters < ReplicaCount.SAFE) {
+      found.add(
+          Kind.FEW_VOTERS.of(
+              "The controller quorum has %s, and needs %s to survive the loss of one.",
+              QuantityFormatter.count(voters, "voter"), ReplicaCount.SAFE));
+    }
+    view.peers()
+        .forEach(
+            (id, peer) -> {
+              if (peer.report() != null && peer.report().hasOutdatedVoters()) {
+                found.add(
+                    Kind.VOTERS_OUTDATED.of(
+                        "Node %s names no other active node in tidemark.controller.voters. With an empty directory, it may not find the cluster, or form a new one.",
+                        id));
+              }
+            });
+  }
+
+  private void checkReplicas() {
+    check(
+        Kind.FEW_REPLICAS,
+        "The loss of one node would lose records of %s, with only one replica.",
+        (topic, id) -> image.partition(id).replicationFactor() == 1);
+    check(
+        Kind.FEW_REPLICAS,
+        "The loss of one node would stop writes to %s, where min-insync-replicas needs all replicas.",
+        (topic, id) -> {
+          int replicas = image.partition(id).replicationFactor();
+          return replicas > 1 && topic.config().minIsr(replicas) == replicas;
+        });
+    check(
+        Kind.NO_STANDBY,
+        "The loss of one node would stop calls to %s: fewer than two replicas have loaded the state.",
+        this::lacksStandby);
+  }
+
+  /** A type that no node runs has no calls that could stop. */
+  private boolean lacksStandby(TopicImage topic, PartitionId id) {
+    PartitionState state = image.partition(id);
+    return TopicName.hasStandbys(topic.name())
+        && !image.hostsOf(topic.name()).isEmpty()
+        && state.isr().size() > 1
+        && state.isr().stream()
+                .map(it -> view.peer(it).report())
+                .filter(it -> it != null && it.loaded().contains(id))
+                .count()
+            < 2;
+  }
+
+  private void check(Kind kind, String text, BiPredicate<TopicImage, PartitionId> isAtRisk) {
+    List<String> names =
+        image.topicsByName().values().stream()
+            .filter(
+                topic ->
+                    image.partitionsOf(topic.name()).stream()
+                        .anyMatch(id -> isAtRisk.test(topic, id)))
+            .map(it -> "'" + it.name() + "'")
+            .sorted()
+            .toList();
+    if (!names.isEmpty()) {
+      int shown = Math.min(MAX_NAMES, names.size());
+      String more = shown < names.size() ? " and %s more".formatted(names.size() - shown) : "";
+      found.add(
+          kind.of(
+              text,
+              (shown == 1 ? "topic " : "topics ")
+                  + String.join(", ", names.subList(0, shown))
+                  + more));
+    }
+  }
+}

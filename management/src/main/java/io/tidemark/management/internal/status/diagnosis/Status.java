@@ -1,0 +1,143 @@
+package io.tidemark.management.internal.status.diagnosis;
+
+import io.tidemark.common.BackupStatus;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.management.internal.status.ClusterHealth;
+import io.tidemark.management.internal.status.ClusterHistory;
+import io.tidemark.management.internal.status.ClusterHistoryEvent;
+import io.tidemark.management.internal.status.ClusterView;
+import io.tidemark.management.internal.status.EntityFailoverEvent;
+import io.tidemark.management.internal.status.GroupLag;
+import io.tidemark.management.internal.status.MachineSummary;
+import io.tidemark.management.internal.status.NodeReport;
+import io.tidemark.management.internal.status.Severity;
+import java.util.List;
+
+/**
+ * The cluster at a glance. The dashboard and {@code tidemark status} get it as JSON.
+ *
+ * @param healthy whether any one node may fail, and no problem needs attention
+ * @param reportedBy the node whose view this is
+ * @param records the sum of all high watermarks in the application's topics
+ * @param featureLevel 0 in the first moments of a new cluster
+ * @param commonLevel the highest feature level that all nodes support
+ * @param events newest first
+ * @param backup null while backups are off
+ */
+public record Status(
+    boolean healthy,
+    String summary,
+    List<Problem> problems,
+    int reportedBy,
+    ClusterHealth counts,
+    long records,
+    int featureLevel,
+    int commonLevel,
+    List<Node> nodes,
+    List<ClusterHistoryEvent> events,
+    LastBackup backup,
+    List<EntityFailoverEvent> failovers,
+    List<MachineSummary> machines) {
+  /**
+   * @param ageMs before the first backup, the time since backups were switched on
+   * @param lastCompleteMs its instant in ms since the epoch; 0 for none
+   */
+  public record LastBackup(long ageMs, long lastCompleteMs) {}
+
+  /**
+   * @param inSync how many of its replicas are in sync, leaders included
+   * @param maxLevel the highest feature level that its version supports
+   * @param disk null when the node does not answer
+   */
+  public record Node(
+      int id,
+      String address,
+      String version,
+      int maxLevel,
+      ClusterView.State state,
+      NodeState.Mode mode,
+      boolean controller,
+      boolean voter,
+      long leaders,
+      long inSync,
+      long replicas,
+      NodeReport.Disk disk) {}
+
+  /**
+   * @param stalled the groups that have not moved for too long
+   */
+  public static Status of(
+      ClusterView view,
+      List<GroupLag> stalled,
+      ClusterHistory history,
+      List<EntityFailoverEvent> failovers) {
+    ClusterHealth counts = ClusterHealth.of(view.image());
+    List<Problem> problems = ClusterDiagnosis.problems(view, counts, stalled);
+    long serious = problems.stream().filter(it -> it.severity() != Severity.INFO).count();
+    long records =
+        view.image().partitions().keySet().stream()
+            .filter(it -> !TopicName.isInternal(view.topicOf(it)))
+            .mapToLong(it -> Math.max(0, view.furthest(it).highWatermark()))
+            .sum();
+    return new Status(
+        serious == 0 && counts.underReplicated() == 0,
+        ClusterDiagnosis.summary(view, counts, serious),
+        problems,
+        view.self(),
+        counts,
+        records,
+        view.image().versions().level().number(),
+        view.image().versions().commonLevel(),
+        view.image().brokers().values().stream().map(it -> nodeOf(view, it)).toList(),
+        history.events(view, failovers),
+        lastBackupOf(view),
+        failovers,
+        MachineSummary.of(view));
+  }
+
+  /** For visitors who may not read the application's records. */
+  public Status withoutData() {
+    return new Status(
+        healthy,
+        summary,
+        problems.stream().map(Problem::withoutData).toList(),
+        reportedBy,
+        counts,
+        records,
+        featureLevel,
+        commonLevel,
+        nodes,
+        events,
+        backup,
+        failovers,
+        machines);
+  }
+
+  private static LastBackup lastBackupOf(ClusterView view) {
+    BackupStatus it = view.image().backups().status();
+    return it.enabled() ? new LastBackup(it.ageMs(view.wallClockMs()), it.lastCompleteMs()) : null;
+  }
+
+  private static Node nodeOf(ClusterView view, RegisteredBroker broker) {
+    int id = broker.id();
+    NodeReport report = view.peer(id).report();
+    List<PartitionState> states =
+        view.image().partitionsOn(id).stream().map(view.image()::partition).toList();
+    return new Node(
+        id,
+        broker.address(),
+        view.image().versions().of(id).version(),
+        view.image().versions().of(id).maxLevel(),
+        view.stateOf(broker),
+        view.image().nodes().of(id).mode(),
+        view.controller() == id,
+        view.isVoter(id),
+        states.stream().filter(it -> it.leader() == id).count(),
+        states.stream().filter(it -> it.isr().contains(id)).count(),
+        states.size(),
+        report == null ? null : report.disk());
+  }
+}

@@ -1,0 +1,501 @@
+package io.tidemark.management.internal.status.diagnosis;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.BackupStatus;
+import io.tidemark.common.GroupState;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.broker.access.BrokerStatus;
+import io.tidemark.internal.clock.ClockSkew;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.MetadataChange;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.GroupResponse.ListedGroup;
+import io.tidemark.internal.protocol.group.GroupResponse.ListedMember;
+import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.Origin;
+import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.metadata.Retention;
+import io.tidemark.internal.replica.ArchiveStatus;
+import io.tidemark.internal.replica.ReplicaStatus;
+import io.tidemark.internal.replica.compaction.CompactionStatus;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.machine.internal.core.MachinesStatus;
+import io.tidemark.machine.internal.core.messaging.MessagesStatus;
+import io.tidemark.machine.internal.core.model.Parked;
+import io.tidemark.machine.internal.core.timers.CallsStatus;
+import io.tidemark.management.internal.status.ClusterHistory;
+import io.tidemark.management.internal.status.ClusterHistoryEvent;
+import io.tidemark.management.internal.status.ClusterView;
+import io.tidemark.management.internal.status.GroupLag;
+import io.tidemark.management.internal.status.GroupLagTracker;
+import io.tidemark.management.internal.status.MachineReplica;
+import io.tidemark.management.internal.status.MachineSummary;
+import io.tidemark.management.internal.status.NodeObservation;
+import io.tidemark.management.internal.status.NodeObservation.Contact;
+import io.tidemark.management.internal.status.NodeReport;
+import io.tidemark.management.internal.status.NodeReport.Disk;
+import io.tidemark.management.internal.status.Severity;
+import io.tidemark.management.internal.status.diagnosis.Problem.Kind;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Each fault is named as itself, and as nothing else. Node 1 looks; most faults are on node 3. */
+class StatusTest {
+  private static final long NOW_MS = 1_800_000_000_000L;
+
+  private static final PartitionId ORDERS = new PartitionId(new UUID(1, 1), 0);
+  private static final PartitionId SHOWS = new PartitionId(new UUID(1, 2), 0);
+  private static final Disk SOUND = new Disk("/data", 500, 1_000, false, 1, null);
+  private static final ReplicaStatus WHOLE = new ReplicaStatus(ORDERS, 0, 100, 100, null, false);
+
+  private final Map<Integer, NodeObservation> peers = new TreeMap<>();
+  private final List<Voter> voters = new ArrayList<>();
+  private final List<BackgroundFailures.Failure> failures = new ArrayList<>();
+  private final List<ListedGroup> groups = new ArrayList<>();
+  private GroupLagTracker.Content unread = GroupLagTracker.Content.RECORDS;
+  private final GroupLagTracker progress = new GroupLagTracker(60_000, range -> unread);
+  private MetadataImage image = MetadataImage.EMPTY;
+  private List<GroupLag> stalled = List.of();
+  private int controller = 1;
+  private Set<PartitionId> loaded = Set.of();
+  private boolean hasOutdatedVoters;
+
+  StatusTest() {
+    for (int id = 1; id <= 3; id++) {
+      UUID uuid = new UUID(0, id);
+      apply(
+          new MetadataRecord.BrokerRegistered(
+              id, uuid, uuid, "n" + id + ":1", 0, "", 1 << 20, "", 0, "", 0, 0));
+      apply(new MetadataRecord.BrokerUnfenced(id, image.brokers().get(id).epoch()));
+      voters.add(new Voter(id, uuid, "n" + id + ":1"));
+      reports(id, SOUND, WHOLE);
+    }
+    apply(new MetadataRecord.TopicCreated("orders", ORDERS.topicId(), Map.of()));
+    ledBy(1, 1, 2, 3);
+  }
+
+  private void apply(MetadataRecord record) {
+    image = image.apply(image.nextOffset(), record);
+  }
+
+  private void ledBy(int leader, Integer... isr) {
+    apply(
+        new MetadataRecord.PartitionChanged(
+            ORDERS,
+            new PartitionState(
+                List.of(1, 2, 3), List.of(isr), List.of(), leader, leader, 0, false)));
+  }
+
+  private void reports(int id, Disk disk, ReplicaStatus replica, Integer... silent) {
+    BrokerStatus broker = new BrokerStatus(1, voters, List.of(replica), List.of());
+    peers.put(
+        id,
+        NodeObservation.of(
+            new NodeReport(
+                600_000,
+                broker,
+                disk,
+                id == 1 ? groups : List.of(),
+                List.of(silent),
+                List.of(),
+                ClockSkew.NONE,
+                List.copyOf(failures),
+                loaded,
+                hasOutdatedVoters),
+            0));
+  }
+
+  private ClusterView view() {
+    return new ClusterView(1, image, controller, voters, peers, NOW_MS);
+  }
+
+  private Status status() {
+    return Status.of(view(), stalled, new ClusterHistory(), List.of());
+  }
+
+  @Test
+  void an_old_backup_and_an_unfinished_restore_are_problems() {
+    apply(
+        new MetadataRecord.BackupsChanged(
+            new BackupStatus(1, NOW_MS - 1_200_000, 900_000, 0, "no bucket")));
+    assertOnly(Kind.BACKUP_OVERDUE, "for 20 min: no bucket");
+
+    apply(new MetadataRecord.BackupsChanged(new BackupStatus(1, NOW_MS - 60_000, 900_000, 0, "")));
+    apply(new MetadataRecord.TopicRestored(ORDERS.topicId(), false));
+    assertOnly(Kind.RESTORE_UNFINISHED, "wait in 1 topic");
+  }
+
+  @Test
+  void a_fork_holds_its_work_but_not_its_retention() {
+    apply(new MetadataRecord.OriginChanged(Origin.NONE.with(RestoreOrder.NONE, true)));
+
+    assertOnly(Kind.RESTORE_UNFINISHED, "projections and elections wait");
+  }
+
+  private void assertOnly(Kind kind, String text) {
+    assertFalse(status().healthy());
+    // A fixture with several partitions need not be balanced.
+    assertEquals(
+        List.of(kind),
+        status().problems().stream()
+            .map(Problem::kind)
+            .filter(it -> it != Kind.MOVES_WAITING)
+            .toList());
+    assertTrue(status().problems().get(0).text().contains(text), status().problems()::toString);
+  }
+
+  @Test
+  void a_healthy_cluster_has_no_problem() {
+    assertTrue(status().healthy());
+    assertEquals("The only partition is in sync on 3 nodes", status().summary());
+  }
+
+  @Test
+  void a_dead_process_is_shown_as_down_before_the_controller_detects_it() {
+    peers.put(3, NodeObservation.without(Contact.ENDED));
+    assertOnly(Kind.NODE_DOWN, "2 of 3 left, and needs 2");
+    assertEquals("Node 3 is down", status().summary());
+  }
+
+  @Test
+  void a_silent_node_is_unreachable() {
+    apply(new MetadataRecord.BrokerFenced(3, image.brokers().get(3).epoch(), true));
+    peers.put(3, NodeObservation.without(Contact.SILENT));
+    assertOnly(Kind.NODE_UNREACHABLE, "the network is cut");
+  }
+
+  @Test
+  void a_broken_link_between_two_other_nodes_is_shown_only_when_both_report_it() {
+    reports(2, SOUND, WHOLE, 3);
+    assertTrue(status().healthy());
+    reports(3, SOUND, WHOLE, 2);
+    assertOnly(Kind.NODE_UNREACHABLE, "Nodes 2 and 3");
+  }
+
+  @Test
+  void a_replica_that_is_not_in_sync_is_explained_by_its_cause() {
+    ledBy(1, 1, 2);
+    reports(3, SOUND, new ReplicaStatus(ORDERS, 0, 40, 40, null, false));
+    assertOnly(Kind.FOLLOWER_BEHIND, "60 records behind");
+    reports(3, new Disk("/data", 0, 1_000, true, 1, null), WHOLE);
+    assertOnly(Kind.DISK_FULL, "node 3");
+    reports(3, new Disk("/data", 0, 0, false, 0, "is gone"), WHOLE);
+    assertOnly(Kind.DISK_FAILED, "/data is gone");
+    reports(3, SOUND, new ReplicaStatus(ORDERS, -1, -1, -1, "I/O error", false));
+    assertOnly(Kind.DISK_FAILED, "I/O error");
+    reports(3, SOUND, new ReplicaStatus(ORDERS, -1, -1, -1, "checksum", true));
+    assertOnly(Kind.LOG_DAMAGED, "partition 0 of topic 'orders' on node 3");
+  }
+
+  @Test
+  void a_failed_or_overdue_pass_of_compaction_is_named_with_its_reason() {
+    var failed = new CompactionStatus("no space", 0, null, 0, 0, 0, 0, 0);
+    reports(
+        3,
+        SOUND,
+        new ReplicaStatus(ORDERS, 0, 100, 100, 0, null, false, failed, false, ArchiveStatus.NONE));
+    assertOnly(Kind.COMPACTION_FAILED, "cannot compact partition 0 of topic 'orders': no space");
+    var overdue = new CompactionStatus(null, 300_000, "a transaction is open", 0, 0, 0, 0, 0);
+    reports(
+        3,
+        SOUND,
+        new ReplicaStatus(ORDERS, 0, 100, 100, 0, null, false, overdue, false, ArchiveStatus.NONE));
+    assertOnly(Kind.COMPACTION_OVERDUE, "on node 3 is 5 min overdue: a transaction is open");
+  }
+
+  @Test
+  void a_replica_that_cannot_use_the_object_store_is_a_problem() {
+    var missing = new ArchiveStatus(50, "the object /backup/a is missing");
+    reports(
+        3,
+        SOUND,
+        new ReplicaStatus(
+            ORDERS, 0, 100, 100, 0, null, false, CompactionStatus.NONE, false, missing));
+
+    assertOnly(Kind.OBJECT_STORE_FAILED, "topic 'orders': the object /backup/a is missing");
+  }
+
+  @Test
+  void failing_background_work_of_another_node_is_a_problem() {
+    failures.add(new BackgroundFailures.Failure("Outbox 'orders'", "no topic"));
+    reports(3, SOUND, WHOLE);
+
+    assertOnly(Kind.WORK_FAILED, "Outbox 'orders' fails on node 3: no topic");
+  }
+
+  private void assign(Integer... nodes) {
+    List<Integer> all = List.of(nodes);
+    apply(
+        new MetadataRecord.PartitionChanged(
+            ORDERS, new PartitionState(all, all, List.of(), 1, 1, 1, false)));
+  }
+
+  @Test
+  void a_single_node_says_that_it_is_alone() {
+    assign(1);
+    voters.subList(1, 3).clear();
+    for (int id = 2; id <= 3; id++) {
+      apply(new MetadataRecord.NodeChanged(id, NodeState.ACTIVE.with(NodeState.Mode.NO_STORAGE)));
+    }
+
+    assertOnly(Kind.ALONE, "Node 1 is alone");
+  }
+
+  @Test
+  void a_topic_or_a_quorum_that_needs_each_of_its_nodes_is_not_healthy() {
+    assign(1);
+    assertOnly(Kind.FEW_REPLICAS, "lose records of topic 'orders'");
+    assign(1, 2);
+    assertOnly(Kind.FEW_REPLICAS, "stop writes to topic 'orders'");
+    assign(1, 2, 3);
+    voters.remove(2);
+    assertOnly(Kind.FEW_VOTERS, "has 2 voters");
+  }
+
+  @Test
+  void the_first_node_of_a_grown_cluster_is_reminded_of_its_setting() {
+    hasOutdatedVoters = true;
+    reports(1, SOUND, WHOLE);
+
+    assertEquals(Kind.VOTERS_OUTDATED, status().problems().get(0).kind());
+  }
+
+  @Test
+  void a_state_is_healthy_only_when_a_second_replica_has_loaded_it() {
+    var host = new Hosting.Host(1, image.brokers().get(1).incarnation(), Retention.NONE);
+    apply(new MetadataRecord.TopicCreated("__journal", SHOWS.topicId(), Map.of()));
+    apply(new MetadataRecord.PartitionChanged(SHOWS, image.partition(ORDERS)));
+    apply(
+        new MetadataRecord.HostingChanged(
+            "__journal", new Hosting(0, Retention.NONE, List.of(host))));
+    loaded = Set.of(SHOWS);
+    reports(1, SOUND, WHOLE);
+    assertOnly(Kind.NO_STANDBY, "topic '__journal'");
+
+    reports(3, SOUND, WHOLE);
+    assertTrue(status().healthy());
+  }
+
+  private Parked parked;
+  private MessagesStatus messages = MessagesStatus.NONE;
+
+  private void runs(int id, boolean leads, long silentMs, int divergences, int unavailable) {
+    var state =
+        new MachinesStatus(
+            "show",
+            7,
+            5,
+            2,
+            parked == null ? 0 : 2,
+            parked,
+            0,
+            0,
+            0,
+            divergences,
+            unavailable,
+            Map.of("hamlet", "no handler"),
+            messages,
+            CallsStatus.NONE);
+    reportsShows(id, List.of(new MachineReplica(SHOWS, leads, unavailable == 0, silentMs, state)));
+  }
+
+  private void reportsShows(int id, List<MachineReplica> machines) {
+    var replicas = List.of(WHOLE, new ReplicaStatus(SHOWS, 0, 9, 9, null, false));
+    var broker = new BrokerStatus(1, voters, replicas, List.of());
+    peers.put(
+        id,
+        NodeObservation.of(
+            new NodeReport(
+                600_000,
+                broker,
+                SOUND,
+                List.of(),
+                List.of(),
+                machines,
+                ClockSkew.NONE,
+                List.copyOf(failures),
+                loaded,
+                hasOutdatedVoters),
+            0));
+  }
+
+  @Test
+  void machines_are_counted_once_and_each_of_their_faults_is_named() {
+    apply(new MetadataRecord.TopicCreated("__machines.show", SHOWS.topicId(), Map.of()));
+    apply(new MetadataRecord.PartitionChanged(SHOWS, image.partition(ORDERS)));
+    List.of(1, 2, 3).forEach(id -> runs(id, id < 3, 0, 0, 0));
+    assertTrue(status().healthy());
+    assertEquals(
+        List.of(new MachineSummary("show", 7, 5, 2, 0, 0, 1, 1, 3, 3)), status().machines());
+
+    runs(3, false, 0, 0, 1);
+    assertOnly(Kind.MACHINE_FAILED, "1 machine of type 'show'. Machine 'hamlet': no handler");
+    assertFalse(status().withoutData().toString().matches("(?s).*(hamlet|no handler).*"));
+    assertEquals(2, status().machines().get(0).loaded());
+    runs(3, false, 0, 1, 0);
+    assertOnly(Kind.MACHINE_DIVERGED, "On node 3, machines of type 'show' differed");
+    runs(3, false, 20_000, 0, 0);
+    assertOnly(Kind.MACHINES_BLOCKED, "blocked for 20 s");
+    parked = new Parked("hamlet", "end", "Expire", 3, "no handler");
+    runs(3, true, 0, 0, 0);
+    assertOnly(
+        Kind.WORK_PARKED,
+        "2 work items of type 'show'. The timer 'end' of machine 'hamlet' fails: no handler");
+    assertFalse(status().withoutData().toString().matches("(?s).*(hamlet|no handler).*"));
+    parked = null;
+    messages = new MessagesStatus(4, 0, 9_000, Map.of("stock", "not started"));
+    runs(3, true, 0, 0, 0);
+    assertOnly(Kind.MESSAGES_WAITING, "messages of type 'show' wait for type 'stock': not started");
+    reportsShows(3, List.of());
+    assertOnly(Kind.MACHINES_NOT_STARTED, "Node 3 has replicas of machine type 'show'");
+  }
+
+  @Test
+  void a_voter_with_another_directory_is_lost() {
+    voters.set(2, new Voter(3, new UUID(9, 9), "n3:1"));
+    assertOnly(Kind.VOTER_LOST, "voter 3");
+    assertFalse(status().nodes().get(2).voter());
+  }
+
+  @Test
+  void a_node_without_a_controller_does_not_call_the_cluster_healthy() {
+    controller = -1;
+    assertOnly(Kind.NO_CONTROLLER, "out of date");
+  }
+
+  @Test
+  void clock_skew_can_be_attributed_to_the_local_node() {
+    BrokerStatus broker = peers.get(1).report().broker();
+    ClockSkew skew = new ClockSkew(300_000, false);
+    peers.put(
+        1,
+        NodeObservation.of(
+            new NodeReport(
+                600_000, broker, SOUND, List.of(), List.of(), List.of(), skew, List.of(), loaded,
+                false),
+            0));
+    assertOnly(Kind.CLOCK_SKEW, "node 1 is 5 min ahead");
+  }
+
+  private GroupLag groupAt(long offset, long nowMs) {
+    groups.clear();
+    groups.add(
+        new ListedGroup(
+            "billing",
+            List.of(new ListedMember("a", List.of(ORDERS))),
+            offset < 0 ? List.of() : List.of(new CommittedOffset(ORDERS, offset, 0)),
+            GroupState.STABLE,
+            "consumer",
+            0));
+    return progress.update(view(), nowMs).get(0);
+  }
+
+  @Test
+  void a_group_stalls_only_while_it_has_lag_and_commits_nothing() {
+    assertEquals(0, groupAt(-1, 0).lag());
+    groupAt(40, 0);
+    stalled = List.of(groupAt(40, 90_000));
+    assertOnly(Kind.GROUP_STALLED, "for 90 s in partition 0 of topic 'orders', at offset 40");
+    assertEquals(0, groupAt(41, 100_000).stalledMs());
+    groupAt(100, 110_000);
+    reports(1, SOUND, new ReplicaStatus(ORDERS, 0, 101, 101, null, false));
+    assertEquals(0, groupAt(100, 900_000).stalledMs());
+  }
+
+  @Test
+  void equal_changes_become_one_event() {
+    MetadataImage before = image;
+    ledBy(2, 2, 3);
+    ClusterHistory history = new ClusterHistory();
+    for (int ms = 0; ms < 1_000; ms++) {
+      for (ClusterHistory.Change change :
+          ClusterHistory.changesIn(new MetadataChange(before, image, Set.of(ORDERS)))) {
+        history.add(change, ms);
+      }
+    }
+    assertEquals(
+        List.of(
+            "Node 2 became the leader of 1,000 partitions",
+            "Node 1 left the in-sync replicas of 1,000 partitions"),
+        history.events(view(), List.of()).stream().map(ClusterHistoryEvent::text).toList());
+  }
+
+  @Test
+  void the_documentation_explains_each_kind_of_problem() throws IOException {
+    String page = Files.readString(Path.of("../docs/how-to/operating.md"));
+    assertEquals(
+        List.of(), Stream.of(Kind.values()).filter(it -> !page.contains("`" + it + "`")).toList());
+  }
+
+  @Test
+  void transaction_markers_do_not_stall_a_group() {
+    unread = GroupLagTracker.Content.NOTHING;
+    groupAt(99, 0);
+    assertEquals(0, groupAt(99, 90_000).stalledMs());
+  }
+
+  @Test
+  void offsets_without_records_are_no_lag_but_later_records_are() {
+    unread = GroupLagTracker.Content.OPEN_TRANSACTION;
+    groupAt(90, 0);
+    assertEquals(10, groupAt(90, 90_000).lag());
+    unread = GroupLagTracker.Content.NOTHING;
+    assertEquals(0, groupAt(90, 180_000).lag());
+    unread = GroupLagTracker.Content.RECORDS;
+    assertEquals(0, groupAt(90, 270_000).lag());
+    reports(1, SOUND, new ReplicaStatus(ORDERS, 0, 101, 101, null, false));
+    assertEquals(1, groupAt(90, 280_000).lag());
+    assertEquals(70_000, groupAt(90, 350_000).stalledMs());
+  }
+
+  @Test
+  void a_node_that_has_just_started_is_not_called_unreachable() {
+    apply(
+        new MetadataRecord.BrokerRegistered(
+            3, new UUID(7, 7), new UUID(0, 3), "n3:1", 0, "", 1 << 20, "", 0, "", 0, 0));
+    peers.put(3, NodeObservation.without(Contact.AWAITED));
+    assertOnly(Kind.NODE_FENCED, "not in service yet");
+  }
+
+  @Test
+  void a_log_line_becomes_an_event_with_a_local_clock_timestamp() {
+    var notices =
+        List.of(
+            new BrokerStatus.Notice(
+                9_000, true, "Log a.seg on broker 3 is damaged. It is restored soon"));
+    peers.put(
+        3,
+        NodeObservation.of(
+            new NodeReport(
+                0,
+                new BrokerStatus(1, voters, List.of(), notices),
+                SOUND,
+                List.of(),
+                List.of(),
+                List.of(),
+                ClockSkew.NONE,
+                List.copyOf(failures),
+                loaded,
+                hasOutdatedVoters),
+            4_000));
+    assertEquals(
+        List.of(new ClusterHistoryEvent(5_000, Severity.WARNING, "Log a.seg on node 3 is damaged")),
+        status().events());
+  }
+}

@@ -1,6 +1,0 @@
-/**
- * Executors and a timer. {@code TrampolineExecutor} shortens the delays between actors on the data
- * path, and {@code ElasticPool} runs the application's code. They know nothing about logs or
- * replication.
- */
-package io.tidemark.dispatch;

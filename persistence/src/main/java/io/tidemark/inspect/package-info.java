@@ -1,8 +1,0 @@
-/**
- * Inspects a storage directory without an actor system and without changing any file. The command
- * line's log tools use this package.
- *
- * <p>{@link io.tidemark.inspect.StorageInspection} reads a directory; {@link
- * io.tidemark.inspect.LogReport} is the result for one persistence ID.
- */
-package io.tidemark.inspect;

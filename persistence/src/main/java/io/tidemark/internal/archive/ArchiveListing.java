@@ -1,0 +1,168 @@
+package io.tidemark.internal.archive;
+
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.ObjectName.Base;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.log.index.BinarySearch;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * The listing of a partition's folder. It may have duplicates, unfinished bases, and objects of
+ * histories that an unclean election has ended.
+ *
+ * @param names by their end offsets
+ */
+public record ArchiveListing(List<ObjectName> names) {
+
+  public static ArchiveListing list(PartitionFolder folder) {
+    return new ArchiveListing(folder.list(0, Integer.MAX_VALUE));
+  }
+
+  /** The objects with the range's records as they were written. Lists no older ones. */
+  public static CoveringObjects uploadsOf(LogRange range, PartitionFolder folder) {
+    List<ObjectName> names =
+        range.start() == range.end()
+            ? List.of()
+            : folder.list(range.start() + 1, Integer.MAX_VALUE);
+    return new ArchiveListing(
+            names.stream().filter(it -> it.base() == null && !it.isDeletionMark()).toList())
+        .cover(range);
+  }
+
+  /** The newest complete base of the range, if there is one, and the objects after it. */
+  public CoveringObjects cover(LogRange range) {
+    CoveringObjects found = coverAll(range);
+    long start = deletedBelow(range);
+    return found.firstMissingFrom(range.start()) >= start
+        ? found
+        : coverAll(new LogRange(start, range.end(), range.epochs()));
+  }
+
+  private CoveringObjects coverAll(LogRange range) {
+    List<ObjectName> objects = new ArrayList<>(newestBase(range));
+    objects.addAll(chain(range, null, objects.isEmpty() ? 0 : objects.get(0).base().end()));
+    return new CoveringObjects(range.start(), range.end(), List.copyOf(objects));
+  }
+
+  /** A base relies on all records below its end, so it is of no use for a shorter range. */
+  private List<ObjectName> newestBase(LogRange range) {
+    return names.stream()
+        .map(ObjectName::base)
+        .filter(Objects::nonNull)
+        .distinct()
+        .filter(base -> range.start() < base.end() && base.end() <= range.end())
+        .sorted(Base.ORDER.reversed())
+        .map(base -> new CoveringObjects(range.start(), base.end(), chain(range, base, 0)))
+        .filter(CoveringObjects::isComplete)
+        .map(CoveringObjects::objects)
+        .findFirst()
+        .orElse(List.of());
+  }
+
+  /** Leaves out each object whose offsets another one has, so that offsets count once. */
+  private List<ObjectName> chain(LogRange range, Base base, long from) {
+    List<ObjectName> chain = new ArrayList<>();
+    List<ObjectName> parts =
+        names.stream()
+            .filter(it -> Objects.equals(it.base(), base))
+            .map(range::partOf)
+            .filter(it -> it != null && it.end() > from)
+            .sorted(Comparator.comparingLong(ObjectName::end))
+            .toList();
+    for (ObjectName name : parts) {
+      while (!chain.isEmpty() && chain.get(chain.size() - 1).first() >= name.first()) {
+        chain.remove(chain.size() - 1);
+      }
+      if (chain.isEmpty() || chain.get(chain.size() - 1).end() < name.end()) {
+        chain.add(name);
+      }
+    }
+    return chain;
+  }
+
+  /** The offset below which the objects of the range may have been deleted on purpose. */
+  private long deletedBelow(LogRange range) {
+    long below = range.start();
+    for (ObjectName mark : names) {
+      if (mark.isDeletionMark()) {
+        int epoch = Math.min(mark.epoch(), range.epochs().latest());
+        long epochEnd = range.epochs().endOffsetFor(epoch, range.end()).endOffset();
+        below = Math.max(below, Math.min(mark.end(), Math.min(epochEnd, range.end())));
+      }
+    }
+    return below;
+  }
+
+  /**
+   * Deletes the objects that no backup needs: those below the log's start, and those that a base
+   * replaces. A running log needs no more than its newest backup.
+   *
+   * <p>An unclean election may bring a lower start, or other records below this one. So objects of
+   * later epochs stay, and a mark tells that leader why older objects are missing.
+   *
+   * @param oldest the partition in the oldest backup that is kept
+   * @param newest the partition in the newest backup
+   */
+  public void deleteUnneeded(PartitionFolder folder, LogRange oldest, LogRange newest) {
+    long start = Math.min(oldest.start(), newest.start());
+    int epoch = oldest.epochs().latest();
+    Base kept = keptBase(oldest, newest);
+    ObjectName mark = ObjectName.deletedBelow(start, epoch);
+    List<ObjectName> unneeded =
+        names.stream()
+            .filter(it -> it.epoch() <= epoch)
+            .filter(
+                it ->
+                    it.isDeletionMark()
+                        ? it.end() < start
+                        : it.end() <= start || replaces(kept, it))
+            .toList();
+    if (unneeded.stream().anyMatch(it -> it.end() <= start || it.first() < start)) {
+      folder.put(mark, List.of());
+    }
+    unneeded.forEach(folder::delete);
+  }
+
+  /** The base that all kept backups can use; null for none. */
+  private Base keptBase(LogRange oldest, LogRange newest) {
+    List<ObjectName> base = newestBase(oldest);
+    // A later leader may have a lower log start than the one that uploaded the base.
+    return base.isEmpty()
+            || Math.min(oldest.start(), newest.start()) < base.get(0).first()
+            || !newest.includes(base.get(base.size() - 1))
+            || newest.end() < base.get(0).base().end()
+        ? null
+        : base.get(0).base();
+  }
+
+  /** The rule of {@link #deleteUnneeded}, for the records within an object. */
+  ErasableRecords erased(LogRange oldest, LogRange newest) {
+    Base kept = keptBase(oldest, newest);
+    return new ErasableRecords(
+        Math.min(oldest.start(), newest.start()),
+        kept == null ? 0 : kept.end(),
+        oldest.epochs().latest());
+  }
+
+  /** An object that {@link ObjectName#replaces} this one; null for none. */
+  public ObjectName replacementOf(ObjectName name, long from) {
+    int first = BinarySearch.first(names, it -> it.end() >= name.end());
+    return names
+        .subList(first, Math.min(names.size(), first + PartitionFolder.NAMES_AT_OFFSET))
+        .stream()
+        .filter(it -> it.replaces(name, from))
+        .reduce((smaller, larger) -> larger)
+        .orElse(null);
+  }
+
+  private static boolean replaces(Base base, ObjectName name) {
+    return base != null
+        && (name.base() == null
+            ? name.end() <= base.end()
+            : Base.ORDER.compare(name.base(), base) < 0);
+  }
+}

@@ -1,0 +1,94 @@
+package io.tidemark.internal.archive;
+
+import io.tidemark.internal.archive.format.ArchivedObject;
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.producer.LogTransactions;
+import io.tidemark.internal.log.producer.ProducerStates;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * How much of a leader's log is in the store.
+ *
+ * @param offset the archived offset: objects have all records from the local start up to it
+ * @param producers the state at that offset
+ * @param baseParts the uploaded parts of an unfinished base
+ * @param baseProducers the state at the end of those parts
+ * @param bytesAfterBase what a restore would read after the newest base
+ * @param wallClockMs the time of this knowledge, ms since the epoch
+ */
+public record ArchiveProgress(
+    CoveringObjects cover,
+    long offset,
+    ProducerStates producers,
+    List<ObjectName> baseParts,
+    ProducerStates baseProducers,
+    long bytesAfterBase,
+    long wallClockMs) {
+
+  /**
+   * Reads the trailer at the archived offset. If it is lost, the object does not count, so that its
+   * records are uploaded again.
+   *
+   * @param uploaded an object whose trailer is known; may be null
+   */
+  static ArchiveProgress of(
+      PartitionFolder folder,
+      LogState log,
+      CoveringObjects found,
+      ArchivedObject uploaded,
+      long wallClockMs) {
+    CoveringObjects cover = found;
+    List<ObjectName> lost = new ArrayList<>();
+    while (true) {
+      long offset = cover.firstMissingFrom(Math.max(cover.start(), log.localStartOffset()));
+      ObjectName last = cover.objectAt(offset - 1);
+      try {
+        ProducerStates producers =
+            last == null
+                ? ProducerStates.EMPTY
+                : (uploaded != null && uploaded.name().equals(last)
+                        ? uploaded
+                        : ArchivedObject.open(folder, last))
+                    .producersAt(last.end());
+        long bytes =
+            cover.objects().stream()
+                .filter(it -> it.base() == null)
+                .mapToLong(ObjectName::bytes)
+                .sum();
+        return new ArchiveProgress(
+            cover, offset, producers, List.of(), ProducerStates.EMPTY, bytes, wallClockMs);
+      } catch (ObjectStoreException e) {
+        if (!e.isLost()) {
+          throw e;
+        }
+        // The controller may have merged it since the listing.
+        List<ObjectName> others = new ArrayList<>(ArchiveListing.list(folder).names());
+        lost.add(last.whole());
+        others.removeAll(lost);
+        cover =
+            new ArchiveListing(others)
+                .cover(new LogRange(cover.start(), cover.end(), log.epochs()));
+      }
+    }
+  }
+
+  ArchiveProgress withBase(List<ObjectName> parts, ProducerStates atTheirEnd) {
+    return new ArchiveProgress(
+        cover, offset, producers, parts, atTheirEnd, bytesAfterBase, wallClockMs);
+  }
+
+  /** The last stable offset of a log that ends at the archived offset. */
+  public long stableOffset(LogState log) {
+    LogTransactions known = log.transactions();
+    return producers.transactions().open().entrySet().stream()
+        // After an unclean election, the log may never end a transaction before its start.
+        .filter(it -> known.isOpen(it.getKey()) || known.markerOf(it.getKey()).offset() >= offset)
+        .mapToLong(it -> it.getValue().firstOffset())
+        .reduce(offset, Math::min);
+  }
+}

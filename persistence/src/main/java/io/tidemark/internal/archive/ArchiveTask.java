@@ -1,0 +1,95 @@
+package io.tidemark.internal.archive;
+
+import io.tidemark.internal.archive.format.ArchivedObject;
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.compaction.BatchSource;
+import io.tidemark.internal.log.producer.ProducerStates;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/** One step of a leader's work in the store. It changes nothing but the store. */
+public sealed interface ArchiveTask {
+
+  /** The leader's log, with its own epoch. */
+  LogState log();
+
+  /**
+   * Blocks on the disk and on the store.
+   *
+   * @param source reads {@link #log}
+   * @param wallClockMs ms since the epoch
+   */
+  ArchiveProgress run(BatchSource source, PartitionFolder folder, long wallClockMs);
+
+  /**
+   * Finds out what is uploaded.
+   *
+   * @param before its unfinished base continues; null at first
+   */
+  record Listing(LogState log, ArchiveProgress before) implements ArchiveTask {
+    @Override
+    public ArchiveProgress run(BatchSource source, PartitionFolder folder, long wallClockMs) {
+      ArchiveListing listed = ArchiveListing.list(folder);
+      CoveringObjects cover = listed.cover(LogRange.ledAs(log));
+      if (cover.start() > log.localStartOffset()) {
+        // No mark deletes records on the disk. They are uploaded again.
+        cover =
+            new ArchiveListing(listed.names().stream().filter(it -> !it.isDeletionMark()).toList())
+                .cover(new LogRange(log.localStartOffset(), Long.MAX_VALUE, log.epochs()));
+      }
+      ArchiveProgress found = ArchiveProgress.of(folder, log, cover, null, wallClockMs);
+      return before == null ? found : found.withBase(before.baseParts(), before.baseProducers());
+    }
+  }
+
+  /**
+   * Uploads the next object.
+   *
+   * @param base null for the records after the archived offset; otherwise the next part of this
+   *     base is uploaded
+   */
+  record Upload(
+      LogState log, ArchiveProgress before, long limit, ObjectName.Base base, int maxBytes)
+      implements ArchiveTask {
+    @Override
+    public ArchiveProgress run(BatchSource source, PartitionFolder folder, long wallClockMs) {
+      List<ObjectName> parts = new ArrayList<>(before.baseParts());
+      parts.removeIf(it -> base != null && !base.equals(it.base()));
+      long reached =
+          base == null ? before.offset() : parts.isEmpty() ? -1 : parts.get(parts.size() - 1).end();
+      ProducerStates producers = base == null ? before.producers() : before.baseProducers();
+      ArchivedObject uploaded =
+          new ObjectUpload(
+                  log,
+                  Math.max(reached, log.startOffset()),
+                  limit,
+                  reached < log.startOffset() ? ProducerStates.EMPTY : producers,
+                  base,
+                  maxBytes)
+              .run(source, folder, wallClockMs);
+      if (base == null) {
+        return with(List.of(uploaded.name()), uploaded, folder, wallClockMs)
+            .withBase(parts, before.baseProducers());
+      }
+      parts.add(uploaded.name());
+      return uploaded.name().end() < base.end()
+          ? before.withBase(parts, uploaded.trailer().state().producers())
+          : with(parts, uploaded, folder, wallClockMs);
+    }
+
+    private ArchiveProgress with(
+        List<ObjectName> added, ArchivedObject last, PartitionFolder folder, long wallClockMs) {
+      List<ObjectName> names = new ArrayList<>(before.cover().objects());
+      names.addAll(added);
+      names.sort(Comparator.comparingLong(ObjectName::end));
+      long start = Math.max(log.startOffset(), before.cover().start());
+      CoveringObjects cover =
+          new ArchiveListing(names).cover(new LogRange(start, Long.MAX_VALUE, log.epochs()));
+      return ArchiveProgress.of(folder, log, cover, last, wallClockMs);
+    }
+  }
+}

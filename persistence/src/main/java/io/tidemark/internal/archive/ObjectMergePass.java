@@ -1,0 +1,134 @@
+package io.tidemark.internal.archive;
+
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * One pass over a partition's folder. It deletes the objects that earlier passes have replaced,
+ * trims erased records off objects, and merges small ones.
+ *
+ * <p>Invariant: an object is deleted only after another one that {@link ObjectName#replaces} it was
+ * read back. So a pass may stop at any point, run late, or run beside another.
+ */
+public final class ObjectMergePass {
+  private final PartitionFolder folder;
+  private final ObjectPrefetcher.Threads threads;
+  private final ArchiveListing listing;
+  private final Map<ObjectName, Boolean> verified = new HashMap<>();
+
+  /** The first object that was damaged. It must not stop the work on the others. */
+  private ObjectStoreException lost;
+
+  private boolean hasWritten;
+
+  public ObjectMergePass(
+      PartitionFolder folder, ArchiveListing listing, ObjectPrefetcher.Threads threads) {
+    this.folder = folder;
+    this.listing = listing;
+    this.threads = threads;
+  }
+
+  /**
+   * Blocks.
+   *
+   * @param oldest the partition in the oldest backup that is kept; null erases nothing
+   * @param newest the partition in the newest backup
+   * @return whether another pass has objects to delete. It must wait a moment, because a listing
+   *     that runs now could miss both the new and the old objects
+   */
+  public boolean run(LogRange oldest, LogRange newest, ObjectMergePolicy policy) {
+    ErasableRecords erased =
+        oldest == null ? ErasableRecords.NOTHING : listing.erased(oldest, newest);
+    List<ObjectName> staying = new ArrayList<>();
+    for (ObjectName name : listing.names()) {
+      long from = erased.keptFrom(name);
+      if (from == name.end()) {
+        // The expiry of backups deletes it.
+        continue;
+      }
+      if (name.first() < Math.min(from, erased.start())) {
+        folder.put(ObjectName.deletedBelow(erased.start(), erased.epoch()), List.of());
+      }
+      ObjectName replacement = replacementOf(name, erased);
+      if (replacement != null) {
+        replace(name, replacement);
+      } else if (name.first() < from) {
+        rewrite(List.of(name), from);
+      } else {
+        staying.add(name);
+      }
+    }
+    LogRange log = new LogRange(newest.start(), Long.MAX_VALUE, newest.epochs());
+    for (List<ObjectName> sources : policy.choose(new ArchiveListing(staying).cover(log))) {
+      rewrite(sources, sources.get(0).first());
+    }
+    if (lost != null) {
+      throw lost;
+    }
+    return hasWritten;
+  }
+
+  /** One that this pass does not delete; null for none. */
+  private ObjectName replacementOf(ObjectName name, ErasableRecords erased) {
+    ObjectName next = listing.replacementOf(name, erased.keptFrom(name));
+    return next == null ? null : Objects.requireNonNullElse(replacementOf(next, erased), next);
+  }
+
+  private void replace(ObjectName name, ObjectName replacement) {
+    if (verified.computeIfAbsent(replacement, this::verify)) {
+      folder.delete(name);
+    }
+  }
+
+  /** Readers prefer a merged object. So a damaged one is deleted while its sources still exist. */
+  private boolean verify(ObjectName name) {
+    boolean isSound = reads(name, () -> threads.open(folder, List.of(name)).next().verify());
+    if (!isSound && hasSources(name)) {
+      folder.delete(name);
+    }
+    return isSound;
+  }
+
+  private boolean hasSources(ObjectName name) {
+    long next = name.first();
+    for (ObjectName it : ArchiveListing.list(folder).names()) {
+      if (it.first() <= next && name.replaces(it, name.first())) {
+        next = it.end();
+      }
+    }
+    return next == name.end();
+  }
+
+  private void rewrite(List<ObjectName> sources, long from) {
+    ObjectPrefetcher objects = threads.open(folder, sources);
+    ObjectRewrite rewrite = new ObjectRewrite(from);
+    if (sources.stream().allMatch(it -> reads(it, () -> rewrite.add(objects.next())))) {
+      rewrite.writeTo(folder);
+      hasWritten = true;
+    }
+  }
+
+  /** Returns false if the object is missing or damaged. */
+  private boolean reads(ObjectName name, Runnable read) {
+    try {
+      read.run();
+      return true;
+    } catch (ObjectStoreException e) {
+      if (!e.isLost()) {
+        throw e;
+      }
+      // Otherwise the expiry or another pass has just deleted it.
+      if (lost == null && folder.has(name)) {
+        lost = e;
+      }
+      return false;
+    }
+  }
+}

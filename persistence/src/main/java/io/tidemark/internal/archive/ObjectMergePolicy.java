@@ -1,0 +1,78 @@
+package io.tidemark.internal.archive;
+
+import io.tidemark.internal.archive.format.ArchivedObject;
+import io.tidemark.internal.archive.format.ObjectName;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Chooses the small objects that become one (size-tiered).
+ *
+ * <p>Invariant: a merged object has at least {@code minObjects / 2} times the size of its largest
+ * source. With the default, a byte is therefore rewritten at most seven times.
+ *
+ * @param maxBytes of a merged object's batches
+ * @param periodMs only the uploads of one such period are merged
+ */
+public record ObjectMergePolicy(int minObjects, long maxBytes, long periodMs) {
+  private static final int MIN_OBJECTS = 8;
+  private static final int MAX_OBJECTS = 256;
+  private static final long DAY_MS = 86_400_000;
+  private static final int OBJECTS_PER_RETENTION = 16;
+
+  /** A file's name has at most 255 characters. */
+  private static final int MAX_ENDS_LENGTH = 140;
+
+  /**
+   * Retention deletes whole objects, so each is only a small share of it. A negative limit keeps
+   * all.
+   */
+  public static ObjectMergePolicy forRetention(long bytes, long ms) {
+    return new ObjectMergePolicy(
+        MIN_OBJECTS,
+        Math.min(
+            ArchivedObject.RANGE_BYTES, bytes < 0 ? Long.MAX_VALUE : bytes / OBJECTS_PER_RETENTION),
+        ms < 0 ? Long.MAX_VALUE : Math.min(DAY_MS, 1 + ms / OBJECTS_PER_RETENTION));
+  }
+
+  /** The sources of each new object. */
+  List<List<ObjectName>> choose(CoveringObjects cover) {
+    List<List<ObjectName>> merges = new ArrayList<>();
+    List<ObjectName> objects = cover.objects();
+    // The first object after the log's start or the base stays. It may be trimmed, and its age says
+    // when the first base is due.
+    for (int i = cover.indexOf(cover.cleanedHighWatermark()) + 1; i < objects.size(); ) {
+      int count = mergedOf(objects.subList(i, Math.min(objects.size(), i + MAX_OBJECTS)));
+      if (count > 1) {
+        merges.add(objects.subList(i, i + count));
+      }
+      i += count;
+    }
+    return merges;
+  }
+
+  /** How many of the first objects become one; 1 for no merge. */
+  private int mergedOf(List<ObjectName> objects) {
+    ObjectName first = objects.get(0);
+    List<ObjectName.End> ends = new ArrayList<>(first.ends().subList(0, 1));
+    int count = 1;
+    long bytes = 0;
+    long largest = 0;
+    for (int i = 0; i < objects.size(); i++) {
+      ObjectName next = objects.get(i);
+      ObjectRewrite.addEnds(next, ends);
+      bytes += next.bytes();
+      largest = Math.max(largest, next.bytes());
+      if (bytes > maxBytes
+          || i > 0 && next.first() > objects.get(i - 1).end()
+          || next.uploadedAt() / periodMs != first.uploadedAt() / periodMs
+          || ObjectName.textOf(ends).length() > MAX_ENDS_LENGTH) {
+        break;
+      }
+      if (i + 1 >= minObjects && 2 * bytes >= minObjects * largest) {
+        count = i + 1;
+      }
+    }
+    return count;
+  }
+}

@@ -1,0 +1,176 @@
+package io.tidemark.internal.archive;
+
+import io.tidemark.internal.archive.format.ArchivedObject;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.ObjectName.End;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.archive.format.Trailer;
+import io.tidemark.internal.log.LogEvent.RemotePartInstalled;
+import io.tidemark.internal.log.index.LeaderEpochs;
+import io.tidemark.internal.log.producer.AbortedTransactionIndex;
+import io.tidemark.internal.record.BatchRewriter;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.record.encoding.Crc32cCombiner;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Builds one object from consecutive objects of one log, in memory.
+ *
+ * <p>Invariant: the result {@link ObjectName#replaces} its sources, from its first offset on.
+ */
+public final class ObjectRewrite {
+  private final long from;
+  private final List<End> ends = new ArrayList<>();
+  private final List<ByteBuffer> content = new ArrayList<>();
+  private final List<Trailer.Range> ranges = new ArrayList<>();
+  private final Map<Long, AbortedTransactionIndex.Entry> abortedByMarker = new TreeMap<>();
+
+  /** The batches of the unfinished range. */
+  private final List<RecordBatch> batches = new ArrayList<>();
+
+  private int rangeBytes;
+  private int bytes;
+  private long next;
+  private long logStart = Long.MAX_VALUE;
+  private LeaderEpochs epochs = LeaderEpochs.EMPTY;
+  private long maxTimestamp;
+  private long uploadedAt;
+  private RemotePartInstalled earliest;
+  private ArchivedObject last;
+
+  /**
+   * @param from an offset of the first source. Earlier records are left out
+   */
+  ObjectRewrite(long from) {
+    this.from = from;
+    this.next = from;
+  }
+
+  /** Copies an object without the batches above its name's end, also to another store. Blocks. */
+  public static void copy(ObjectName name, PartitionFolder from, PartitionFolder to) {
+    if (!name.equals(name.whole())) {
+      new ObjectRewrite(name.first()).add(ArchivedObject.open(from, name)).writeTo(to);
+    } else if (from.store().equals(to.store())) {
+      from.copyTo(name, to);
+    } else {
+      to.put(name, List.of(from.get(name, 0, Integer.MAX_VALUE)));
+    }
+  }
+
+  /** Blocks. */
+  ObjectRewrite add(ArchivedObject source) {
+    ObjectName name = source.name();
+    if (ends.isEmpty()) {
+      End first = name.ends().get(0);
+      ends.add(first.offset() > from ? first : new End(from, name.epochAt(from)));
+      long offset = ends.get(0).offset();
+      earliest =
+          new RemotePartInstalled(offset, offset, LeaderEpochs.EMPTY, source.producersAt(offset));
+    }
+    addEnds(name, ends);
+    RemotePartInstalled state = source.trailer().state();
+    // A follower that begins within the object needs the epochs from its leader's log start on.
+    if (state.startOffset() <= logStart) {
+      logStart = state.startOffset();
+      epochs = state.epochs().truncateFromEnd(name.end());
+    }
+    addAborted(source);
+    for (int i = source.rangeOf(next); next < name.end(); i++) {
+      addBatches(source, source.read(i));
+    }
+    maxTimestamp = Math.max(maxTimestamp, Math.max(name.maxTimestamp(), name.agesFrom()));
+    uploadedAt = Math.max(uploadedAt, name.uploadedAt() + 1);
+    last = source;
+    return this;
+  }
+
+  /** Continues the ends with those of the next source. The first end stays. */
+  static void addEnds(ObjectName source, List<End> ends) {
+    for (End each : source.ends()) {
+      End known = ends.get(ends.size() - 1);
+      long offset = Math.min(each.offset(), source.end());
+      if (offset > known.offset()) {
+        if (ends.size() > 1 && known.epoch() == each.epoch()) {
+          ends.remove(ends.size() - 1);
+        }
+        ends.add(new End(offset, each.epoch()));
+      }
+    }
+  }
+
+  private void addAborted(ArchivedObject source) {
+    // An earlier trailer may name a marker that an unclean election has removed since.
+    long knowsFrom = source.trailer().state().startOffset();
+    abortedByMarker
+        .values()
+        .removeIf(it -> it.markerOffset() >= next && it.firstOffset() >= knowsFrom);
+    for (AbortedTransactionIndex.Entry it :
+        source.trailer().aborted().overlapping(next, source.name().end())) {
+      abortedByMarker.putIfAbsent(it.markerOffset(), it);
+    }
+  }
+
+  private void addBatches(ArchivedObject source, ByteBuffer range) {
+    if (rangeBytes > 0 && rangeBytes + range.remaining() > ArchivedObject.RANGE_BYTES) {
+      finishRange();
+    }
+    for (RecordBatch batch : RecordBatches.list(range)) {
+      if (batch.nextOffset() <= next || next >= source.name().end()) {
+        continue;
+      }
+      if (next > from && batch.baseOffset() != next || batch.nextOffset() > source.name().end()) {
+        throw new IllegalStateException(
+            "the object %s%s does not fit the log at offset %s"
+                .formatted(source.folder().path(), source.name(), next));
+      }
+      RecordBatch kept = BatchRewriter.emptiedBelow(batch, from);
+      if (kept.leaderEpoch() > epochs.latest()) {
+        epochs = epochs.assign(kept.leaderEpoch(), next);
+      }
+      batches.add(kept);
+      rangeBytes += kept.sizeInBytes();
+      next = kept.nextOffset();
+    }
+  }
+
+  private void finishRange() {
+    ByteBuffer range = RecordBatches.join(batches).slice();
+    long latest = batches.stream().mapToLong(RecordBatch::maxTimestamp).reduce(0, Math::max);
+    ranges.add(
+        new Trailer.Range(
+            next, latest, bytes, rangeBytes, Crc32cCombiner.of(range, 0, rangeBytes)));
+    content.add(range);
+    bytes += rangeBytes;
+    rangeBytes = 0;
+    batches.clear();
+  }
+
+  /** Blocks. Call it once, after the last source. */
+  void writeTo(PartitionFolder folder) {
+    finishRange();
+    content.add(
+        new Trailer(
+                ranges,
+                AbortedTransactionIndex.of(List.copyOf(abortedByMarker.values())),
+                last.trailer().tombstonesRemovedBelow(),
+                new RemotePartInstalled(logStart, next, epochs, last.producersAt(next)),
+                ends.size() > 1 ? earliest : null)
+            .encode());
+    ObjectName name =
+        new ObjectName(
+            next,
+            from,
+            last.name().epoch(),
+            maxTimestamp,
+            uploadedAt,
+            bytes,
+            last.name().base(),
+            List.copyOf(ends));
+    folder.put(name, content);
+  }
+}

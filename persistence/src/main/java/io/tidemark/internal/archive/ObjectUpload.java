@@ -1,0 +1,110 @@
+package io.tidemark.internal.archive;
+
+import io.tidemark.internal.archive.format.ArchivedObject;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.archive.format.Trailer;
+import io.tidemark.internal.log.LogEvent.RemotePartInstalled;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.compaction.BatchSource;
+import io.tidemark.internal.log.producer.AbortedTransactionIndex;
+import io.tidemark.internal.log.producer.ProducerStates;
+import io.tidemark.internal.record.BatchRewriter;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.record.encoding.Crc32cCombiner;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The upload of one object.
+ *
+ * @param limit not above the last stable offset, so that the log knows how each transaction of the
+ *     object ends
+ * @param before the producers at {@code from}
+ * @param base null unless the object is a part of a base
+ * @param maxBytes the object ends with the read that reaches this size
+ */
+public record ObjectUpload(
+    LogState log,
+    long from,
+    long limit,
+    ProducerStates before,
+    ObjectName.Base base,
+    int maxBytes) {
+
+  /**
+   * Blocks on the disk and on the store.
+   *
+   * @param wallClockMs ms since the epoch
+   */
+  public ArchivedObject run(BatchSource source, PartitionFolder folder, long wallClockMs) {
+    // With one epoch, the name says which offsets a log has in common with the object.
+    long until =
+        base != null
+            ? limit
+            : Math.min(limit, log.endOffsetFor(log.epochs().epochAt(from)).endOffset());
+    List<ByteBuffer> content = new ArrayList<>();
+    List<Trailer.Range> ranges = new ArrayList<>();
+    ProducerStates producers = before;
+    long next = from;
+    int bytes = 0;
+    while (next < until && bytes < maxBytes) {
+      ByteBuffer read =
+          source.read(next, until, Math.min(ArchivedObject.RANGE_BYTES, maxBytes / 2)).slice();
+      require(read.hasRemaining(), next);
+      if (base != null && next == from) {
+        read =
+            RecordBatches.join(
+                    RecordBatches.list(read).stream()
+                        .map(it -> BatchRewriter.emptiedBelow(it, from))
+                        .toList())
+                .slice();
+      }
+      long maxTimestamp = 0;
+      for (RecordBatch batch : RecordBatches.list(read)) {
+        boolean follows = next == from ? batch.baseOffset() <= from : batch.baseOffset() == next;
+        require(follows && batch.leaderEpoch() == log.epochs().epochAt(batch.lastOffset()), next);
+        producers = producers.append(batch, batch.baseOffset(), batch.baseOffset());
+        maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp());
+        next = batch.nextOffset();
+      }
+      int size = read.limit();
+      ranges.add(
+          new Trailer.Range(next, maxTimestamp, bytes, size, Crc32cCombiner.of(read, 0, size)));
+      content.add(read);
+      bytes += size;
+    }
+    ObjectName name =
+        new ObjectName(
+            next,
+            // Below the log's start, a cleaned batch lacks records that older backups need.
+            base != null ? from : RecordBatch.at(content.get(0), 0).baseOffset(),
+            log.epochs().epochAt(next - 1),
+            ranges.stream().mapToLong(Trailer.Range::maxTimestamp).max().orElseThrow(),
+            Math.max(0, wallClockMs),
+            bytes,
+            base);
+    Trailer trailer =
+        new Trailer(
+            List.copyOf(ranges),
+            AbortedTransactionIndex.of(log.transactions().aborted().overlapping(from, next)),
+            log.cleaning().range().tombstonesRemovedBelow(),
+            new RemotePartInstalled(
+                log.startOffset(),
+                next,
+                log.epochs().truncateFromEnd(next),
+                producers.truncateFromStart(next)),
+            null);
+    content.add(trailer.encode());
+    folder.put(name, content);
+    return new ArchivedObject(folder, name, trailer, null);
+  }
+
+  private static void require(boolean isNext, long offset) {
+    if (!isNext) {
+      throw new IllegalStateException("the log has changed at offset " + offset + " meanwhile");
+    }
+  }
+}

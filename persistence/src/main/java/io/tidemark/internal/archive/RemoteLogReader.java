@@ -1,0 +1,225 @@
+package io.tidemark.internal.archive;
+
+import io.tidemark.internal.archive.format.ArchivedObject;
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.log.LogEvent.RemotePartInstalled;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.producer.AbortedTransactionIndex;
+import io.tidemark.internal.log.read.BatchReader;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Reads the part of a tiered log below its local start (KIP-405). Any replica can, because its
+ * epochs tell which objects belong to it. No method blocks.
+ */
+public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
+  private static final int NAME_BYTES = 100;
+  private static final int RANGES_AHEAD = 2;
+
+  private static final int ATTEMPTS = 3;
+
+  /**
+   * @param aborted all aborted transactions with these batches
+   */
+  public record Read(ByteBuffer batches, AbortedTransactionIndex aborted) {}
+
+  /** Whole batches from one object, at least one. They begin below {@code limit}. */
+  public CompletableFuture<Read> read(LogState log, long from, long limit, int maxBytes) {
+    return retried(ATTEMPTS, () -> readOnce(log, from, limit, maxBytes));
+  }
+
+  private CompletableFuture<Read> readOnce(LogState log, long from, long limit, int maxBytes) {
+    return cover(log, it -> has(it, from, log))
+        .thenCompose(
+            cover -> {
+              if (!has(cover, from, log)) {
+                throw folder.lacks(from);
+              }
+              return open(cover.objectAt(from))
+                  .thenCompose(
+                      object -> {
+                        int index = object.rangeOf(from);
+                        long until =
+                            Math.min(limit, Math.min(log.localStartOffset(), object.name().end()));
+                        CompletableFuture<ByteBuffer> range = range(object, index);
+                        // A range that was evicted before its use shows that the cache is too
+                        // small.
+                        if (range.isDone()) {
+                          readAhead(cover, object, index + 1, RANGES_AHEAD);
+                        }
+                        return range.thenApply(
+                            it ->
+                                new Read(
+                                    copy(it, from, until, maxBytes), object.trailer().aborted()));
+                      });
+            });
+  }
+
+  /** An object may have been merged, trimmed or uploaded again since the listing. */
+  private <T> CompletableFuture<T> retried(int attempts, Supplier<CompletableFuture<T>> read) {
+    return read.get()
+        .exceptionallyCompose(
+            failure -> {
+              cache.forget(folder);
+              Throwable cause =
+                  failure instanceof CompletionException ? failure.getCause() : failure;
+              return attempts > 1 && cause instanceof ObjectStoreException it && it.isLost()
+                  ? retried(attempts - 1, read)
+                  : CompletableFuture.failedFuture(failure);
+            });
+  }
+
+  private static boolean has(CoveringObjects cover, long offset, LogState log) {
+    ObjectName name = cover.objectAt(offset);
+    return name != null && LogRange.of(log, log.endOffset()).includes(name);
+  }
+
+  /** Lists the folder again unless the known objects suffice. */
+  private CompletableFuture<CoveringObjects> cover(
+      LogState log, Predicate<CoveringObjects> suffices) {
+    return listed(log)
+        .thenCompose(
+            known -> {
+              if (suffices.test(known)) {
+                return CompletableFuture.completedFuture(known);
+              }
+              return listedAgain(log);
+            });
+  }
+
+  /** A listing that another reader has begun may be for an older state of the log. */
+  private CompletableFuture<CoveringObjects> listedAgain(LogState log) {
+    cache.forget(folder);
+    return listed(log)
+        .thenCompose(
+            it ->
+                it.end() < log.localStartOffset()
+                    ? listedAgain(log)
+                    : CompletableFuture.completedFuture(it));
+  }
+
+  private CompletableFuture<CoveringObjects> listed(LogState log) {
+    return cache.get(
+        folder,
+        () -> ArchiveListing.list(folder).cover(LogRange.of(log, log.endOffset())),
+        it -> (long) NAME_BYTES * it.objects().size());
+  }
+
+  private CompletableFuture<ArchivedObject> open(ObjectName name) {
+    return cache.get(
+        List.of(folder, name),
+        () -> ArchivedObject.open(folder, name),
+        it -> it.trailer().heapBytes());
+  }
+
+  private CompletableFuture<ByteBuffer> range(ArchivedObject object, int index) {
+    return cache.get(
+        List.of(folder, object.name(), index), () -> object.read(index), ByteBuffer::remaining);
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // The reader meets a failure when it gets there.
+  private void readAhead(CoveringObjects cover, ArchivedObject object, int first, int ranges) {
+    int until = Math.min(first + ranges, object.ranges());
+    for (int i = first; i < until; i++) {
+      range(object, i);
+    }
+    ObjectName next = cover.objectAt(object.name().end());
+    if (until < first + ranges && next != null) {
+      open(next).thenAccept(it -> readAhead(cover, it, 0, first + ranges - until));
+    }
+  }
+
+  /** A slice would keep the whole range in memory while the answer waits for its client. */
+  private static ByteBuffer copy(ByteBuffer range, long from, long limit, int maxBytes) {
+    int begin = 0;
+    int end = 0;
+    while (end < range.limit()) {
+      RecordBatch batch = RecordBatch.at(range, end);
+      if (batch.nextOffset() <= from) {
+        begin = end + batch.sizeInBytes();
+      } else if (batch.baseOffset() >= limit
+          || (end > begin && end - begin + batch.sizeInBytes() > maxBytes)) {
+        break;
+      }
+      end += batch.sizeInBytes();
+    }
+    return ByteBuffer.allocate(end - begin).put(range.slice(begin, end - begin)).flip();
+  }
+
+  /**
+   * Finds the first record below the local start and below {@code limit} with this timestamp or a
+   * later one; null when there is none.
+   */
+  public CompletableFuture<BatchReader.OffsetAndTimestamp> find(
+      LogState log, long timestamp, long limit) {
+    long until = Math.min(limit, log.localStartOffset());
+    return retried(
+        ATTEMPTS,
+        () ->
+            cover(
+                    log,
+                    it ->
+                        it.start() <= log.startOffset() && has(it, log.localStartOffset() - 1, log))
+                .thenCompose(
+                    cover -> cache.run(() -> search(cover, timestamp, log.startOffset(), until))));
+  }
+
+  private BatchReader.OffsetAndTimestamp search(
+      CoveringObjects cover, long timestamp, long from, long until) {
+    for (long next = from; next < until; ) {
+      ObjectName name = cover.objectAt(next);
+      if (name == null) {
+        throw folder.lacks(next);
+      }
+      if (name.maxTimestamp() >= timestamp) {
+        ArchivedObject object = ArchivedObject.open(folder, name);
+        for (int i = object.rangeOf(next); i < object.ranges(); i++) {
+          if (object.trailer().ranges().get(i).maxTimestamp() >= timestamp) {
+            for (RecordBatch batch : RecordBatches.list(object.read(i))) {
+              BatchReader.OffsetAndTimestamp found =
+                  BatchReader.firstIn(batch, timestamp, from, Math.min(until, name.end()));
+              if (found != null) {
+                return found;
+              }
+            }
+          }
+        }
+      }
+      next = name.end();
+    }
+    return null;
+  }
+
+  /**
+   * The event with which a follower takes over its leader's remote part.
+   *
+   * @param epoch that of the record before the local start
+   */
+  public CompletableFuture<RemotePartInstalled> install(long start, long localStart, int epoch) {
+    return retried(ATTEMPTS, () -> cache.run(() -> installOnce(start, localStart, epoch)));
+  }
+
+  private RemotePartInstalled installOnce(long start, long localStart, int epoch) {
+    ObjectName name =
+        folder.list(localStart, PartitionFolder.NAMES_AT_OFFSET).stream()
+            .filter(it -> it.base() == null && it.canEndAt(localStart))
+            .map(it -> it.upTo(localStart))
+            .filter(it -> it.epoch() == epoch)
+            .reduce((older, newer) -> newer)
+            .orElseThrow(() -> folder.lacks(localStart - 1));
+    ArchivedObject object = ArchivedObject.open(folder, name);
+    RemotePartInstalled state = object.trailer().state();
+    return object.installFor(
+        new LogRange(Math.max(start, state.startOffset()), localStart, state.epochs()));
+  }
+}

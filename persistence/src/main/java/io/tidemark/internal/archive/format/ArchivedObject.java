@@ -1,0 +1,122 @@
+package io.tidemark.internal.archive.format;
+
+import io.tidemark.internal.log.LogEvent.RemotePartInstalled;
+import io.tidemark.internal.log.index.BinarySearch;
+import io.tidemark.internal.log.producer.ProducerStates;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.record.encoding.Crc32cCombiner;
+import java.nio.ByteBuffer;
+
+/**
+ * An object whose trailer is read. It has whole batches as a fetch returns them, and then the
+ * {@link Trailer}. Reads block, and throw an {@code ObjectStoreException} that names the object.
+ *
+ * @param content its batches, unchecked; null if they are not in memory
+ */
+public record ArchivedObject(
+    PartitionFolder folder, ObjectName name, Trailer trailer, ByteBuffer content) {
+
+  /** The most that one read gets, unless a batch is larger. */
+  public static final int RANGE_BYTES = 4 << 20;
+
+  public static ArchivedObject open(PartitionFolder folder, ObjectName name) {
+    return of(folder, name, name.bytes(), folder.get(name, name.bytes(), Integer.MAX_VALUE));
+  }
+
+  /**
+   * @param position where the bytes begin in the object: at 0, or at the trailer
+   */
+  public static ArchivedObject of(
+      PartitionFolder folder, ObjectName name, int position, ByteBuffer bytes) {
+    int batches = Math.min(name.bytes() - position, bytes.remaining());
+    Trailer trailer = Trailer.decode(bytes.slice().position(batches).slice());
+    if (trailer == null) {
+      throw folder.damaged(name, "its trailer is cut off, or has a wrong checksum");
+    }
+    RemotePartInstalled state = trailer.state();
+    if (state.endOffset() != name.whole().end()
+        || state.epochs().latest() != name.whole().epoch()) {
+      throw folder.damaged(name, "it has the content of another object");
+    }
+    // A slice would keep the trailer's bytes in memory as long as any batch.
+    ByteBuffer content =
+        position == 0
+            ? ByteBuffer.allocate(batches).put(bytes.slice().limit(batches)).flip()
+            : null;
+    return new ArchivedObject(folder, name, trailer, content);
+  }
+
+  public int ranges() {
+    return trailer.ranges().size();
+  }
+
+  /** The range that has this offset of the object. */
+  public int rangeOf(long offset) {
+    return BinarySearch.first(trailer.ranges(), it -> it.end() > offset);
+  }
+
+  /** The batches of a range, from 0, after a check of all their bytes. */
+  public ByteBuffer read(int index) {
+    Trailer.Range range = trailer.ranges().get(index);
+    ByteBuffer batches =
+        content != null
+            ? content.slice(range.position(), range.bytes())
+            : folder.get(name, range.position(), range.bytes()).slice();
+    if (batches.limit() != range.bytes()
+        || Crc32cCombiner.of(batches, 0, range.bytes()) != range.crc()) {
+      throw folder.damaged(
+          name,
+          "the %s bytes at position %s have a wrong checksum"
+              .formatted(range.bytes(), range.position()));
+    }
+    return batches;
+  }
+
+  /** Reads and checks every batch. */
+  public void verify() {
+    for (int i = 0; i < ranges(); i++) {
+      for (RecordBatch batch : RecordBatches.list(read(i))) {
+        if (!batch.checksumMatches()) {
+          throw folder.damaged(
+              name, "the batch at offset %s has a wrong checksum".formatted(batch.baseOffset()));
+        }
+      }
+    }
+  }
+
+  /**
+   * The producers and open transactions at an offset. Within a merged object, this reads the
+   * batches.
+   *
+   * @param offset not below the first of the name's ends
+   */
+  public ProducerStates producersAt(long offset) {
+    if (offset == trailer.state().endOffset()) {
+      return trailer.state().producers();
+    }
+    long from = trailer.earliest().endOffset();
+    ProducerStates producers = trailer.earliest().producers();
+    for (int i = rangeOf(from); from < offset && i <= rangeOf(offset - 1); i++) {
+      for (RecordBatch batch : RecordBatches.list(read(i))) {
+        if (from < batch.nextOffset() && batch.nextOffset() <= offset) {
+          producers = producers.append(batch, batch.baseOffset(), batch.baseOffset());
+        }
+      }
+    }
+    return producers.truncateFromStart(offset);
+  }
+
+  /**
+   * The event for a log whose local part begins at this object's end.
+   *
+   * @param range the log; it includes this object
+   */
+  public RemotePartInstalled installFor(LogRange range) {
+    return new RemotePartInstalled(
+        range.start(),
+        name.end(),
+        range.epochs().truncateFromStart(range.start()).truncateFromEnd(name.end()),
+        producersAt(name.end()));
+  }
+}

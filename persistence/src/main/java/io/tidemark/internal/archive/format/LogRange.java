@@ -1,0 +1,50 @@
+package io.tidemark.internal.archive.format;
+
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.index.LeaderEpochs;
+
+/**
+ * The offsets [{@code start}, {@code end}) of one history of a partition. The epochs tell it from
+ * other histories, because only one leader writes in an epoch.
+ */
+public record LogRange(long start, long end, LeaderEpochs epochs) {
+
+  /** The records of a leader's log below an offset. The last epoch is that of the leader. */
+  public static LogRange of(LogState log, long end) {
+    return new LogRange(log.startOffset(), end, log.epochs());
+  }
+
+  /** A leader's log, with all that it will append. */
+  public static LogRange ledAs(LogState log) {
+    return new LogRange(log.startOffset(), Long.MAX_VALUE, log.epochs());
+  }
+
+  /**
+   * Returns whether the object has records of this range, and no others at its offsets. Two logs
+   * with the same epoch at an offset are equal up to there (log matching, Raft §5.3). So uploads of
+   * deposed leaders need no fencing.
+   */
+  public boolean includes(ObjectName object) {
+    long until = Math.min(object.end(), end);
+    return Math.max(start, object.first()) < until
+        && epochs.epochAt(until - 1) == object.epochAt(until - 1);
+  }
+
+  /**
+   * The part of an object that belongs to this log; null for none. After an unclean election, a log
+   * may have only the first of the objects that were merged.
+   */
+  public ObjectName partOf(ObjectName object) {
+    if (includes(object)) {
+      return object;
+    }
+    for (int i = object.ends().size() - 1; i >= 0; i--) {
+      ObjectName.End each = object.ends().get(i);
+      long until = Math.min(each.offset(), epochs.endOffsetFor(each.epoch(), end).endOffset());
+      if (object.canEndAt(until) && includes(object.upTo(until))) {
+        return object.upTo(until);
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,195 @@
+package io.tidemark.internal.archive.format;
+
+import io.tidemark.internal.log.index.BinarySearch;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The name of an object in a partition's folder. It says what the object holds, so a listing is the
+ * catalogue. Names sort by their end offsets.
+ *
+ * @param end the offset after its last batch
+ * @param first the offset of its first batch
+ * @param epoch that of its last batch. Merged objects and the parts of a base can have several
+ * @param maxTimestamp the latest timestamp of its records in ms since the epoch; 0 for none
+ * @param uploadedAt time on the leader's clock, ms since the epoch. A rewritten object is 1 ms
+ *     later than its latest source
+ * @param bytes the size of its batches, which is the position of its trailer
+ * @param base null unless the object is a part of a base
+ * @param ends first the lowest offset at which the trailer knows the producers, and then the end of
+ *     each epoch from there on. An uploaded object has only its own end
+ */
+public record ObjectName(
+    long end,
+    long first,
+    int epoch,
+    long maxTimestamp,
+    long uploadedAt,
+    int bytes,
+    Base base,
+    List<End> ends) {
+
+  /** The batches before this offset have this epoch. */
+  public record End(long offset, int epoch) {}
+
+  /** An object as a leader uploads it. */
+  public ObjectName(
+      long end, long first, int epoch, long maxTimestamp, long uploadedAt, int bytes, Base base) {
+    this(end, first, epoch, maxTimestamp, uploadedAt, bytes, base, List.of(new End(end, epoch)));
+  }
+
+  /**
+   * A copy of a compacted log from its start to its cleaned high watermark. Parts of two bases must
+   * not be mixed, because one may lack a tombstone that the other needs.
+   *
+   * @param leaderEpoch that of the leader that uploaded it
+   * @param pass that leader's cleaning pass
+   */
+  public record Base(long end, int leaderEpoch, long pass) {
+    /** Older bases first. */
+    public static final Comparator<Base> ORDER =
+        Comparator.comparingLong(Base::end)
+            .thenComparingInt(Base::leaderEpoch)
+            .thenComparingLong(Base::pass);
+  }
+
+  private static final Pattern SEPARATOR = Pattern.compile("[_-]");
+  private static final Pattern FORM =
+      Pattern.compile(
+          "(\\d{19})-(\\d{19})-(\\d+)-(\\d+)-(\\d+)-(\\d+)"
+              + "(?:-(\\d+)-(\\d+)-(\\d+)\\.base|((?:_\\d+-\\d+)*)\\.log)");
+
+  /**
+   * The name of an empty object. It says that objects up to this offset and this epoch were deleted
+   * on purpose.
+   */
+  public static ObjectName deletedBelow(long offset, int epoch) {
+    return new ObjectName(offset, offset, epoch, 0, 0, 0, null);
+  }
+
+  /** Returns null for the name of something else. */
+  public static ObjectName parse(String name) {
+    Matcher it = FORM.matcher(name);
+    try {
+      return !it.matches()
+          ? null
+          : new ObjectName(
+              Long.parseLong(it.group(1)),
+              Long.parseLong(it.group(2)),
+              Integer.parseInt(it.group(3)),
+              Long.parseLong(it.group(4)),
+              Long.parseLong(it.group(5)),
+              Integer.parseInt(it.group(6)),
+              it.group(7) == null
+                  ? null
+                  : new Base(
+                      Long.parseLong(it.group(7)),
+                      Integer.parseInt(it.group(8)),
+                      Long.parseLong(it.group(9))),
+              endsIn(it));
+    } catch (NumberFormatException tooLarge) {
+      return null;
+    }
+  }
+
+  private static List<End> endsIn(Matcher name) {
+    List<End> ends = new ArrayList<>();
+    ends.add(new End(Long.parseLong(name.group(1)), Integer.parseInt(name.group(3))));
+    String[] steps = name.group(10) == null ? new String[0] : SEPARATOR.split(name.group(10), -1);
+    for (int i = 1; i < steps.length; i += 2) {
+      End later = ends.get(0);
+      ends.add(
+          0,
+          new End(
+              later.offset - Long.parseLong(steps[i]),
+              later.epoch - Integer.parseInt(steps[i + 1])));
+    }
+    return List.copyOf(ends);
+  }
+
+  /** The steps from the last end back to the first. They are shorter than the ends themselves. */
+  public static String textOf(List<End> ends) {
+    StringBuilder text = new StringBuilder();
+    for (int i = ends.size() - 1; i > 0; i--) {
+      text.append('_').append(ends.get(i).offset - ends.get(i - 1).offset);
+      text.append('-').append(ends.get(i).epoch - ends.get(i - 1).epoch);
+    }
+    return text.toString();
+  }
+
+  /** The epoch of an offset of the object. */
+  public int epochAt(long offset) {
+    return ends.get(BinarySearch.first(ends, it -> it.offset > offset)).epoch;
+  }
+
+  /** Returns whether a log can use the object up to this offset, and continue without it. */
+  public boolean canEndAt(long offset) {
+    return first < offset && ends.get(0).offset <= offset && offset <= end;
+  }
+
+  /** The same object, of which only the batches below this offset count. */
+  public ObjectName upTo(long offset) {
+    return offset == end
+        ? this
+        : new ObjectName(
+            offset, first, epochAt(offset - 1), maxTimestamp, uploadedAt, bytes, base, ends);
+  }
+
+  /** Undoes {@link #upTo}. */
+  public ObjectName whole() {
+    return upTo(ends.get(ends.size() - 1).offset);
+  }
+
+  /**
+   * Returns whether each log that can use the other object from this offset on can use this one
+   * instead. Two objects never replace each other, so two controllers cannot delete both.
+   */
+  public boolean replaces(ObjectName other, long from) {
+    return end >= other.end
+        && first <= Math.max(other.first, from)
+        && first < other.end
+        && ends.get(0).offset <= Math.max(other.ends.get(0).offset, from)
+        && epochAt(other.end - 1) == other.epoch
+        && Objects.equals(base, other.base)
+        && uploadedAt > other.uploadedAt;
+  }
+
+  /** Returns whether the object only records a deletion. It has no content, and no trailer. */
+  public boolean isDeletionMark() {
+    return first == end;
+  }
+
+  /** The time from which retention counts. A timestamp in the future does not delay it. */
+  public long agesFrom() {
+    return maxTimestamp == 0 ? uploadedAt : Math.min(maxTimestamp, uploadedAt);
+  }
+
+  @Override
+  public String toString() {
+    End last = ends.get(ends.size() - 1);
+    return digitsOf(last.offset)
+        + "-"
+        + digitsOf(first)
+        + "-"
+        + last.epoch
+        + "-"
+        + maxTimestamp
+        + "-"
+        + uploadedAt
+        + "-"
+        + bytes
+        + (base == null
+            ? textOf(ends) + ".log"
+            : "-" + base.end() + "-" + base.leaderEpoch() + "-" + base.pass() + ".base");
+  }
+
+  /** With leading zeros, so that names sort as their offsets do. */
+  static String digitsOf(long offset) {
+    String digits = Long.toString(offset);
+    return "0".repeat(19 - digits.length()) + digits;
+  }
+}

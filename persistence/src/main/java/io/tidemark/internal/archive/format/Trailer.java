@@ -1,0 +1,104 @@
+package io.tidemark.internal.archive.format;
+
+import io.tidemark.internal.log.LogEvent.RemotePartInstalled;
+import io.tidemark.internal.log.LogEventCodec;
+import io.tidemark.internal.log.producer.AbortedTransactionIndex;
+import io.tidemark.internal.record.encoding.Crc32cCombiner;
+import io.tidemark.internal.record.encoding.ExtensibleFields;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * What follows the batches of an object: a CRC32C of the rest, a version byte, then {@link
+ * ExtensibleFields}, big-endian.
+ *
+ * @param ranges the index: consecutive parts of the batches, each of which is read as a whole
+ * @param aborted the aborted transactions that overlap the object, even if they end after it
+ * @param tombstonesRemovedBelow that of the cleaned log, for the part of a base
+ * @param state the epochs, producers and open transactions at the object's end
+ * @param earliest the same at the first of its {@link ObjectName#ends}; null if it has only one
+ */
+public record Trailer(
+    List<Range> ranges,
+    AbortedTransactionIndex aborted,
+    long tombstonesRemovedBelow,
+    RemotePartInstalled state,
+    RemotePartInstalled earliest) {
+  private static final byte VERSION = 1;
+  private static final int ENTRY_BYTES = 32;
+
+  /**
+   * @param end the offset after its last batch
+   * @param crc CRC32C of its bytes. That of a batch covers neither its offset nor its epoch
+   */
+  public record Range(long end, long maxTimestamp, int position, int bytes, int crc) {}
+
+  /** An estimate. */
+  public long heapBytes() {
+    return 4L * stateBytes() + (long) ENTRY_BYTES * (ranges.size() + aborted.entries().size());
+  }
+
+  private int stateBytes() {
+    return LogEventCodec.sizeOf(state) + (earliest == null ? 0 : LogEventCodec.sizeOf(earliest));
+  }
+
+  public ByteBuffer encode() {
+    int entries = ranges.size() + aborted.entries().size();
+    ByteBuffer out = ByteBuffer.allocate(32 + entries * ENTRY_BYTES + stateBytes());
+    ExtensibleFields.write(out.putInt(0).put(VERSION), this, Trailer::put);
+    return out.putInt(0, Crc32cCombiner.of(out, Integer.BYTES, out.position())).flip();
+  }
+
+  private static void put(ByteBuffer out, Trailer trailer) {
+    out.putInt(trailer.ranges.size());
+    for (Range it : trailer.ranges) {
+      out.putLong(it.end).putLong(it.maxTimestamp).putInt(it.position).putInt(it.bytes);
+      out.putInt(it.crc);
+    }
+    List<AbortedTransactionIndex.Entry> aborted = trailer.aborted.entries();
+    out.putInt(aborted.size());
+    for (AbortedTransactionIndex.Entry it : aborted) {
+      out.putLong(it.producerId()).putLong(it.firstOffset());
+      out.putLong(it.markerOffset()).putLong(it.openFrom());
+    }
+    LogEventCodec.encode(trailer.state, out.putLong(trailer.tombstonesRemovedBelow));
+    if (trailer.earliest != null) {
+      LogEventCodec.encode(trailer.earliest, out);
+    }
+  }
+
+  /**
+   * Returns null if the checksum is wrong.
+   *
+   * @throws NewerFormatException when only a later release can read it
+   */
+  static Trailer decode(ByteBuffer in) {
+    if (in.remaining() <= Integer.BYTES
+        || in.getInt() != Crc32cCombiner.of(in, in.position(), in.limit())) {
+      return null;
+    }
+    NewerFormatException.check("the trailer of an object", in.get(), VERSION);
+    return ExtensibleFields.read(in, Trailer::get);
+  }
+
+  private static Trailer get(ByteBuffer in) {
+    List<Range> ranges = new ArrayList<>();
+    for (int left = in.getInt(); left > 0; left--) {
+      ranges.add(new Range(in.getLong(), in.getLong(), in.getInt(), in.getInt(), in.getInt()));
+    }
+    List<AbortedTransactionIndex.Entry> aborted = new ArrayList<>();
+    for (int left = in.getInt(); left > 0; left--) {
+      aborted.add(
+          new AbortedTransactionIndex.Entry(
+              in.getLong(), in.getLong(), in.getLong(), in.getLong()));
+    }
+    return new Trailer(
+        List.copyOf(ranges),
+        AbortedTransactionIndex.of(aborted),
+        in.getLong(),
+        (RemotePartInstalled) LogEventCodec.decode(in),
+        in.hasRemaining() ? (RemotePartInstalled) LogEventCodec.decode(in) : null);
+  }
+}

@@ -1,0 +1,43 @@
+package io.tidemark.internal.archive.store;
+
+import java.util.Optional;
+import java.util.UUID;
+
+/** A call of an {@link ObjectStore} has failed. The message names the store or the object. */
+public final class ObjectStoreException extends RuntimeException {
+  private static final long serialVersionUID = 1L;
+
+  private final boolean lost;
+  private String damagedUrl = "";
+
+  /** For a failure that may pass, such as a time-out or wrong credentials. */
+  public ObjectStoreException(String message, Throwable cause) {
+    this(message, cause, false);
+  }
+
+  private ObjectStoreException(String message, Throwable cause, boolean lost) {
+    super(message, cause);
+    this.lost = lost;
+  }
+
+  public static ObjectStoreException missing(String url) {
+    return new ObjectStoreException("the object " + url + " is missing", null, true);
+  }
+
+  public static ObjectStoreException damaged(String url, String why) {
+    var failure = new ObjectStoreException("the object " + url + " is damaged: " + why, null, true);
+    failure.damagedUrl = url;
+    return failure;
+  }
+
+  /** Returns whether the store works, but the object is missing or damaged. */
+  public boolean isLost() {
+    return lost;
+  }
+
+  /** The full name of the damaged object, if it is in this cluster's folder. */
+  public Optional<String> damagedIn(UUID cluster) {
+    int from = damagedUrl.lastIndexOf(cluster + "/");
+    return from < 0 ? Optional.empty() : Optional.of(damagedUrl.substring(from));
+  }
+}

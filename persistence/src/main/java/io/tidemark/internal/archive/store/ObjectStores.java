@@ -1,0 +1,39 @@
+package io.tidemark.internal.archive.store;
+
+import com.typesafe.config.Config;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.ServiceLoader;
+
+/** Finds a store by its URL. */
+public final class ObjectStores {
+  private ObjectStores() {}
+
+  /**
+   * Does not contact the store.
+   *
+   * @param url a directory's path, a {@code file:} URL, or the URL of a provider
+   * @param config the actor system's whole configuration
+   * @throws IllegalArgumentException when the URL is wrong, or its module is missing
+   */
+  public static ObjectStore open(String url, Config config) {
+    if (!url.matches("[A-Za-z][A-Za-z0-9+.-]+:.*")) {
+      return new DirectoryObjectStore(Path.of(url));
+    }
+    URI uri = URI.create(url);
+    if (uri.getScheme().equals("file")) {
+      return new DirectoryObjectStore(Path.of(uri));
+    }
+    for (ObjectStoreProvider provider :
+        ServiceLoader.load(ObjectStoreProvider.class, ObjectStores.class.getClassLoader())) {
+      if (provider.scheme().equals(uri.getScheme())) {
+        return provider.open(uri, config);
+      }
+    }
+    throw new IllegalArgumentException(
+        uri.getScheme().equals("s3")
+            ? "a store in S3 needs the dependency io.tidemark:tidemark-s3; add it to the application"
+            : "no store has the scheme %s; use a directory or s3://BUCKET/PREFIX"
+                .formatted(uri.getScheme()));
+  }
+}

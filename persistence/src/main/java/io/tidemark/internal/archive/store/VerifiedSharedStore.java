@@ -1,0 +1,164 @@
+package io.tidemark.internal.archive.store;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/**
+ * A node's own store, which must be the one that the other nodes use. Without its mount, or with
+ * another bucket, a leader would upload where no other node can read. The replicas of a tiered
+ * topic would then delete their copies.
+ *
+ * <p>Each node writes the empty object {@code <cluster id>/nodes/<id>}. Writes and listings of the
+ * cluster's folder fail unless the store has such an object of another node. A directory must also
+ * have that folder, once there are backups: a single node has no other sign of its mount.
+ */
+public final class VerifiedSharedStore implements ObjectStore {
+  /** A count and not a time: a store that is slow for this node is slow for the others, too. */
+  private static final int FIRST_LOOKS = 300;
+
+  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private final ObjectStore store;
+  private final int self;
+  private final Supplier<UUID> clusterId;
+  private final BooleanSupplier hasOtherNodes;
+  private final BooleanSupplier hasBackups;
+
+  /** Never set for a directory, because a mount can end at any time. */
+  private volatile boolean isShared;
+
+  /** Nodes that start together need a moment to write their objects. */
+  private volatile boolean waits = true;
+
+  private volatile boolean isClosed;
+
+  /**
+   * @param clusterId returns null until this node has metadata
+   * @param hasOtherNodes whether the metadata has another node with storage
+   */
+  public VerifiedSharedStore(
+      ObjectStore store,
+      int self,
+      Supplier<UUID> clusterId,
+      BooleanSupplier hasOtherNodes,
+      BooleanSupplier hasBackups) {
+    this.hasBackups = hasBackups;
+    this.store = store;
+    this.self = self;
+    this.clusterId = clusterId;
+    this.hasOtherNodes = hasOtherNodes;
+  }
+
+  /**
+   * Writes this node's object if it is missing, unless the node is alone. Blocks.
+   *
+   * @return whether the store has the object of another node
+   */
+  public boolean announce() {
+    UUID cluster = clusterId.get();
+    if (isShared || cluster == null || !hasOtherNodes.getAsBoolean()) {
+      return isShared;
+    }
+    requireUsable();
+    String own = cluster + "/nodes/" + self;
+    List<String> nodes = store.list(cluster + "/nodes/", "", Integer.MAX_VALUE);
+    if (!nodes.contains(own)) {
+      store.put(own, List.of());
+    }
+    boolean hasOther = nodes.stream().anyMatch(it -> !it.equals(own));
+    isShared = hasOther && !(store instanceof DirectoryObjectStore);
+    return hasOther;
+  }
+
+  private void requireUsable() {
+    // Nothing interrupts the calling threads, so they outlive their node.
+    if (isClosed) {
+      throw new ObjectStoreException("node %s has stopped".formatted(self), null);
+    }
+    String folder = clusterId.get() + "/";
+    if (store instanceof DirectoryObjectStore directory
+        && hasBackups.getAsBoolean()
+        && directory.lacks(folder)) {
+      throw new ObjectStoreException(
+          "node %s misses the folder %s with the cluster's backups. Mount it, or correct tidemark.backup.url. To begin again in an empty store, create that folder"
+              .formatted(self, store.urlOf(folder)),
+          null);
+    }
+  }
+
+  private void requireShared(String name) {
+    if (!name.startsWith(clusterId.get() + "/")) {
+      return;
+    }
+    if (!hasOtherNodes.getAsBoolean()) {
+      requireUsable();
+      return;
+    }
+    // Read first: another thread may end the wait with a newer listing than this one has.
+    int maxLooks = waits ? FIRST_LOOKS : 1;
+    for (int looks = 1; !announce(); looks++) {
+      if (looks == maxLooks) {
+        waits = false;
+        throw new ObjectStoreException(
+            ("no other node writes to the store %s of node %s. Give all nodes the same"
+                    + " tidemark.backup.url, and mount a directory on each of them")
+                .formatted(store.urlOf(""), self),
+            null);
+      }
+      LockSupport.parkNanos(LOOK_NANOS);
+    }
+    waits = false;
+  }
+
+  @Override
+  public void put(String name, List<ByteBuffer> content) {
+    requireShared(name);
+    store.put(name, content);
+    requireShared(name);
+  }
+
+  @Override
+  public List<String> list(String folder, String after, int limit) {
+    List<String> names = store.list(folder, after, limit);
+    requireShared(folder);
+    return names;
+  }
+
+  @Override
+  public void copy(String from, String to) {
+    requireShared(to);
+    store.copy(from, to);
+    requireShared(to);
+  }
+
+  @Override
+  public ByteBuffer get(String name, long position, int maxBytes) {
+    return store.get(name, position, maxBytes);
+  }
+
+  @Override
+  public List<String> folders(String folder) {
+    return store.folders(folder);
+  }
+
+  @Override
+  public void delete(String name) {
+    store.delete(name);
+  }
+
+  @Override
+  public String urlOf(String name) {
+    return store.urlOf(name);
+  }
+
+  @Override
+  public void close() {
+    isClosed = true;
+    store.close();
+  }
+}

@@ -1,0 +1,95 @@
+package io.tidemark.internal.dispatch;
+
+import akka.actor.ClassicActorSystemProvider;
+import akka.dispatch.Dispatcher;
+import akka.dispatch.DispatcherPrerequisites;
+import akka.dispatch.MessageDispatcher;
+import akka.dispatch.MessageDispatcherConfigurator;
+import com.typesafe.config.Config;
+import java.util.List;
+import java.util.concurrent.AbstractExecutorService;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import scala.concurrent.duration.Duration;
+
+/**
+ * Owns an actor system's {@link ElasticThreadPool}, and runs the actors that call the application.
+ */
+public final class ApplicationDispatcher extends MessageDispatcherConfigurator {
+  public static final String ID = "tidemark.application-dispatcher";
+
+  private static final int MAX_PARALLELISM = 16;
+
+  private final ElasticThreadPool pool;
+  private final MessageDispatcher dispatcher;
+
+  /** Made by Akka. */
+  public ApplicationDispatcher(Config config, DispatcherPrerequisites prerequisites) {
+    super(config, prerequisites);
+    Thread usual = prerequisites.threadFactory().newThread(() -> {});
+    pool =
+        new ElasticThreadPool(
+            Math.max(2, Math.min(MAX_PARALLELISM, Runtime.getRuntime().availableProcessors())),
+            thread -> {
+              thread.setName(prerequisites.settings().name() + "-" + ID + "-" + thread.getName());
+              thread.setContextClassLoader(usual.getContextClassLoader());
+              thread.setUncaughtExceptionHandler(usual.getUncaughtExceptionHandler());
+            });
+    Service actors = new Service(pool.newActorLane());
+    dispatcher =
+        new Dispatcher(
+            this,
+            ID,
+            config.getInt("throughput"),
+            Duration.Zero(),
+            (id, threads) -> () -> actors,
+            Duration.fromNanos(config.getDuration("shutdown-timeout").toNanos()));
+  }
+
+  public static ElasticThreadPool pool(ClassicActorSystemProvider system) {
+    MessageDispatcher found = system.classicSystem().dispatchers().lookup(ID);
+    return ((ApplicationDispatcher) found.configurator()).pool;
+  }
+
+  @Override
+  public MessageDispatcher dispatcher() {
+    return dispatcher;
+  }
+
+  /** Never shuts down, because calls still fail after the last actor has stopped. */
+  private static final class Service extends AbstractExecutorService {
+    private final Executor lane;
+
+    Service(Executor lane) {
+      this.lane = lane;
+    }
+
+    @Override
+    public void execute(Runnable task) {
+      lane.execute(task);
+    }
+
+    @Override
+    public void shutdown() {}
+
+    @Override
+    public List<Runnable> shutdownNow() {
+      return List.of();
+    }
+
+    @Override
+    public boolean isShutdown() {
+      return false;
+    }
+
+    @Override
+    public boolean isTerminated() {
+      return false;
+    }
+
+    @Override
+    public boolean awaitTermination(long timeout, TimeUnit unit) {
+      return false;
+    }
+  }
+}

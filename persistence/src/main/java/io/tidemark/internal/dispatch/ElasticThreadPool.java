@@ -1,0 +1,370 @@
+package io.tidemark.internal.dispatch;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+
+/**
+ * The threads that run the application's code. Only a few work at a time, and the pool adds one for
+ * each that is blocked. Tasks wait in lanes, which take turns. The caller bounds its lane's tasks.
+ * Idle threads end, so the pool needs no shutdown. Thread-safe.
+ */
+public final class ElasticThreadPool implements Executor {
+  static final int MAX_THREADS = 1_024;
+  static final int LANE_THREADS = MAX_THREADS / 4;
+  private static final int CALL_THREADS = MAX_THREADS * 3 / 8;
+
+  private static final long TURN_NANOS = 1_000_000;
+  private static final long KEEP_ALIVE_NANOS = 2_000_000_000L;
+
+  /** Its tasks start in the order of their arrival. */
+  public final class TaskQueue implements Executor {
+    private final Queue<Runnable> tasks = new ArrayDeque<>();
+    private final int width;
+    private final int maxThreads;
+    private final int ceiling;
+    private boolean leavesThreads;
+    private int threads;
+    private int blocked;
+    private boolean isReady;
+
+    /**
+     * @param width how many of its tasks run at a time, without the blocked ones
+     * @param ceiling it waits while the pool has so many busy threads; the rest is for other lanes
+     */
+    private TaskQueue(int width, int maxThreads, int ceiling) {
+      this.width = width;
+      this.maxThreads = maxThreads;
+      this.ceiling = ceiling;
+    }
+
+    @Override
+    public void execute(Runnable task) {
+      synchronized (ElasticThreadPool.this) {
+        tasks.add(task);
+        offer(this);
+      }
+      dispatch();
+    }
+
+    /** Takes all tasks out of the list. A lane of width 1 wakes at most one thread for them. */
+    public void drain(List<Runnable> batch) {
+      if (!batch.isEmpty()) {
+        synchronized (ElasticThreadPool.this) {
+          tasks.addAll(batch);
+          offer(this);
+        }
+        batch.clear();
+        dispatch();
+      }
+    }
+
+    public int waiting() {
+      synchronized (ElasticThreadPool.this) {
+        return tasks.size();
+      }
+    }
+
+    /** A stage with the same result or exception, whose callbacks run in this lane. */
+    public <T> CompletionStage<T> deliver(CompletionStage<T> stage) {
+      CompletableFuture<T> result = new CompletableFuture<>();
+      long caller = currentTask();
+      boolean isDone = stage.toCompletableFuture().isDone();
+      stage.whenComplete(
+          (value, failure) -> {
+            Executor executor = isDone ? Runnable::run : isRunning(caller) ? urgent : this;
+            executor.execute(
+                failure == null
+                    ? () -> result.complete(value)
+                    : () -> result.completeExceptionally(failure));
+          });
+      return result;
+    }
+
+    private boolean wantsThread() {
+      return !tasks.isEmpty() && threads - blocked < width && threads < maxThreads;
+    }
+
+    private boolean mayStart() {
+      boolean hasItsShare = leavesThreads && threads > 0 && busy.size() + threads >= CALL_THREADS;
+      return !hasItsShare && busy.size() < ceiling && (working < parallelism || this == urgent);
+    }
+  }
+
+  private final int parallelism;
+  private final Consumer<Thread> prepare;
+  private final TaskQueue common;
+  private final TaskQueue urgent = new TaskQueue(1, LANE_THREADS, MAX_THREADS - LANE_THREADS);
+  private final Worker[] workers = new Worker[MAX_THREADS];
+  private final List<Worker> busy = new ArrayList<>();
+
+  /** The last one to rest is the first to work, so that the others can end. */
+  private final Deque<Worker> idle = new ArrayDeque<>();
+
+  /** Exactly the lanes that want a thread. */
+  private final Deque<TaskQueue> ready = new ArrayDeque<>();
+
+  /** The busy threads that are not blocked. */
+  private int working;
+
+  private long startedTasks;
+  private boolean isWatched;
+
+  /**
+   * @param prepare sets up each new thread
+   */
+  ElasticThreadPool(int parallelism, Consumer<Thread> prepare) {
+    this.parallelism = parallelism;
+    this.prepare = prepare;
+    this.common = newParallelLane();
+  }
+
+  /** Runs one task at a time, but passes a task that is blocked. */
+  public TaskQueue newLane() {
+    return new TaskQueue(1, LANE_THREADS, MAX_THREADS / 2);
+  }
+
+  /** Starts a task only when the one before has ended. */
+  public TaskQueue newOrderedLane() {
+    return new TaskQueue(1, 1, MAX_THREADS / 2);
+  }
+
+  public TaskQueue newParallelLane() {
+    return new TaskQueue(parallelism, LANE_THREADS, MAX_THREADS / 2);
+  }
+
+  /**
+   * For calls to the outside, of which many lanes may block together. Beyond its first thread, each
+   * takes only as many as it leaves to the others, and none of the last ones for callbacks.
+   */
+  public TaskQueue newCallLane() {
+    TaskQueue lane = newParallelLane();
+    lane.leavesThreads = true;
+    return lane;
+  }
+
+  /** Blocked callbacks cannot take its last threads. */
+  TaskQueue newActorLane() {
+    return new TaskQueue(parallelism, MAX_THREADS / 2, MAX_THREADS);
+  }
+
+  /** Waits for no other lane. For deadlines, and for results that a running task may wait for. */
+  public TaskQueue urgent() {
+    return urgent;
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    common.execute(task);
+  }
+
+  /** A stage for the application: its callbacks run in this pool. */
+  public <T> CompletionStage<T> deliver(CompletionStage<T> stage) {
+    return common.deliver(stage);
+  }
+
+  /** The ID of the task that calls this; 0 outside of this pool. */
+  public long currentTask() {
+    return Thread.currentThread() instanceof Worker it && workers[it.slot] == it ? it.running : 0;
+  }
+
+  /**
+   * Whether a task has not ended. The results of its calls are then {@link #urgent}: in their own
+   * lane, they could wait behind more blocking callbacks than there are threads.
+   */
+  public boolean isRunning(long task) {
+    Worker worker = task == 0 ? null : workers[(int) (task % MAX_THREADS)];
+    return worker != null && worker.running == task;
+  }
+
+  private void offer(TaskQueue lane) {
+    if (!lane.isReady && lane.wantsThread()) {
+      lane.isReady = true;
+      ready.add(lane);
+    }
+  }
+
+  /** Null if no lane may start a task. */
+  private TaskQueue nextLane() {
+    if (urgent.isReady && urgent.mayStart()) {
+      return urgent;
+    }
+    if (working < parallelism && !ready.isEmpty()) {
+      for (TaskQueue lane : ready) {
+        if (lane.mayStart()) {
+          return lane;
+        }
+      }
+    }
+    return null;
+  }
+
+  private void dispatch() {
+    for (Worker worker = assignNext(); worker != null; worker = assignNext()) {
+      LockSupport.unpark(worker);
+    }
+  }
+
+  private synchronized Worker assignNext() {
+    if (!isWatched && !ready.isEmpty()) {
+      isWatched = start(new Thread(null, this::watch, "watch", 0, false));
+    }
+    TaskQueue lane = nextLane();
+    if (lane == null) {
+      return null;
+    }
+    Worker worker = idle.poll();
+    if (worker == null) {
+      worker = new Worker(Arrays.asList(workers).indexOf(null));
+      if (!start(worker)) {
+        return null;
+      }
+      workers[worker.slot] = worker;
+    }
+    worker.enter(lane);
+    return worker;
+  }
+
+  private boolean start(Thread thread) {
+    prepare.accept(thread);
+    thread.setDaemon(true);
+    try {
+      thread.start();
+      return true;
+    } catch (OutOfMemoryError limitOfTheSystem) {
+      // The tasks wait as at the pool's own limit, and each dispatch tries again.
+      return false;
+    }
+  }
+
+  private void watch() {
+    for (int ms = BlockedTaskDetector.SLOW_MS; ms > 0; ms = findBlocked(ms)) {
+      dispatch();
+      LockSupport.parkNanos(ms * 1_000_000L);
+    }
+  }
+
+  /** Returns the time until the next look; 0 when the pool has no threads and no tasks. */
+  private synchronized int findBlocked(int passedMs) {
+    boolean suspects = false;
+    for (Worker worker : busy) {
+      if (!worker.isBlocked) {
+        BlockedTaskDetector.Finding found = worker.detector.look(worker.running, passedMs);
+        suspects |= found != BlockedTaskDetector.Finding.WORKS;
+        if (found == BlockedTaskDetector.Finding.BLOCKED) {
+          worker.isBlocked = true;
+          worker.lane.blocked++;
+          working--;
+          offer(worker.lane);
+        }
+      }
+    }
+    isWatched = !busy.isEmpty() || !idle.isEmpty() || !ready.isEmpty();
+    return !isWatched ? 0 : suspects ? BlockedTaskDetector.FAST_MS : BlockedTaskDetector.SLOW_MS;
+  }
+
+  private final class Worker extends Thread {
+    private final int slot;
+    private final BlockedTaskDetector detector = new BlockedTaskDetector(this);
+    private TaskQueue lane;
+    private long enteredAt;
+    private boolean isBlocked;
+    private long taskId;
+    private volatile Runnable task;
+
+    /** The ID of the task while it runs; otherwise 0. */
+    private volatile long running;
+
+    Worker(int slot) {
+      super(null, null, String.valueOf(slot), 0, false);
+      this.slot = slot;
+    }
+
+    void enter(TaskQueue next) {
+      lane = next;
+      lane.threads++;
+      working++;
+      busy.add(this);
+      enteredAt = System.nanoTime();
+      take();
+    }
+
+    private void take() {
+      taskId = ++startedTasks * MAX_THREADS + slot;
+      task = lane.tasks.remove();
+      if (lane.isReady) {
+        lane.isReady = false;
+        ready.remove(lane);
+        offer(lane);
+      }
+    }
+
+    @Override
+    public void run() {
+      while (task != null || awaitTask()) {
+        running = taskId;
+        try {
+          task.run();
+        } catch (Throwable e) {
+          getUncaughtExceptionHandler().uncaughtException(this, e);
+        }
+        running = 0;
+        Thread.interrupted();
+        if (finish()) {
+          dispatch();
+        }
+      }
+    }
+
+    /** Takes the next task, if any. Returns whether there is work for another thread, too. */
+    private boolean finish() {
+      synchronized (ElasticThreadPool.this) {
+        if (!isBlocked
+            && !lane.tasks.isEmpty()
+            && (ready.isEmpty() || System.nanoTime() - enteredAt < TURN_NANOS)) {
+          take();
+          return false;
+        }
+        lane.threads--;
+        lane.blocked -= isBlocked ? 1 : 0;
+        working -= isBlocked ? 0 : 1;
+        isBlocked = false;
+        task = null;
+        busy.remove(this);
+        offer(lane);
+        TaskQueue next = nextLane();
+        if (next == null) {
+          idle.push(this);
+        } else {
+          enter(next);
+        }
+        return nextLane() != null;
+      }
+    }
+
+    private boolean awaitTask() {
+      long until = System.nanoTime() + KEEP_ALIVE_NANOS;
+      while (task == null) {
+        Thread.interrupted();
+        LockSupport.parkNanos(until - System.nanoTime());
+        if (System.nanoTime() - until >= 0) {
+          synchronized (ElasticThreadPool.this) {
+            if (idle.remove(this)) {
+              workers[slot] = null;
+              return false;
+            }
+          }
+        }
+      }
+      return true;
+    }
+  }
+}

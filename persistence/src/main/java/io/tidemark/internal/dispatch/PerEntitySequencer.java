@@ -1,0 +1,24 @@
+package io.tidemark.internal.dispatch;
+
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+
+/** Runs the operations of each entity one after the other, whether they fail or not. */
+public final class PerEntitySequencer {
+  private final Map<String, CompletableFuture<?>> last = new ConcurrentHashMap<>();
+
+  public <T> CompletionStage<T> run(String persistenceId, Supplier<CompletionStage<T>> operation) {
+    CompletableFuture<Void> ended = new CompletableFuture<>();
+    CompletableFuture<?> before = last.put(persistenceId, ended);
+    return (before == null ? CompletableFuture.completedFuture(null) : before)
+        .thenCompose(done -> operation.get())
+        .whenComplete(
+            (result, failure) -> {
+              last.remove(persistenceId, ended);
+              ended.complete(null);
+            });
+  }
+}

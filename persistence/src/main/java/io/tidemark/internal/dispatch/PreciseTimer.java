@@ -1,0 +1,63 @@
+package io.tidemark.internal.dispatch;
+
+import akka.actor.typed.ActorRef;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Sends an actor a message after a short delay. Akka's scheduler works in ticks ({@code
+ * akka.scheduler.tick-duration}, 10 ms by default), so its timers can be up to two ticks late. Not
+ * thread-safe.
+ */
+public final class PreciseTimer<T> {
+  private final ActorRef<T> actor;
+  private final T message;
+  private long firesAt;
+
+  /** Completes with true when the delay has passed, with false when the timer is cancelled. */
+  private CompletableFuture<Boolean> running = CompletableFuture.completedFuture(false);
+
+  /**
+   * @param message the message to send; it is dropped if the actor has stopped
+   */
+  public PreciseTimer(ActorRef<T> actor, T message) {
+    this.actor = actor;
+    this.message = message;
+  }
+
+  /**
+   * Sends the message once after the delay. Replaces an earlier timer, so that timers do not pile
+   * up when their messages set new ones.
+   *
+   * @param nanos the delay; zero or less sends the message immediately
+   */
+  public void scheduleIn(long nanos) {
+    cancel();
+    running = new CompletableFuture<>();
+    running.thenAccept(
+        due -> {
+          if (due) {
+            actor.tell(message);
+          }
+        });
+    running.completeOnTimeout(true, nanos, TimeUnit.NANOSECONDS);
+  }
+
+  /**
+   * Sends the message at the deadline, unless an earlier one is still to come. A busy core changes
+   * its deadline with each input, and most of them pass unused.
+   *
+   * @param deadline on the clock of {@code now}; {@code Long.MAX_VALUE} for never
+   */
+  public void scheduleBy(long deadline, long now) {
+    if (deadline != Long.MAX_VALUE && (deadline < firesAt || running.isDone())) {
+      firesAt = deadline;
+      scheduleIn(deadline - now);
+    }
+  }
+
+  /** Cancels the timer. A message that was already sent may still arrive. */
+  public void cancel() {
+    running.complete(false);
+  }
+}

@@ -1,0 +1,108 @@
+package io.tidemark.internal.dispatch;
+
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.LongSupplier;
+
+/**
+ * Runs a task, and then the tasks that it submitted, in order and on the same thread. A message
+ * that passes through three actors then wakes only the thread that received it. Under light load,
+ * waking the other threads would cost more than the rest of the work.
+ *
+ * <p>The number of tasks and the time are limited. Further tasks go to the pool, where other
+ * threads share the work.
+ */
+public final class Trampoline {
+  static final int MAX_TASKS = 32;
+  static final long MAX_NANOS = 1_000_000;
+
+  private static final ThreadLocal<Trampoline> OF_THREAD = ThreadLocal.withInitial(Trampoline::new);
+
+  private record Task(Runnable work, Executor pool) {}
+
+  private final Queue<Task> queue = new ArrayDeque<>();
+  private boolean open;
+  private LongSupplier nanos;
+  private long openUntil;
+
+  private Trampoline() {}
+
+  /**
+   * Runs the task, and then the tasks that it submitted. The caller gets an exception of the first
+   * task after that.
+   */
+  public static void run(Runnable first) {
+    run(first, System::nanoTime);
+  }
+
+  /**
+   * @param nanos a monotonic clock
+   */
+  static void run(Runnable first, LongSupplier nanos) {
+    Trampoline here = OF_THREAD.get();
+    here.open = true;
+    here.nanos = nanos;
+    here.openUntil = nanos.getAsLong() + MAX_NANOS;
+    try {
+      first.run();
+    } finally {
+      here.runQueued();
+      here.open = false;
+    }
+  }
+
+  /**
+   * Leaves the work to this thread if the thread is running a task and has room for more.
+   *
+   * @param pool runs the work if this thread has been busy for too long
+   * @return false if the work was not accepted
+   */
+  static boolean offer(Runnable work, Executor pool) {
+    Trampoline here = OF_THREAD.get();
+    return here.open
+        && here.queue.size() < MAX_TASKS
+        && !here.isLate()
+        && here.queue.add(new Task(work, pool));
+  }
+
+  private boolean isLate() {
+    return nanos.getAsLong() - openUntil > 0;
+  }
+
+  private void runQueued() {
+    for (Task next = queue.poll(); next != null; next = queue.poll()) {
+      if (!queue.isEmpty() && isLate()) {
+        handOver();
+      }
+      run(next);
+    }
+  }
+
+  private void handOver() {
+    int count = queue.size();
+    for (int i = 0; i < count; i++) {
+      Task task = queue.remove();
+      try {
+        task.pool.execute(task.work);
+      } catch (RejectedExecutionException e) {
+        // The task was accepted, but the pool has been shut down since then.
+        queue.add(task);
+      }
+    }
+  }
+
+  /**
+   * A task that fails is handled as in a pool: the thread's uncaught exception handler gets the
+   * exception. The other tasks still run.
+   */
+  private static void run(Task task) {
+    try {
+      task.work.run();
+    } catch (Throwable e) {
+      Thread thread = Thread.currentThread();
+      thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package io.tidemark.internal.dispatch;
+
+import akka.dispatch.DispatcherPrerequisites;
+import akka.dispatch.ExecutorServiceConfigurator;
+import akka.dispatch.ExecutorServiceFactory;
+import akka.dispatch.ForkJoinExecutorConfigurator;
+import com.typesafe.config.Config;
+import java.util.List;
+import java.util.concurrent.AbstractExecutorService;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The executor of {@code tidemark.dispatcher}: Akka's fork-join pool behind a {@link Trampoline}.
+ *
+ * <p>Use it only for actors that never block on one another. The task that completes an answer may
+ * be queued behind the task that waits for it, on the same thread.
+ */
+public final class TrampolineExecutor extends ExecutorServiceConfigurator {
+  private final ForkJoinExecutorConfigurator pools;
+
+  /** Akka calls this with the dispatcher's settings. */
+  public TrampolineExecutor(Config config, DispatcherPrerequisites prerequisites) {
+    super(config, prerequisites);
+    pools = new ForkJoinExecutorConfigurator(config.getConfig("fork-join-executor"), prerequisites);
+  }
+
+  @Override
+  public ExecutorServiceFactory createExecutorServiceFactory(String id, ThreadFactory threads) {
+    ExecutorServiceFactory factory = pools.createExecutorServiceFactory(id, threads);
+    return () -> new Service(factory.createExecutorService());
+  }
+
+  private static final class Service extends AbstractExecutorService {
+    private final ExecutorService pool;
+
+    /** Shared by all tasks, because every message passes here. */
+    private final Executor takingOver = this::executeInPool;
+
+    Service(ExecutorService pool) {
+      this.pool = pool;
+    }
+
+    @Override
+    public void execute(Runnable task) {
+      if (!Trampoline.offer(task, takingOver)) {
+        executeInPool(task);
+      }
+    }
+
+    private void executeInPool(Runnable task) {
+      pool.execute(() -> Trampoline.run(task));
+    }
+
+    @Override
+    public void shutdown() {
+      pool.shutdown();
+    }
+
+    @Override
+    public List<Runnable> shutdownNow() {
+      return pool.shutdownNow();
+    }
+
+    @Override
+    public boolean isShutdown() {
+      return pool.isShutdown();
+    }
+
+    @Override
+    public boolean isTerminated() {
+      return pool.isTerminated();
+    }
+
+    @Override
+    public boolean awaitTermination(long timeout, TimeUnit unit) throws InterruptedException {
+      return pool.awaitTermination(timeout, unit);
+    }
+  }
+}

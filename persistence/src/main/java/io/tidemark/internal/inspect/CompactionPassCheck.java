@@ -1,0 +1,58 @@
+package io.tidemark.internal.inspect;
+
+import io.tidemark.internal.log.CleanedRange;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.record.RecordBatch;
+
+/**
+ * Checks that the batches of each cleaning pass are readable, and cover its range without a gap.
+ */
+final class CompactionPassCheck {
+  private static final long NONE = -1;
+
+  /** False while the first events of the pass may be deleted. */
+  private boolean hasSeenStart;
+
+  private long first = NONE;
+  private long next = NONE;
+
+  /**
+   * @throws IllegalStateException at a gap
+   */
+  void accept(LogEvent event) {
+    if (event instanceof LogEvent.CleaningStarted) {
+      hasSeenStart = true;
+      first = NONE;
+      next = NONE;
+    } else if (event instanceof LogEvent.BatchesCleaned cleaned) {
+      cleaned.content().list().forEach(this::accept);
+      if (cleaned.completed() != null) {
+        requireCovered(cleaned.completed());
+      }
+    }
+  }
+
+  private void accept(RecordBatch batch) {
+    batch.validate();
+    // The cleaner wrote these records, so no leader has checked them.
+    batch.records();
+    if (next != NONE && batch.baseOffset() != next) {
+      throw new IllegalStateException(
+          "a cleaned batch begins at offset %s instead of %s".formatted(batch.baseOffset(), next));
+    }
+    first = first == NONE ? batch.baseOffset() : first;
+    next = batch.nextOffset();
+  }
+
+  private void requireCovered(CleanedRange range) {
+    boolean isCovered =
+        next == NONE
+            ? !hasSeenStart || range.start() >= range.end()
+            : next == range.end() && (!hasSeenStart || first <= range.start());
+    if (!isCovered) {
+      throw new IllegalStateException(
+          "the cleaned batches do not cover the offsets %s to %s of their pass"
+              .formatted(range.start(), range.end() - 1));
+    }
+  }
+}

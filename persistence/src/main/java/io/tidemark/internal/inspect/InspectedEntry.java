@@ -1,0 +1,30 @@
+package io.tidemark.internal.inspect;
+
+import io.tidemark.internal.record.RecordBatch;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * One entry of a log.
+ *
+ * @param timestamp milliseconds since the epoch at the write
+ * @param file the segment's path
+ * @param position bytes from the start of the segment
+ * @param serializerId of the Akka serializer that made the payload
+ * @param manifest the serializer's manifest
+ * @param payloadBytes the payload's size
+ * @param event the kind of log event; empty for any other event
+ * @param fields the log event's fields in order, except batches
+ * @param batches the log event's record batches
+ */
+public record InspectedEntry(
+    long sequenceNr,
+    long timestamp,
+    String file,
+    long position,
+    int serializerId,
+    String manifest,
+    int payloadBytes,
+    String event,
+    Map<String, Object> fields,
+    List<RecordBatch> batches) {}

@@ -1,0 +1,142 @@
+package io.tidemark.internal.inspect;
+
+import io.tidemark.internal.journal.segment.StoredEntry;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogEvent.HighWatermarkCheckpointed;
+import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
+import io.tidemark.internal.log.LogEvent.LogRestarted;
+import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
+import io.tidemark.internal.log.LogEvent.LogTruncated;
+import io.tidemark.internal.log.LogEvent.SnapshotInstalled;
+import io.tidemark.internal.log.LogEvent.SnapshotTaken;
+import io.tidemark.internal.log.LogEvent.VoteRecorded;
+import io.tidemark.internal.log.LogEvent.VotersRecorded;
+import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.record.CorruptRecordException;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.RecordBatch;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Log events as a kind and named fields. */
+final class LogEventDescriber {
+  private final Map<String, Object> fields = new LinkedHashMap<>();
+  private List<RecordBatch> batches = List.of();
+  private String kind = "";
+
+  private LogEventDescriber() {}
+
+  /**
+   * @param event null when the entry is no log event, or an unreadable one
+   */
+  static InspectedEntry entryOf(StoredEntry entry, Path file, long position, LogEvent event) {
+    LogEventDescriber of = new LogEventDescriber();
+    if (event != null) {
+      of.read(event);
+    }
+    return new InspectedEntry(
+        entry.sequenceNr(),
+        entry.timestamp(),
+        file.toString(),
+        position,
+        entry.serializerId(),
+        entry.manifest(),
+        entry.payload().remaining(),
+        of.kind,
+        of.fields,
+        of.batches);
+  }
+
+  private void read(LogEvent event) {
+    if (event instanceof BatchesAppended e) {
+      kind("batches-appended").with("highWatermark", e.highWatermark());
+      batches = batchesOf(e.content());
+    } else if (event instanceof LeaderEpochStarted e) {
+      kind("leader-epoch-started").with("epoch", e.epoch()).with("startOffset", e.startOffset());
+    } else if (event instanceof LogTruncated e) {
+      kind("log-truncated").with("endOffset", e.endOffset());
+    } else if (event instanceof LogRestarted e) {
+      kind("log-restarted").with("startOffset", e.startOffset());
+      if (e.cleanedHighWatermark() > 0) {
+        with("cleanedHighWatermark", e.cleanedHighWatermark());
+      }
+    } else if (event instanceof LogEvent.CleaningStarted e) {
+      kind("cleaning-started").with("erases", e.erases());
+    } else if (event instanceof LogEvent.CleaningStopped) {
+      kind("cleaning-stopped");
+    } else if (event instanceof LogEvent.BatchesCleaned e) {
+      kind("batches-cleaned");
+      batches = batchesOf(e.content());
+      if (e.completed() != null) {
+        with("endOffset", e.completed().end())
+            .with("cleanedHighWatermark", e.completed().highWatermark());
+      }
+    } else if (event instanceof HighWatermarkCheckpointed e) {
+      kind("high-watermark-checkpointed").with("highWatermark", e.highWatermark());
+    } else if (event instanceof LogEvent.ProducersLearned e) {
+      kind("producers-learned").with("producers", e.earlier().ids().size());
+    } else if (event instanceof LogEvent.ProducersAged e) {
+      kind(e.forgets() ? "producers-expired" : "producers-aged")
+          .with("highWatermark", e.highWatermark());
+    } else if (event instanceof LogStartAdvanced e) {
+      kind("log-start-advanced").with("startOffset", e.startOffset());
+    } else if (event instanceof LogEvent.LocalStartAdvanced e) {
+      kind("local-start-advanced").with("localStartOffset", e.localStartOffset());
+    } else if (event instanceof LogEvent.RemotePartInstalled e) {
+      kind("remote-part-installed")
+          .with("startOffset", e.startOffset())
+          .with("endOffset", e.endOffset());
+    } else if (event instanceof SnapshotTaken e) {
+      kind("snapshot-taken").with("startOffset", e.startOffset()).snapshot(e.snapshot());
+    } else if (event instanceof SnapshotInstalled e) {
+      kind("snapshot-installed").snapshot(e.snapshot());
+    } else if (event instanceof VoteRecorded e) {
+      kind("vote-recorded").with("epoch", e.vote().epoch()).with("leaderId", e.vote().leaderId());
+      with("votedFor", e.vote().votedFor()).with("votedDirectory", e.vote().votedDirectory());
+    } else if (event instanceof VotersRecorded e) {
+      kind("voters-recorded").voters(e.voters());
+    } else {
+      throw new IllegalArgumentException("unknown event " + event);
+    }
+  }
+
+  private void snapshot(LogSnapshot snapshot) {
+    with("endOffset", snapshot.endOffset()).with("epoch", snapshot.epoch());
+    with("contentBytes", snapshot.content().remaining()).voters(snapshot.voters());
+  }
+
+  private void voters(List<Voter> voters) {
+    with(
+        "voters",
+        voters.stream().map(it -> it.id() + " " + it.directoryId() + " " + it.address()).toList());
+  }
+
+  /**
+   * Returns an empty list when the bytes are not valid batches; the caller reports that as damage.
+   */
+  private static List<RecordBatch> batchesOf(ParsedBatches content) {
+    try {
+      return content.list();
+    } catch (CorruptRecordException e) {
+      return List.of();
+    }
+  }
+
+  private LogEventDescriber kind(String name) {
+    kind = name;
+    return this;
+  }
+
+  private LogEventDescriber with(String name, Object value) {
+    fields.put(name, value instanceof Number || value instanceof List ? value : text(value));
+    return this;
+  }
+
+  private static String text(Object value) {
+    return value == null ? null : value.toString();
+  }
+}

@@ -1,0 +1,97 @@
+package io.tidemark.internal.inspect;
+
+import io.tidemark.internal.journal.check.DamageReport;
+import io.tidemark.internal.journal.segment.StoredEntry;
+import io.tidemark.internal.journal.snapshot.StoredSnapshot;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.actor.LogSerializer;
+import io.tidemark.internal.record.CorruptRecordException;
+import io.tidemark.internal.record.RecordBatch;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Follows a replicated log as its actor would. It applies all events, or only those after a
+ * snapshot when earlier events are deleted. Logs with other events are skipped.
+ */
+final class LogEventReplay {
+  private final List<DamageReport> damages = new ArrayList<>();
+  private final CompactionPassCheck passes = new CompactionPassCheck();
+  private StoredSnapshot newest;
+  private LogState snapshot;
+  private LogState state;
+  private boolean broken;
+
+  /** Must be called for all snapshots, newest first, before the first entry. */
+  void snapshot(StoredSnapshot found) {
+    if (!found.isReadable()) {
+      damages.add(damage(found, "unreadable snapshot"));
+    } else if (snapshot == null && found.serializerId() == LogSerializer.IDENTIFIER) {
+      try {
+        snapshot = (LogState) LogSerializer.read(found.payload().duplicate(), found.manifest());
+        newest = found;
+      } catch (IllegalArgumentException | ClassCastException e) {
+        damages.add(damage(found, e.getMessage()));
+      }
+    }
+  }
+
+  private static DamageReport damage(StoredSnapshot found, String what) {
+    return new DamageReport(found.file(), 0, found.sequenceNr(), what);
+  }
+
+  /** Returns the entry's log event; empty for another kind of event or an unreadable one. */
+  Optional<LogEvent> entry(StoredEntry entry, Path file, long position) {
+    if (entry.serializerId() != LogSerializer.IDENTIFIER) {
+      return Optional.empty();
+    }
+    LogEvent event = null;
+    try {
+      event = (LogEvent) LogSerializer.read(entry.payload().duplicate(), entry.manifest());
+      if (event instanceof BatchesAppended appended) {
+        appended.content().list().forEach(RecordBatch::validate);
+      }
+      passes.accept(event);
+      if (!broken) {
+        follow(event, entry.sequenceNr());
+      }
+    } catch (IllegalArgumentException
+        | IllegalStateException
+        | ClassCastException
+        | CorruptRecordException e) {
+      if (!broken) {
+        broken = true;
+        damages.add(new DamageReport(file, position, entry.sequenceNr(), e.getMessage()));
+      }
+    }
+    return Optional.ofNullable(event);
+  }
+
+  private void follow(LogEvent event, long sequenceNr) {
+    if (state == null) {
+      if (sequenceNr > 1 && snapshot == null) {
+        throw new IllegalStateException("earlier events are deleted, and no snapshot covers them");
+      }
+      state = sequenceNr == 1 ? LogState.EMPTY : snapshot;
+    }
+    if (sequenceNr > state.sequenceNr()) {
+      state = state.apply(event);
+    }
+    if (newest != null && sequenceNr == newest.sequenceNr() && !state.equals(snapshot)) {
+      damages.add(damage(newest, "the snapshot differs from the state that its events produce"));
+    }
+  }
+
+  /** The log's state after the last event that could be applied. */
+  Optional<LogState> state() {
+    return Optional.ofNullable(state == null ? snapshot : state);
+  }
+
+  List<DamageReport> damages() {
+    return damages;
+  }
+}

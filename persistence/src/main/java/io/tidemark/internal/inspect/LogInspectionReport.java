@@ -1,0 +1,56 @@
+package io.tidemark.internal.inspect;
+
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The result of inspecting one persistence ID.
+ *
+ * @param deleted highest sequence number that is deleted
+ * @param highest the last sequence number
+ * @param entries number of entries
+ * @param segments number of segment files
+ * @param bytes size of all segment files
+ * @param unfinished bytes of an unfinished write that the next start will truncate; the write was
+ *     never safely on disk
+ * @param waiting number of records in write-ahead files; the next start writes them into the
+ *     segments
+ * @param snapshots number of snapshots
+ * @param offsets offsets of a replicated log; empty for any other log
+ * @param damages all damage that was found, lowest sequence number first; empty when the log is
+ *     intact
+ */
+public record LogInspectionReport(
+    String persistenceId,
+    long deleted,
+    long highest,
+    long entries,
+    int segments,
+    long bytes,
+    long unfinished,
+    int waiting,
+    int snapshots,
+    Optional<Offsets> offsets,
+    List<Damaged> damages) {
+
+  /**
+   * The state of a replicated log after its last readable event.
+   *
+   * @param start the log start offset
+   * @param end the log end offset: the offset of the next record
+   * @param highWatermark the last high watermark checkpoint
+   * @param cleanedEnd compaction may have removed records below this offset; 0 if it never ran
+   * @param epochs the leader epoch checkpoint, oldest epoch first
+   */
+  public record Offsets(
+      long start, long end, long highWatermark, long cleanedEnd, List<Epoch> epochs) {}
+
+  /** The start of a leader epoch. */
+  public record Epoch(int epoch, long startOffset) {}
+
+  /**
+   * @param position bytes from the start of the file
+   * @param sequenceNr the first affected sequence number
+   */
+  public record Damaged(String file, long position, long sequenceNr, String what) {}
+}

@@ -1,0 +1,221 @@
+package io.tidemark.internal.inspect;
+
+import io.tidemark.common.StorageException;
+import io.tidemark.internal.inspect.LogInspectionReport.Damaged;
+import io.tidemark.internal.inspect.LogInspectionReport.Epoch;
+import io.tidemark.internal.inspect.LogInspectionReport.Offsets;
+import io.tidemark.internal.journal.check.DamageReport;
+import io.tidemark.internal.journal.check.LogCheckResult;
+import io.tidemark.internal.journal.check.ReadOnlyStorage;
+import io.tidemark.internal.journal.directory.DirectoryIdentity;
+import io.tidemark.internal.journal.snapshot.StoredSnapshot;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Inspects a storage directory without changing it. It creates, changes and locks no file, so the
+ * directory may be a copy or in use by a running node.
+ */
+public final class StorageInspection {
+
+  /**
+   * Receives the results: first the snapshots, then the entries. Reports about progress come in
+   * between.
+   */
+  public interface Listener {
+    default void snapshot(InspectedSnapshot snapshot) {}
+
+    default void entry(InspectedEntry entry) {}
+
+    /** Reports how many further bytes of segments were read. */
+    default void read(long bytes) {}
+  }
+
+  private final ReadOnlyStorage storage;
+
+  private StorageInspection(ReadOnlyStorage storage) {
+    this.storage = storage;
+  }
+
+  /** Returns whether the path is the storage directory of a node. */
+  public static boolean isStorage(Path path) {
+    return ReadOnlyStorage.isOne(path);
+  }
+
+  /**
+   * Says why this build does not support the directory's feature level; empty if it does.
+   *
+   * @throws IOException when the directory's identity cannot be read
+   */
+  public static Optional<String> levelRefusal(Path path) throws IOException {
+    try {
+      return DirectoryIdentity.levelRefusal(path);
+    } catch (StorageException e) {
+      throw new IOException(e.getMessage(), e);
+    }
+  }
+
+  /**
+   * @throws IOException when the directory cannot be read, or a newer version wrote it; the message
+   *     says which
+   */
+  public static StorageInspection open(Path path) throws IOException {
+    try {
+      return new StorageInspection(ReadOnlyStorage.open(path));
+    } catch (StorageException e) {
+      throw new IOException(e.getMessage(), e);
+    }
+  }
+
+  /**
+   * The format version and the directory ID; also the broker ID and the cluster ID if they are
+   * known.
+   */
+  public Map<String, Object> identity() {
+    DirectoryIdentity found = storage.identity();
+    Map<String, Object> identity = new LinkedHashMap<>();
+    identity.put("formatVersion", found.formatVersion());
+    identity.put("directoryId", found.directoryId().toString());
+    found.brokerId().ifPresent(id -> identity.put("brokerId", id));
+    found.clusterId().ifPresent(id -> identity.put("clusterId", id.toString()));
+    return identity;
+  }
+
+  /** Returns "closed", "in use", or "not closed" when the last process died without closing it. */
+  public String use() throws IOException {
+    return storage.use().name().toLowerCase(java.util.Locale.ROOT).replace('_', ' ');
+  }
+
+  /** All persistence IDs, sorted. */
+  public List<String> persistenceIds() throws IOException {
+    return storage.persistenceIds();
+  }
+
+  /** Folders that contain data but whose persistence ID is unknown. */
+  public List<String> namelessFolders() throws IOException {
+    return storage.namelessFolders().stream().map(Path::toString).toList();
+  }
+
+  /**
+   * Write-ahead files that lost data after it was flushed, with the position of the first damage.
+   */
+  public Map<Path, Long> damagedWriteAhead() throws IOException {
+    return storage.damagedWriteAhead();
+  }
+
+  /** Size of the ID's segments in bytes, which is how much {@link #inspect} will read. */
+  public long bytes(String persistenceId) throws IOException {
+    return storage.bytes(persistenceId);
+  }
+
+  /** Reads the record batches of a replicated log, and those in its snapshot. */
+  public void batches(String persistenceId, Consumer<RecordBatch> reader) throws IOException {
+    LogEventReplay fold = new LogEventReplay();
+    storage.snapshots(persistenceId, fold::snapshot);
+    storage.check(
+        persistenceId,
+        (entry, file, position) ->
+            fold.entry(entry, file, position)
+                .filter(BatchesAppended.class::isInstance)
+                .map(event -> ((BatchesAppended) event).batches().duplicate())
+                .ifPresent(batches -> RecordBatches.list(batches).forEach(reader)),
+        bytes -> {});
+    fold.state()
+        .map(state -> state.snapshot().content().duplicate())
+        .ifPresent(content -> RecordBatches.list(content).forEach(reader));
+  }
+
+  /** The state of a replicated log after its last readable event. Reads the whole log. */
+  public Optional<LogState> state(String persistenceId) throws IOException {
+    LogEventReplay fold = new LogEventReplay();
+    storage.snapshots(persistenceId, fold::snapshot);
+    storage.check(persistenceId, fold::entry, bytes -> {});
+    return fold.state();
+  }
+
+  /** Reads and checks all files of the ID. */
+  public LogInspectionReport inspect(String persistenceId, Listener listener) throws IOException {
+    LogEventReplay fold = new LogEventReplay();
+    List<StoredSnapshot> snapshots = new ArrayList<>();
+    storage.snapshots(
+        persistenceId,
+        found -> {
+          fold.snapshot(found);
+          snapshots.add(withoutPayload(found));
+          listener.snapshot(snapshotOf(found));
+        });
+    LogCheckResult check =
+        storage.check(
+            persistenceId,
+            (entry, file, position) ->
+                listener.entry(
+                    LogEventDescriber.entryOf(
+                        entry, file, position, fold.entry(entry, file, position).orElse(null))),
+            listener::read);
+    List<DamageReport> damages = new ArrayList<>();
+    check.damage().ifPresent(damages::add);
+    damages.addAll(fold.damages());
+    if (check.damage().isEmpty()) {
+      snapshots.stream()
+          .filter(it -> it.sequenceNr() > check.highest())
+          .map(
+              it ->
+                  new DamageReport(
+                      it.file(), 0, it.sequenceNr(), "a snapshot beyond the end of the log"))
+          .forEach(damages::add);
+    }
+    return new LogInspectionReport(
+        persistenceId,
+        check.deleted(),
+        check.highest(),
+        check.entries(),
+        check.segments(),
+        check.bytes(),
+        check.unfinished(),
+        check.waiting(),
+        snapshots.size(),
+        fold.state().map(StorageInspection::offsetsOf),
+        damages.stream().map(StorageInspection::damagedOf).toList());
+  }
+
+  private static StoredSnapshot withoutPayload(StoredSnapshot it) {
+    return new StoredSnapshot(
+        it.file(), it.sequenceNr(), it.timestamp(), it.size(), it.serializerId(), "", null);
+  }
+
+  private static InspectedSnapshot snapshotOf(StoredSnapshot it) {
+    return new InspectedSnapshot(
+        it.file().toString(),
+        it.sequenceNr(),
+        it.timestamp(),
+        it.size(),
+        it.serializerId(),
+        it.manifest(),
+        it.isReadable());
+  }
+
+  private static Offsets offsetsOf(LogState state) {
+    return new Offsets(
+        state.startOffset(),
+        state.endOffset(),
+        state.highWatermark(),
+        state.cleaning().highWatermark(),
+        state.epochs().entries().stream()
+            .map(it -> new Epoch(it.epoch(), it.startOffset()))
+            .toList());
+  }
+
+  private static Damaged damagedOf(DamageReport it) {
+    return new Damaged(it.file().toString(), it.position(), it.sequenceNr(), it.what());
+  }
+}

@@ -1,0 +1,58 @@
+package io.tidemark.internal.journal;
+
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.stream.IndexCheckpoint;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The file with the checkpoint of a log's index. It is in the log's folder, so it is deleted and
+ * set aside with the log. Its methods block on the disk.
+ */
+public record IndexCheckpointFile(Path path) {
+  private static final Logger LOG = LoggerFactory.getLogger(IndexCheckpointFile.class);
+
+  public static IndexCheckpointFile of(LocalStorage storage, String persistenceId) {
+    return new IndexCheckpointFile(storage.logs().folder(persistenceId).resolve("streams"));
+  }
+
+  /** Empty if there is none, or if it cannot be read. */
+  public Optional<IndexCheckpoint> read() {
+    try (InputStream in = Files.newInputStream(path)) {
+      return Optional.of(IndexCheckpoint.read(in, Files.size(path)));
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
+    } catch (IOException e) {
+      LOG.warn("Cannot use the checkpoint {}, and reads the whole log instead: {}", path, "" + e);
+      return Optional.empty();
+    }
+  }
+
+  /** Replaces the file atomically. After a failure, the older checkpoint stays. */
+  public void write(IndexCheckpoint checkpoint, BackgroundFailures failures) {
+    Path next = DurableFiles.next(path);
+    try {
+      try (FileChannel channel = DurableFiles.openOrCreate(next)) {
+        checkpoint.write(Channels.newOutputStream(channel.truncate(0)));
+        channel.force(true);
+      }
+      DurableFiles.moveIntoPlace(next, path);
+    } catch (IOException e) {
+      DurableFiles.discard(next, e);
+      // Without its folder, the replica has left this node.
+      if (!(e instanceof NoSuchFileException)) {
+        failures.reportBriefly("Storing a checkpoint of the journal", e);
+      }
+      LOG.warn("Cannot write the checkpoint {}; the next start reads more: {}", path, "" + e);
+    }
+  }
+}

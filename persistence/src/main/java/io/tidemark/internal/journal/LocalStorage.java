@@ -1,0 +1,400 @@
+package io.tidemark.internal.journal;
+
+import akka.actor.AbstractExtensionId;
+import akka.actor.ClassicActorSystemProvider;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Extension;
+import com.typesafe.config.Config;
+import io.tidemark.common.StorageException;
+import io.tidemark.internal.journal.check.DamageListener;
+import io.tidemark.internal.journal.check.StorageScrubber;
+import io.tidemark.internal.journal.commit.FlushPolicy;
+import io.tidemark.internal.journal.commit.GroupCommit;
+import io.tidemark.internal.journal.commit.JournalWriter;
+import io.tidemark.internal.journal.commit.JournalWriterPool;
+import io.tidemark.internal.journal.commit.WriteAheadLog;
+import io.tidemark.internal.journal.commit.WriteAheadReplay;
+import io.tidemark.internal.journal.directory.DiskSpaceMonitor;
+import io.tidemark.internal.journal.directory.StorageDirectory;
+import io.tidemark.internal.journal.files.LogFolderNames;
+import io.tidemark.internal.journal.log.BackgroundDeleter;
+import io.tidemark.internal.journal.log.SegmentLog;
+import io.tidemark.internal.journal.log.SegmentLogRegistry;
+import io.tidemark.internal.journal.log.UnflushedLogs;
+import io.tidemark.internal.journal.metrics.StorageCounters;
+import io.tidemark.internal.journal.repair.LogStateRecovery;
+import io.tidemark.internal.journal.repair.QuarantineDirectory;
+import io.tidemark.internal.journal.repair.ReplicaLogRepairer;
+import io.tidemark.internal.journal.segment.WriteBufferPool;
+import io.tidemark.internal.journal.snapshot.SnapshotFiles;
+import io.tidemark.internal.log.actor.LatestLogStates;
+import io.tidemark.internal.log.read.JournalEntrySource;
+import io.tidemark.internal.settings.SettingNameValidator;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The storage of an ActorSystem, shared by all its plugin instances. It opens the directory at the
+ * first use and closes it after the last actor has stopped. It marks the shutdown as clean only
+ * when everything is on disk.
+ */
+public final class LocalStorage implements Extension {
+  private static final Logger LOG = LoggerFactory.getLogger(LocalStorage.class);
+  private static final Duration LOOK_AT_SPACE = Duration.ofMillis(250);
+
+  /** Identifies the extension. */
+  public static final class Id extends AbstractExtensionId<LocalStorage> {
+    static final Id INSTANCE = new Id();
+
+    private Id() {}
+
+    @Override
+    public LocalStorage createExtension(ExtendedActorSystem system) {
+      Config config = system.settings().config();
+      StorageCounters counters = new StorageCounters(StorageSettings.metrics(system, config));
+      LocalStorage storage =
+          new LocalStorage(
+              settings(config),
+              counters,
+              LatestLogStates.get(system),
+              FatalFailureMonitor.get(system),
+              BackgroundFailures.get(system));
+      system.registerOnTermination(storage::close);
+      return storage;
+    }
+  }
+
+  private final StorageSettings settings;
+  private final StorageCounters counters;
+  private final StorageDirectory directory;
+  private final SegmentLogRegistry logs;
+  private final SnapshotFiles snapshots;
+  private final QuarantineDirectory quarantine;
+  private final LatestLogStates states;
+  private final FatalFailureMonitor supervisor;
+  private final BackgroundFailures failures;
+  private final TrashDirectory trash;
+  private final ReplicaLogRepairer mender;
+  private final WriteBufferPool buffers;
+  private final ConcurrentMap<String, JournalWriterPool> writers = new ConcurrentHashMap<>();
+  private final StorageThreads threads = StorageThreads.start();
+  private final UnflushedLogs unforced = new UnflushedLogs(threads.background());
+  private final BackgroundDeleter deletions;
+  private final DiskSpaceMonitor space;
+  private final StorageScrubber scrub;
+  private volatile DamageListener damages = (id, damage) -> {};
+
+  private LocalStorage(
+      StorageSettings settings,
+      StorageCounters counters,
+      LatestLogStates states,
+      FatalFailureMonitor supervisor,
+      BackgroundFailures failures) {
+    this.deletions = new BackgroundDeleter(threads.background(), failures);
+    this.supervisor = supervisor;
+    this.failures = failures;
+    this.states = states;
+    this.settings = settings;
+    this.counters = counters;
+    this.directory =
+        StorageDirectory.open(
+            settings.temporary()
+                ? TemporaryDirectory.createIn(settings.directory())
+                : settings.directory(),
+            settings.brokerId());
+    this.quarantine = new QuarantineDirectory(directory.quarantine(), directory.snapshots());
+    ScheduledExecutorService background = threads.background();
+    try {
+      WriteAheadReplay.all(directory.ahead(), directory.journal(), directory::lostFlushed);
+      this.logs =
+          new SegmentLogRegistry(
+              directory.journal(), settings.segments(), settings.openFiles(), counters, background);
+      logs.reportTo(failures);
+      this.snapshots = new SnapshotFiles(directory.snapshots());
+      this.trash = new TrashDirectory(directory.path(), deletions);
+      this.space = new DiskSpaceMonitor(directory.path(), settings.minFreeBytes(), background);
+    } catch (IOException e) {
+      threads.shutdown();
+      closeDirectory(false);
+      throw new StorageException(
+          "Storage directory " + directory.path() + " cannot be used: " + e, e);
+    }
+    this.mender = new ReplicaLogRepairer(logs, snapshots, quarantine, states::of, states::reached);
+    this.scrub = new StorageScrubber(logs, snapshots, (id, it) -> damages.damaged(id, it));
+    this.buffers = new WriteBufferPool(settings.writeBufferBytes());
+    repeat(background, settings.flushInterval(), unforced::forceAll);
+    supervisor.start("tidemark-scrub", () -> scrub.run(settings.scrubInterval(), failures));
+    StorageDirectoryMonitor watch = new StorageDirectoryMonitor(directory, logs, space);
+    repeat(background, Duration.ofSeconds(1), watch::checkDirectory);
+    repeat(threads.watching(), LOOK_AT_SPACE, watch::checkDiskSpace);
+    repeat(threads.watching(), settings.queue().maxWait().dividedBy(10), this::expire);
+  }
+
+  private void repeat(ScheduledExecutorService on, Duration interval, Runnable action) {
+    long millis = Math.max(1, interval.toMillis());
+    on.scheduleWithFixedDelay(supervisor.vital(action), millis, millis, TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * Returns the system's storage, and opens it at the first call.
+   *
+   * @throws StorageException when the directory cannot be used; the message says what to do
+   */
+  public static LocalStorage get(ClassicActorSystemProvider system) {
+    return Id.INSTANCE.get(system);
+  }
+
+  /**
+   * Validates the settings of the storage and its journal plugins at startup. Otherwise a wrong
+   * setting would show only when the first persistent actor starts, and that actor would fail at
+   * every retry.
+   *
+   * @param config an actor system's whole configuration
+   * @throws StorageException with the setting's name, its value and the allowed values
+   */
+  public static void checkSettings(Config config) {
+    settings(config);
+    try {
+      PluginSettings.check(config);
+    } catch (IllegalArgumentException e) {
+      throw new StorageException(e.getMessage(), e);
+    }
+  }
+
+  private static StorageSettings settings(Config config) {
+    try {
+      SettingNameValidator.check(config);
+      return StorageSettings.from(config);
+    } catch (IllegalArgumentException e) {
+      throw new StorageException(e.getMessage(), e);
+    }
+  }
+
+  /** The storage directory, with its identity and the result of its last shutdown. */
+  public StorageDirectory directory() {
+    return directory;
+  }
+
+  /**
+   * Returns whether the replicas' logs still have every record that they acknowledged before this
+   * start. Does not cover the logs in {@link StorageDirectory#missingLogs}.
+   */
+  public boolean replicasAreComplete() {
+    return directory.isComplete(PluginSettings.LOG_JOURNALS);
+  }
+
+  /** Reads entries without blocking the writers. Do not call it on actor threads. */
+  public JournalEntrySource eventReader() {
+    return logs;
+  }
+
+  /**
+   * Why this node rejects records from producers: its disk is nearly full, and the remaining space
+   * is reserved for writes that free space. Null while there is enough space.
+   */
+  public String diskFull() {
+    return space.refusal();
+  }
+
+  /** Free bytes on the disk without its reserve. It is measured four times a second. */
+  public long freeBytes() {
+    return space.freeBytes();
+  }
+
+  /** How much of the disk is used, from 0 to 100, as {@code df} counts it. Does not block. */
+  public int usedPercent() {
+    return space.usedPercent();
+  }
+
+  /** How long the oldest unfinished write or flush of a journal has lasted; 0 without one. */
+  public long busyNanos() {
+    long longest = 0;
+    for (JournalWriterPool each : writers.values()) {
+      for (JournalWriter writer : each.all()) {
+        longest = Math.max(longest, writer.commit().progress().busyNanos());
+      }
+    }
+    return longest;
+  }
+
+  /** Whether the directory is deleted when the system ends. */
+  public boolean isTemporary() {
+    return settings.temporary();
+  }
+
+  public DiskSpaceMonitor space() {
+    return space;
+  }
+
+  /** Statistics since the storage was opened. Reading them every second is cheap. */
+  public StorageCounters.Snapshot metrics() {
+    return counters.snapshot();
+  }
+
+  /** All persistence IDs that ever wrote here, including those whose events are all deleted. */
+  public List<String> persistenceIds() throws IOException {
+    return logs.persistenceIds();
+  }
+
+  /**
+   * Moves a damaged log to a separate folder, so that its persistence ID starts with an empty log.
+   * Use it only for a log that other replicas can restore, and after its actor has stopped. Blocks
+   * on the disk.
+   */
+  public void quarantineLog(String persistenceId) throws IOException {
+    mender.abandon(persistenceId);
+    quarantine.take(logs.log(persistenceId));
+    forget(persistenceId);
+  }
+
+  /**
+   * Deletes a log with its snapshots and folders, after its actor has stopped. The disk space
+   * returns in the background. Blocks on the disk.
+   */
+  public void deleteLog(String persistenceId) throws IOException {
+    mender.abandon(persistenceId);
+    // Snapshots go first: without their log they could be mistaken for those of a new one.
+    trash.take(directory.snapshots().resolve(LogFolderNames.encode(persistenceId)));
+    logs.remove(persistenceId, () -> trash.take(logs.folder(persistenceId)));
+    forget(persistenceId);
+  }
+
+  private void forget(String persistenceId) {
+    states.forget(persistenceId);
+    for (JournalWriterPool each : writers.values()) {
+      each.all().forEach(it -> it.run(Executors.callable(it.commit()::retireAhead)));
+    }
+  }
+
+  /** Deletes the damaged copy of a log that has been restored. Blocks on the disk. */
+  public void deleteQuarantined(String persistenceId) throws IOException {
+    trash.take(directory.quarantine().resolve(LogFolderNames.encode(persistenceId)));
+  }
+
+  /** Leaves the damaged copy of a log to the operator. Blocks on the disk. */
+  public void keepQuarantined(String persistenceId) throws IOException {
+    quarantine.keep(LogFolderNames.encode(persistenceId));
+  }
+
+  /** The persistence IDs with a damaged log in the separate folder. */
+  public List<String> quarantineLog() throws IOException {
+    return LogFolderNames.list(directory.quarantine());
+  }
+
+  public ReplicaLogRepairer mender() {
+    return mender;
+  }
+
+  public SegmentLogRegistry logs() {
+    return logs;
+  }
+
+  /** Completes when the entries are deleted and their disk space is free. */
+  public CompletionStage<Void> delete(SegmentLog log, long toSequenceNr) {
+    return deletions.delete(log, toSequenceNr);
+  }
+
+  public SnapshotFiles snapshots() {
+    return snapshots;
+  }
+
+  public WriteBufferPool buffers() {
+    return buffers;
+  }
+
+  /**
+   * The writers of a plugin instance, created at the first call. They survive a restart of the
+   * plugin.
+   */
+  public JournalWriterPool writers(String plugin, int count, FlushPolicy policy) {
+    return writers.computeIfAbsent(
+        plugin,
+        path ->
+            new JournalWriterPool(
+                IntStream.range(0, count).mapToObj(i -> writer(path + "-" + i, policy)).toList()));
+  }
+
+  /**
+   * @param name a unique name, also used for the writer's write-ahead files
+   */
+  private JournalWriter writer(String name, FlushPolicy policy) {
+    WriteAheadLog ahead = null;
+    if (policy == FlushPolicy.EACH_COMMIT) {
+      Path files = directory.ahead().resolve(LogFolderNames.encode(name));
+      ahead = new WriteAheadLog(files, settings.writeAheadBytes(), threads.settling());
+      ahead.reportTo(failures);
+    }
+    GroupCommit commit = new GroupCommit(logs, buffers, policy, ahead, unforced::add, counters);
+    return new JournalWriter(supervisor, name, commit, settings.queue());
+  }
+
+  /** Sets the listener for damage that the scrub finds. Replaces the previous listener. */
+  public void onDamage(DamageListener listener) {
+    damages = listener;
+  }
+
+  private void expire() {
+    long now = System.nanoTime();
+    writers.values().forEach(it -> it.all().forEach(writer -> writer.expireHeld(now)));
+  }
+
+  private void close() {
+    boolean clean = false;
+    scrub.stop();
+    try {
+      mender.close();
+      for (JournalWriterPool each : writers.values()) {
+        each.close();
+      }
+      threads.close();
+      if (!directory.wasFlushedBefore()) {
+        logs.openAll();
+      }
+      clean = logs.close();
+      new LogStateRecovery(logs, snapshots).save(states.all());
+      for (JournalWriterPool each : writers.values()) {
+        each.closeAhead(clean);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (IOException | RuntimeException e) {
+      LOG.error(
+          "Storage directory {} was not closed cleanly; the next start runs a recovery",
+          directory.path(),
+          e);
+    } finally {
+      closeDirectory(clean);
+      if (settings.temporary()) {
+        TemporaryDirectory.delete(directory.path());
+      }
+    }
+  }
+
+  private void closeDirectory(boolean clean) {
+    try {
+      if (clean) {
+        directory.markCleanAndClose();
+      } else {
+        directory.close();
+      }
+    } catch (IOException e) {
+      LOG.error(
+          "Storage directory {} was not closed cleanly; the next start runs a recovery",
+          directory.path(),
+          e);
+    }
+  }
+}

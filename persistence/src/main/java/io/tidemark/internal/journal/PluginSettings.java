@@ -1,0 +1,100 @@
+package io.tidemark.internal.journal;
+
+import com.typesafe.config.Config;
+import io.tidemark.internal.journal.commit.FlushPolicy;
+import io.tidemark.internal.settings.SettingsReader;
+import java.time.Duration;
+import java.util.List;
+
+/** Validates the settings of the journal plugins and snapshot stores before their first use. */
+public final class PluginSettings {
+  /**
+   * Partitions have their own plugin instances that share the application's writers. The
+   * configuration does not express this by reference, because overrides of a loaded block would not
+   * reach its references.
+   */
+  public static final String LOG_JOURNALS = "tidemark.log-journal.";
+
+  /** The store of the replicated logs, which delete the events that their snapshots cover. */
+  public static final String LOG_SNAPSHOTS = "tidemark.log-snapshot-store";
+
+  /** The configuration path of the read journal. */
+  public static final String READ_JOURNAL = "tidemark.read-journal";
+
+  public static final String QUORUM = "tidemark.journal.quorum";
+  private static final List<String> JOURNALS =
+      List.of(QUORUM, "tidemark.journal.each-commit", "tidemark.journal.os");
+
+  /** Plugins that have no settings for writers and flush policy. */
+  private static final List<String> OTHERS =
+      List.of(
+          "tidemark.log-journal.each-commit",
+          "tidemark.log-journal.os",
+          "tidemark.snapshot-store",
+          LOG_SNAPSHOTS);
+
+  private PluginSettings() {}
+
+  /**
+   * @param config an actor system's whole configuration
+   * @throws IllegalArgumentException with the setting's name, its value and the allowed values
+   */
+  static void check(Config config) {
+    for (String plugin : JOURNALS) {
+      checkDispatcher(config, plugin);
+      writerCount(config, plugin);
+      FlushPolicy policy = flushPolicy(config, plugin);
+      if (plugin.equals(QUORUM) && policy != FlushPolicy.EACH_COMMIT) {
+        throw new IllegalArgumentException(
+            plugin
+                + ".flush-policy is os, so a crash could make this node forget a vote and vote"
+                + " twice. Only each-commit is allowed");
+      }
+    }
+    OTHERS.forEach(plugin -> checkDispatcher(config, plugin));
+    snapshotsToKeep(config, "tidemark.snapshot-store");
+    snapshotsToKeep(config, LOG_SNAPSHOTS);
+    refreshInterval(config, READ_JOURNAL);
+  }
+
+  private static void checkDispatcher(Config config, String plugin) {
+    String path = plugin + ".plugin-dispatcher";
+    String dispatcher = config.getString(path);
+    if (dispatcher.isEmpty() || !config.hasPath(dispatcher)) {
+      throw new IllegalArgumentException(
+          "%s is %s, but the configuration has no dispatcher of that name"
+              .formatted(path, dispatcher));
+    }
+  }
+
+  /**
+   * @param config the configuration that contains the plugin's settings at this path
+   */
+  public static Duration refreshInterval(Config config, String path) {
+    return Duration.ofMillis(
+        new SettingsReader(config)
+            .millis(path + ".refresh-interval", Duration.ofMillis(1), Duration.ofDays(1)));
+  }
+
+  /**
+   * @param config the configuration that contains the plugin's settings at this path
+   */
+  public static FlushPolicy flushPolicy(Config config, String path) {
+    String name =
+        new SettingsReader(config).oneOf(path + ".flush-policy", List.of("each-commit", "os"));
+    return name.equals("os") ? FlushPolicy.OS : FlushPolicy.EACH_COMMIT;
+  }
+
+  public static int writerCount(Config config, String path) {
+    return new SettingsReader(config).number(path + ".writers", 1, 64);
+  }
+
+  /**
+   * @param config the configuration that contains the plugin's settings at this path
+   */
+  public static int snapshotsToKeep(Config config, String path) {
+    // With a single snapshot, damage to it would lose the whole log.
+    int least = path.equals(LOG_SNAPSHOTS) ? 2 : 0;
+    return new SettingsReader(config).number(path + ".keep", least, Integer.MAX_VALUE);
+  }
+}

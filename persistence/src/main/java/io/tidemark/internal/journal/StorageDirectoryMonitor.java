@@ -1,0 +1,51 @@
+package io.tidemark.internal.journal;
+
+import io.tidemark.internal.journal.directory.DiskSpaceMonitor;
+import io.tidemark.internal.journal.directory.StorageDirectory;
+import io.tidemark.internal.journal.log.SegmentLogRegistry;
+import java.io.IOException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Detects that the disk is filling up, and that somebody removed the directory of a running node.
+ */
+final class StorageDirectoryMonitor {
+  private static final Logger LOG = LoggerFactory.getLogger(StorageDirectoryMonitor.class);
+
+  private final StorageDirectory directory;
+  private final SegmentLogRegistry logs;
+  private final DiskSpaceMonitor space;
+
+  StorageDirectoryMonitor(
+      StorageDirectory directory, SegmentLogRegistry logs, DiskSpaceMonitor space) {
+    this.directory = directory;
+    this.logs = logs;
+    this.space = space;
+  }
+
+  /** Call this several times a second. */
+  void checkDiskSpace() {
+    try {
+      // A removed directory may have been replaced by another one.
+      if (logs.isUsable()) {
+        space.look();
+      }
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("Cannot read the free disk space of {}", directory.path(), e);
+    }
+  }
+
+  /** Call this once a second. */
+  void checkDirectory() {
+    if (directory.isGone() && logs.isUsable()) {
+      String why =
+          "Storage directory "
+              + directory.path()
+              + " was removed or replaced while it was in use; this node stores no more data. Restore"
+              + " the directory, then restart this node.";
+      LOG.error(why);
+      logs.markUnusable(new IOException(why));
+    }
+  }
+}

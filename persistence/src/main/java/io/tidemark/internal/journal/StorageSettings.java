@@ -1,0 +1,123 @@
+package io.tidemark.internal.journal;
+
+import akka.actor.ExtendedActorSystem;
+import com.sun.management.UnixOperatingSystemMXBean;
+import com.typesafe.config.Config;
+import io.tidemark.common.StorageException;
+import io.tidemark.common.StorageMetrics;
+import io.tidemark.internal.journal.commit.WriteQueueLimits;
+import io.tidemark.internal.journal.segment.SegmentSizes;
+import io.tidemark.internal.settings.SettingsReader;
+import java.lang.management.ManagementFactory;
+import java.lang.management.OperatingSystemMXBean;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.OptionalInt;
+
+/**
+ * The settings below {@code tidemark.storage}; {@code reference.conf} explains each of them.
+ *
+ * @param temporary whether the storage is a new folder in the directory, which ends with the system
+ * @param brokerId {@code tidemark.broker.id}, empty when it is not set
+ * @param minFreeBytes free disk space that producers must not use
+ * @param writeBufferBytes size of the write buffer pool
+ * @param scrubInterval time in which the scrub reads every file once
+ * @param writeAheadBytes size of each write-ahead file; each writer has two
+ */
+record StorageSettings(
+    Path directory,
+    boolean temporary,
+    OptionalInt brokerId,
+    SegmentSizes segments,
+    int openFiles,
+    long minFreeBytes,
+    long writeBufferBytes,
+    long writeAheadBytes,
+    Duration flushInterval,
+    Duration scrubInterval,
+    WriteQueueLimits queue) {
+
+  private static final String PATH = "tidemark.storage.";
+  private static final String BROKER_ID = "tidemark.broker.id";
+  private static final String HAS_STORAGE = "tidemark.broker.storage";
+
+  /**
+   * Reads the settings of an ActorSystem.
+   *
+   * @throws IllegalArgumentException when a setting is missing or out of range; the message names
+   *     it
+   */
+  static StorageSettings from(Config config) {
+    SettingsReader read = new SettingsReader(config);
+    String directory = read.text(PATH + "directory").trim();
+    boolean temporary = config.hasPath(HAS_STORAGE) && !read.isOn(HAS_STORAGE);
+    if (directory.isEmpty() && temporary) {
+      directory = System.getProperty("java.io.tmpdir");
+    } else if (directory.isEmpty()) {
+      throw new IllegalArgumentException(
+          PATH + "directory is not set. Set it to a local directory that no other node uses.");
+    }
+    long initial = read.bytes(PATH + "segment.initial-size", 4 << 10, 1 << 30);
+    return new StorageSettings(
+        Path.of(directory),
+        temporary,
+        brokerId(read, config),
+        new SegmentSizes(initial, read.bytes(PATH + "segment.max-size", initial, 1 << 30)),
+        openFiles(read),
+        read.bytes(PATH + "min-free", 0, 1L << 50),
+        read.bytes(PATH + "write-buffers", 0, 1L << 40),
+        read.bytes(PATH + "write-ahead-size", 1 << 20, 1 << 30),
+        duration(read, "os-flush-interval"),
+        Duration.ofMillis(
+            read.millis(PATH + "scrub-interval", Duration.ofSeconds(1), Duration.ofDays(3_650))),
+        new WriteQueueLimits(
+            read.number(PATH + "queue.max-entries", 1, Integer.MAX_VALUE),
+            read.bytes(PATH + "queue.max-size", 1, 1L << 40),
+            duration(read, "queue.max-wait")));
+  }
+
+  /**
+   * Creates the application's listener for commits and recoveries.
+   *
+   * @throws StorageException when the configured class cannot be used
+   */
+  static StorageMetrics metrics(ExtendedActorSystem system, Config config) {
+    String name = config.getString(PATH + "metrics");
+    if (name.isEmpty()) {
+      return StorageMetrics.NONE;
+    }
+    try {
+      Class<?> listener = Class.forName(name, true, system.dynamicAccess().classLoader());
+      return listener.asSubclass(StorageMetrics.class).getConstructor().newInstance();
+    } catch (ReflectiveOperationException | ClassCastException e) {
+      throw new StorageException(
+          ("Cannot create tidemark.storage.metrics \"%s\": it must be a class that implements %s and has a public constructor"
+                  + " without arguments: %s")
+              .formatted(name, StorageMetrics.class.getName(), e),
+          e);
+    }
+  }
+
+  private static int openFiles(SettingsReader read) {
+    return read.text(PATH + "max-open-files").equals("auto")
+        ? automaticOpenFiles(ManagementFactory.getOperatingSystemMXBean())
+        : read.number(PATH + "max-open-files", 2, 1_000_000);
+  }
+
+  /** Half of the process's limit, because the application needs open files too. */
+  private static int automaticOpenFiles(OperatingSystemMXBean system) {
+    long limit =
+        system instanceof UnixOperatingSystemMXBean unix ? unix.getMaxFileDescriptorCount() : 1_024;
+    return (int) Math.max(64, Math.min(8_192, limit / 2));
+  }
+
+  private static OptionalInt brokerId(SettingsReader read, Config config) {
+    return config.hasPath(BROKER_ID)
+        ? OptionalInt.of(read.number(BROKER_ID, 0, Integer.MAX_VALUE))
+        : OptionalInt.empty();
+  }
+
+  private static Duration duration(SettingsReader read, String name) {
+    return Duration.ofMillis(read.millis(PATH + name, Duration.ofMillis(1), Duration.ofHours(1)));
+  }
+}

@@ -1,0 +1,49 @@
+package io.tidemark.internal.journal;
+
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The background threads beside the writers.
+ *
+ * @param background does disk work that writers should not wait for
+ * @param settling flushes the segments of write-ahead files: thousands of logs, one by one
+ * @param watching checks the disk; must keep running while the disk hangs
+ */
+record StorageThreads(
+    ScheduledExecutorService background,
+    ScheduledExecutorService settling,
+    ScheduledExecutorService watching) {
+
+  static StorageThreads start() {
+    return new StorageThreads(
+        thread("tidemark-flush"), thread("tidemark-settle"), thread("tidemark-expiry"));
+  }
+
+  private static ScheduledExecutorService thread(String name) {
+    return Executors.newSingleThreadScheduledExecutor(work -> daemon(name, work));
+  }
+
+  private static Thread daemon(String name, Runnable work) {
+    Thread thread = new Thread(work, name);
+    thread.setDaemon(true);
+    return thread;
+  }
+
+  /**
+   * Stops the threads after their submitted tasks. Tasks that are scheduled for later do not run.
+   */
+  void close() throws InterruptedException {
+    shutdown();
+    for (ExecutorService each : List.of(background, settling)) {
+      each.awaitTermination(1, TimeUnit.MINUTES);
+    }
+  }
+
+  void shutdown() {
+    List.of(watching, background, settling).forEach(ExecutorService::shutdown);
+  }
+}

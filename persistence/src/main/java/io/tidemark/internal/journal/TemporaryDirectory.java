@@ -1,0 +1,43 @@
+package io.tidemark.internal.journal;
+
+import io.tidemark.common.StorageException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The folder in which a node without storage keeps its copy of the metadata. */
+final class TemporaryDirectory {
+  private static final Logger LOG = LoggerFactory.getLogger(TemporaryDirectory.class);
+
+  private TemporaryDirectory() {}
+
+  /** Only its owner can read it. */
+  static Path createIn(Path parent) {
+    try {
+      return Files.createTempDirectory(Files.createDirectories(parent), "tidemark-");
+    } catch (IOException e) {
+      throw new StorageException(
+          "Cannot create a temporary folder in %s. Set tidemark.storage.directory to a writable one: %s"
+              .formatted(parent, e),
+          e);
+    }
+  }
+
+  static void delete(Path folder) {
+    try (Stream<Path> files = Files.walk(folder)) {
+      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+        Files.deleteIfExists(file);
+      }
+    } catch (IOException | UncheckedIOException e) {
+      LOG.warn(
+          "Cannot delete the temporary folder {}; nothing needs it anymore: {}",
+          folder,
+          e.toString());
+    }
+  }
+}

@@ -1,0 +1,42 @@
+package io.tidemark.internal.journal;
+
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.log.BackgroundDeleter;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.UUID;
+
+/**
+ * Deletes folders in two steps. A rename takes the whole folder out of use, so that no crash leaves
+ * half a log, and it needs no space on a full disk. The files are then deleted in the background.
+ */
+final class TrashDirectory {
+  private static final String SUFFIX = ".deleted";
+
+  private final Path directory;
+  private final BackgroundDeleter deletions;
+
+  /** Also deletes the folders that an earlier process has left. */
+  TrashDirectory(Path directory, BackgroundDeleter deletions) throws IOException {
+    this.directory = directory;
+    this.deletions = deletions;
+    DurableFiles.list(directory).stream()
+        .filter(it -> it.toString().endsWith(SUFFIX))
+        .forEach(deletions::delete);
+  }
+
+  /** Does nothing if the folder does not exist. */
+  void take(Path folder) throws IOException {
+    if (DurableFiles.exists(folder)) {
+      Path renamed = directory.resolve(UUID.randomUUID() + SUFFIX);
+      Files.move(folder, renamed, StandardCopyOption.ATOMIC_MOVE);
+      try {
+        DurableFiles.forceDirectory(folder.getParent());
+      } finally {
+        deletions.delete(renamed);
+      }
+    }
+  }
+}

@@ -1,0 +1,39 @@
+package io.tidemark.internal.journal.check;
+
+import java.util.Optional;
+
+/**
+ * The result of checking all files of a log.
+ *
+ * @param deleted highest sequence number that is deleted
+ * @param highest the last sequence number that a start would find
+ * @param durable every entry up to this sequence number must be readable
+ * @param entries number of entries above {@code deleted}
+ * @param segments number of segment files
+ * @param bytes size of all segment files
+ * @param unfinished bytes of an unfinished write that a start will truncate; the write was never
+ *     safely on disk. 0 while the directory is in use, because the write may still finish
+ * @param waiting number of records in write-ahead files. The next start writes them into the
+ *     segments, which may end before the log does until then
+ * @param damage the first damage; later entries cannot be read
+ */
+public record LogCheckResult(
+    long deleted,
+    long highest,
+    long durable,
+    long entries,
+    int segments,
+    long bytes,
+    long unfinished,
+    int waiting,
+    Optional<DamageReport> damage) {
+
+  LogCheckResult withoutUnfinished() {
+    return new LogCheckResult(deleted, highest, durable, entries, segments, bytes, 0, 0, damage);
+  }
+
+  LogCheckResult withWaiting(int records, Optional<DamageReport> left) {
+    return new LogCheckResult(
+        deleted, highest, durable, entries, segments, bytes, 0, records, left);
+  }
+}

@@ -1,0 +1,272 @@
+package io.tidemark.internal.journal.check;
+
+import io.tidemark.internal.journal.files.FileHandlePool;
+import io.tidemark.internal.journal.log.DamagedLogException;
+import io.tidemark.internal.journal.log.LogMarks;
+import io.tidemark.internal.journal.log.LogRecovery;
+import io.tidemark.internal.journal.segment.EntryCursor;
+import io.tidemark.internal.journal.segment.Segment;
+import io.tidemark.internal.journal.segment.SegmentFiles;
+import io.tidemark.internal.journal.segment.SegmentHeader;
+import io.tidemark.internal.journal.segment.StoredEntry;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongConsumer;
+import java.util.stream.Stream;
+
+/**
+ * Checks the files of one log without changing them. It uses the rules of {@link LogRecovery}, but
+ * reads from the first segment on. It reports bytes that a start would truncate as unfinished. It
+ * reports as damage whatever a start or a reader would reject.
+ */
+final class LogFileChecker {
+  /** Reported like damage because later entries cannot be read, although the segment is intact. */
+  static final String NEWER = "a segment of a newer version";
+
+  private static final int OPEN_FILES = 2;
+
+  /** Entries of an atomic write whose end has not been seen. */
+  private record Pending(StoredEntry entry, Path file, long position) {}
+
+  private final Path folder;
+  private final EntryVisitor visitor;
+  private final LongConsumer progress;
+  private final List<Segment> segments = new ArrayList<>();
+  private final List<Pending> pending = new ArrayList<>();
+  private LogMarks marks;
+  private long durable;
+  private long highest;
+  private long entries;
+
+  /** The last entry given to the visitor, over all attempts. */
+  private long visited;
+
+  /** The segment in which the last complete atomic write ends, and the position there. */
+  private int goodSegment;
+
+  private long goodEnd;
+
+  /** The first invalid entry in that segment. */
+  private long badSequenceNr;
+
+  private long badAt;
+
+  LogFileChecker(Path folder, EntryVisitor visitor, LongConsumer progress) {
+    this.folder = folder;
+    this.visitor = visitor;
+    this.progress = progress;
+  }
+
+  static boolean isSegment(Path file) {
+    return file.getFileName().toString().endsWith(SegmentFiles.SUFFIX);
+  }
+
+  /**
+   * Runs one check, from the first segment on. The visitor gets only entries that it has not seen
+   * before.
+   */
+  LogCheckResult check() throws IOException {
+    segments.clear();
+    pending.clear();
+    marks = LogMarks.NONE;
+    durable = 0;
+    highest = 0;
+    entries = 0;
+    try (FileHandlePool files = new FileHandlePool(OPEN_FILES)) {
+      return check(files);
+    }
+  }
+
+  private LogCheckResult check(FileHandlePool files) throws IOException {
+    try {
+      marks = LogMarks.read("", folder);
+    } catch (DamagedLogException e) {
+      return result(0, new DamageReport(e.file(), 0, 1, "marks file is unreadable"));
+    }
+    durable = marks.durable();
+    highest = marks.durable();
+    Optional<DamageReport> missing = openSegments(files);
+    if (missing.isPresent()) {
+      return result(0, missing.get());
+    }
+    if (segments.isEmpty()) {
+      return durable > marks.deleted()
+          ? result(0, new DamageReport(folder, 0, marks.deleted() + 1, "segments are missing"))
+          : result(0, null);
+    }
+    if (segments.get(0).header.previousSequenceNr() > marks.deleted()) {
+      return withoutBeginning();
+    }
+    follow();
+    long behind = searchBehind();
+    if (highest < marks.deleted() && durable <= marks.deleted()) {
+      // After a power loss, segments of a completely deleted log can reappear.
+      highest = marks.durable();
+      return result(0, null);
+    }
+    if (highest < durable && hasGrown()) {
+      durable = highest;
+    }
+    if (highest < durable) {
+      return result(
+          0,
+          new DamageReport(
+              segments.get(goodSegment).file,
+              badAt,
+              badSequenceNr,
+              "unreadable entry that was flushed to disk; %s later entries are readable"
+                  .formatted(behind)));
+    }
+    return result(unfinished(), null);
+  }
+
+  /** Returns whether a running node has written the missing entry since it was looked for. */
+  private boolean hasGrown() throws IOException {
+    Segment segment = segments.get(goodSegment);
+    EntryCursor cursor = new EntryCursor(segment, badAt, segment.allocated());
+    return cursor.advance()
+        && cursor.previousSequenceNr() == badSequenceNr - 1
+        && cursor.sequenceNr() >= badSequenceNr;
+  }
+
+  private LogCheckResult result(long unfinished, DamageReport damage) {
+    long bytes = segments.stream().mapToLong(Segment::allocated).sum();
+    return new LogCheckResult(
+        marks.deleted(),
+        highest,
+        durable,
+        entries,
+        segments.size(),
+        bytes,
+        unfinished,
+        0,
+        Optional.ofNullable(damage));
+  }
+
+  private Optional<DamageReport> openSegments(FileHandlePool files) throws IOException {
+    if (!Files.isDirectory(folder)) {
+      return Optional.empty();
+    }
+    List<Path> found;
+    try (Stream<Path> all = Files.list(folder)) {
+      found = all.filter(LogFileChecker::isSegment).sorted().toList();
+    }
+    for (int i = 0; i < found.size(); i++) {
+      Path file = found.get(i);
+      if (i + 1 < found.size()
+          && SegmentFiles.firstSequenceNrIn(found.get(i + 1)) - 1 <= marks.deleted()) {
+        // The segment has only deleted entries. A crash left it behind, and the next start
+        // removes it.
+        continue;
+      }
+      ByteBuffer bytes = SegmentHeader.bytesIn(file);
+      long size = Files.size(file);
+      Optional<SegmentHeader> header = SegmentHeader.of(file, bytes, size);
+      if (header.isEmpty()) {
+        boolean newer = SegmentHeader.isNewer(bytes);
+        String what = newer ? NEWER : "unreadable segment header";
+        return Optional.of(
+            new DamageReport(file, 0, Math.max(1, SegmentFiles.firstSequenceNrIn(file)), what));
+      }
+      segments.add(new Segment(files, file, header.get(), size));
+    }
+    return Optional.empty();
+  }
+
+  private LogCheckResult withoutBeginning() throws IOException {
+    goodSegment = 0;
+    goodEnd = SegmentHeader.SIZE;
+    searchBehind();
+    return durable > marks.deleted()
+        ? result(
+            0,
+            new DamageReport(
+                segments.get(0).file, 0, marks.deleted() + 1, "the previous segment is missing"))
+        : result(segments.stream().mapToLong(Segment::allocated).sum(), null);
+  }
+
+  /** Reads entries from the first segment on while they are valid and in sequence. */
+  private void follow() throws IOException {
+    highest = segments.get(0).header.previousSequenceNr();
+    for (int i = 0; i < segments.size(); i++) {
+      Segment segment = segments.get(i);
+      durable = Math.max(durable, segment.header.durableSequenceNr());
+      if (segment.header.previousSequenceNr() != highest) {
+        return;
+      }
+      goodSegment = i;
+      goodEnd = SegmentHeader.SIZE;
+      follow(segment);
+    }
+  }
+
+  private void follow(Segment segment) throws IOException {
+    EntryCursor cursor = new EntryCursor(segment, SegmentHeader.SIZE, segment.allocated());
+    long previous = highest;
+    long reportedPosition = 0;
+    while (cursor.advance()
+        && cursor.previousSequenceNr() == previous
+        && cursor.sequenceNr() > previous) {
+      previous = cursor.sequenceNr();
+      durable = Math.max(durable, cursor.durableSequenceNr());
+      pending.add(new Pending(cursor.entry(), segment.file, cursor.entryAt()));
+      if (!cursor.continues()) {
+        highest = previous;
+        goodEnd = cursor.position();
+        visitPending();
+      }
+      progress.accept(cursor.position() - reportedPosition);
+      reportedPosition = cursor.position();
+    }
+    badSequenceNr = previous + 1;
+    badAt = reportedPosition == 0 ? SegmentHeader.SIZE : reportedPosition;
+    pending.clear();
+    progress.accept(segment.allocated() - reportedPosition);
+  }
+
+  private void visitPending() throws IOException {
+    for (Pending each : pending) {
+      long sequenceNr = each.entry.sequenceNr();
+      if (sequenceNr > marks.deleted()) {
+        entries++;
+        if (sequenceNr > visited) {
+          visitor.entry(each.entry, each.file, each.position);
+          visited = sequenceNr;
+        }
+      }
+    }
+    pending.clear();
+  }
+
+  /**
+   * Searches for entries after the last valid one. They can prove that the log was flushed further.
+   */
+  private long searchBehind() throws IOException {
+    long found = 0;
+    for (int i = goodSegment; i < segments.size(); i++) {
+      Segment segment = segments.get(i);
+      long from = i == goodSegment ? goodEnd : SegmentHeader.SIZE;
+      durable = Math.max(durable, segment.header.durableSequenceNr());
+      EntryCursor cursor = new EntryCursor(segment, from, segment.allocated());
+      while (cursor.search()) {
+        durable = Math.max(durable, cursor.durableSequenceNr());
+        found++;
+      }
+    }
+    return found;
+  }
+
+  private long unfinished() throws IOException {
+    Segment last = segments.get(goodSegment);
+    long bytes = last.hasBytesBehind(goodEnd) ? last.allocated() - goodEnd : 0;
+    for (Segment unreachable : segments.subList(goodSegment + 1, segments.size())) {
+      bytes += unreachable.allocated();
+    }
+    return bytes;
+  }
+}

@@ -1,0 +1,69 @@
+package io.tidemark.internal.journal.check;
+
+import io.tidemark.internal.journal.commit.WriteAheadReader;
+import io.tidemark.internal.journal.segment.EntryFormat;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * The records of each log that wait in write-ahead files for the next start. After a power loss,
+ * the segments may not have them until then.
+ */
+final class PendingWriteAheadRecords implements WriteAheadReader.Visitor {
+  /**
+   * @param from the lowest sequence number that waits
+   */
+  private record Waiting(int records, long from) {
+    private Waiting and(Waiting other) {
+      return new Waiting(records + other.records, Math.min(from, other.from));
+    }
+  }
+
+  private final Map<String, Waiting> byFolder = new HashMap<>();
+  private final Map<Path, Long> damaged = new TreeMap<>();
+
+  private PendingWriteAheadRecords() {}
+
+  static PendingWriteAheadRecords in(Path ahead) throws IOException {
+    PendingWriteAheadRecords waiting = new PendingWriteAheadRecords();
+    for (Path file : WriteAheadReader.files(ahead)) {
+      WriteAheadReader.read(file, waiting);
+    }
+    return waiting;
+  }
+
+  @Override
+  public void on(WriteAheadReader.Entry entry) {
+    long first = entry.data().getLong(EntryFormat.SEQUENCE_NR);
+    byFolder.merge(entry.folder(), new Waiting(1, first), Waiting::and);
+  }
+
+  @Override
+  public void damaged(Path file, long position, WriteAheadReader.Entry entry) {
+    damaged.putIfAbsent(file, position);
+  }
+
+  /**
+   * Write-ahead files that lost data after it was flushed, with the position of the first damage.
+   */
+  Map<Path, Long> damaged() {
+    return damaged;
+  }
+
+  /**
+   * Entries that are missing in a log's segments are not damage if they may be in a write-ahead
+   * file.
+   */
+  LogCheckResult completing(String folder, LogCheckResult found) {
+    Waiting own = byFolder.get(folder);
+    if (own == null) {
+      return found;
+    }
+    Optional<DamageReport> damage = found.damage().filter(it -> it.sequenceNr() < own.from);
+    return found.withWaiting(own.records, damage);
+  }
+}

@@ -1,0 +1,235 @@
+package io.tidemark.internal.journal.check;
+
+import io.tidemark.common.StorageException;
+import io.tidemark.internal.journal.directory.DirectoryIdentity;
+import io.tidemark.internal.journal.directory.DirectoryLock;
+import io.tidemark.internal.journal.directory.StorageDirectory;
+import io.tidemark.internal.journal.files.LogFolderNames;
+import io.tidemark.internal.journal.segment.SegmentFiles;
+import io.tidemark.internal.journal.snapshot.SnapshotFiles;
+import io.tidemark.internal.journal.snapshot.StoredSnapshot;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.stream.Stream;
+
+/**
+ * Reads a storage directory without changing it. It creates, changes and locks no file, so the
+ * directory may be a copy or in use.
+ */
+public final class ReadOnlyStorage {
+  /** Whether another process may be changing the directory. */
+  public enum UsageState {
+    /** The last process closed it. */
+    CLOSED,
+    /** A process holds its lock. */
+    IN_USE,
+    /** No process seems to hold its lock, but the last process did not close it. */
+    NOT_CLOSED
+  }
+
+  /** The kernel's list of file locks, one per line; the sixth word is device:device:inode. */
+  private static final Path LOCKS = Path.of("/proc/locks");
+
+  /** Attempts to read a file that another process may be changing. */
+  private static final int LOOKS = 4;
+
+  /** Maximum number of segments that may be deleted while a log is read. */
+  private static final int VANISHED = 1_000;
+
+  private final Path path;
+  private final DirectoryIdentity identity;
+  private final SnapshotFiles snapshots;
+
+  /** Null until the first use. */
+  private PendingWriteAheadRecords waiting;
+
+  private ReadOnlyStorage(Path path, DirectoryIdentity identity) {
+    this.path = path;
+    this.identity = identity;
+    this.snapshots = new SnapshotFiles(path.resolve(StorageDirectory.SNAPSHOTS));
+  }
+
+  /** Returns whether the path is the storage directory of a node. */
+  public static boolean isOne(Path path) {
+    return Files.exists(path.resolve(DirectoryIdentity.META));
+  }
+
+  /**
+   * @throws StorageException when this is not a storage directory, or a newer version wrote it
+   * @throws IOException when the directory cannot be read
+   */
+  public static ReadOnlyStorage open(Path path) throws IOException {
+    if (!isOne(path)) {
+      throw new StorageException(
+          path + ": not a storage directory, because it has no " + DirectoryIdentity.META);
+    }
+    return new ReadOnlyStorage(path, DirectoryIdentity.read(path));
+  }
+
+  /** The directory's ID, broker and cluster. */
+  public DirectoryIdentity identity() {
+    return identity;
+  }
+
+  /** The current state of use. */
+  public UsageState use() throws IOException {
+    Path lock = path.resolve(DirectoryLock.FILE);
+    if (Files.exists(lock) && isLocked(lock)) {
+      return UsageState.IN_USE;
+    }
+    boolean closed =
+        Files.exists(path.resolve(StorageDirectory.CLEAN_MARKER)) || !Files.exists(lock);
+    return closed ? UsageState.CLOSED : UsageState.NOT_CLOSED;
+  }
+
+  /** Compares only inodes, because the device numbers can differ between the kernel's lists. */
+  private static boolean isLocked(Path file) throws IOException {
+    if (!Files.isReadable(LOCKS)) {
+      return false;
+    }
+    String inode = ":" + Files.getAttribute(file, "unix:ino");
+    return Files.readAllLines(LOCKS).stream()
+        .map(line -> line.trim().split("\\s+"))
+        .anyMatch(words -> words.length > 5 && words[5].endsWith(inode));
+  }
+
+  /** The persistence IDs that have a log or a snapshot, sorted. */
+  public List<String> persistenceIds() throws IOException {
+    TreeSet<String> ids =
+        new TreeSet<>(LogFolderNames.list(path.resolve(StorageDirectory.JOURNAL)));
+    ids.addAll(LogFolderNames.list(path.resolve(StorageDirectory.SNAPSHOTS)));
+    return List.copyOf(ids);
+  }
+
+  /** Folders with segments or snapshots whose persistence ID is unknown. */
+  public List<Path> namelessFolders() throws IOException {
+    List<Path> nameless = new ArrayList<>();
+    for (String part : List.of(StorageDirectory.JOURNAL, StorageDirectory.SNAPSHOTS)) {
+      if (Files.isDirectory(path.resolve(part))) {
+        Set<String> known = new HashSet<>();
+        LogFolderNames.list(path.resolve(part)).forEach(id -> known.add(LogFolderNames.encode(id)));
+        try (Stream<Path> folders = Files.list(path.resolve(part))) {
+          folders
+              .filter(folder -> !known.contains(folder.getFileName().toString()))
+              .filter(ReadOnlyStorage::holdsData)
+              .forEach(nameless::add);
+        }
+      }
+    }
+    return nameless;
+  }
+
+  private static boolean holdsData(Path folder) {
+    String[] names = folder.toFile().list();
+    return names != null
+        && Stream.of(names)
+            .anyMatch(it -> it.endsWith(SegmentFiles.SUFFIX) || it.endsWith(".snap"));
+  }
+
+  /** Size of the ID's segment files in bytes, which is how much {@link #check} will read. */
+  public long bytes(String persistenceId) throws IOException {
+    Path folder = journalFolder(persistenceId);
+    long bytes = 0;
+    if (Files.isDirectory(folder)) {
+      try (Stream<Path> files = Files.list(folder)) {
+        for (Path file : (Iterable<Path>) files.filter(LogFileChecker::isSegment)::iterator) {
+          bytes += sizeOf(file);
+        }
+      }
+    }
+    return bytes;
+  }
+
+  /** Returns 0 when the file has been deleted meanwhile. */
+  private static long sizeOf(Path file) throws IOException {
+    try {
+      return Files.size(file);
+    } catch (NoSuchFileException deletedMeanwhile) {
+      return 0;
+    }
+  }
+
+  private Path journalFolder(String persistenceId) {
+    return path.resolve(StorageDirectory.JOURNAL).resolve(LogFolderNames.encode(persistenceId));
+  }
+
+  /**
+   * Reads and checks all files of the ID's log.
+   *
+   * @param visitor receives the entries up to the end or to the first damage
+   * @param progress receives the number of bytes read since the last call
+   */
+  public LogCheckResult check(String persistenceId, EntryVisitor visitor, LongConsumer progress)
+      throws IOException {
+    LogFileChecker log = new LogFileChecker(journalFolder(persistenceId), visitor, progress);
+    int looks = 0;
+    int vanished = 0;
+    while (true) {
+      try {
+        LogCheckResult found = log.check();
+        boolean inUse = use() == UsageState.IN_USE;
+        if (found.damage().isEmpty() || ++looks == LOOKS || !inUse) {
+          return inUse
+              ? found.withoutUnfinished()
+              : waiting().completing(LogFolderNames.encode(persistenceId), found);
+        }
+      } catch (NoSuchFileException e) {
+        // The segment was deleted while it was read; the remaining entries are in later
+        // segments.
+        if (++vanished == VANISHED) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private PendingWriteAheadRecords waiting() throws IOException {
+    if (waiting == null) {
+      waiting = PendingWriteAheadRecords.in(path.resolve(StorageDirectory.AHEAD));
+    }
+    return waiting;
+  }
+
+  /**
+   * Write-ahead files that lost data after it was flushed, with the position of the first damage.
+   * If only the process died, the segments still have that data. After a power loss, some logs may
+   * lack their last entries.
+   */
+  public Map<Path, Long> damagedWriteAhead() throws IOException {
+    return use() == UsageState.IN_USE ? Map.of() : waiting().damaged();
+  }
+
+  /** Reads all snapshots of the ID, newest first, including damaged ones. */
+  public void snapshots(String persistenceId, Consumer<StoredSnapshot> visitor) throws IOException {
+    for (SnapshotFiles.Key key : snapshots.list(persistenceId)) {
+      Path file = snapshots.file(persistenceId, key);
+      try {
+        Optional<SnapshotFiles.Content> content = snapshots.look(persistenceId, key);
+        visitor.accept(
+            new StoredSnapshot(
+                file,
+                key.sequenceNr(),
+                key.timestamp(),
+                Files.size(file),
+                content.map(SnapshotFiles.Content::serializerId).orElse(-1),
+                content.map(SnapshotFiles.Content::manifest).orElse(""),
+                content.map(it -> ByteBuffer.wrap(it.payload())).orElse(null)));
+      } catch (NoSuchFileException deletedMeanwhile) {
+        // A deleted file does not count.
+
+      }
+    }
+  }
+}

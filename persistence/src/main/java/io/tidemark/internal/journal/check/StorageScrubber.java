@@ -1,0 +1,235 @@
+package io.tidemark.internal.journal.check;
+
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.files.UnreadableFileException;
+import io.tidemark.internal.journal.log.DamagedLogException;
+import io.tidemark.internal.journal.log.LogMarks;
+import io.tidemark.internal.journal.log.SegmentLog;
+import io.tidemark.internal.journal.log.SegmentLogRegistry;
+import io.tidemark.internal.journal.snapshot.SnapshotFiles;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads all logs and snapshots again at a slow pace. It finds bit rot while other replicas still
+ * have the data, and not years later when one of them is lost.
+ */
+public final class StorageScrubber {
+  private static final Logger LOG = LoggerFactory.getLogger(StorageScrubber.class);
+
+  /** Share of the interval that a scrub plans to use; the rest is a reserve for slower disks. */
+  private static final double SHARE = 0.8;
+
+  /** Bytes between two pauses. */
+  private static final long AT_ONCE = 1 << 20;
+
+  private static final String WORK = "The scrub of the disk";
+
+  private final SegmentLogRegistry logs;
+  private final SnapshotFiles snapshots;
+  private final DamageListener listener;
+  private final LongConsumer rest;
+  private final CountDownLatch stopped = new CountDownLatch(1);
+  private double nanosForByte;
+  private long unpaid;
+  private Consumer<Exception> onFailure = it -> {};
+
+  /** In the present round. */
+  private boolean hasFailed;
+
+  public StorageScrubber(
+      SegmentLogRegistry logs, SnapshotFiles snapshots, DamageListener listener) {
+    this.logs = logs;
+    this.snapshots = snapshots;
+    this.listener = listener;
+    this.rest = this::await;
+  }
+
+  /**
+   * @param rest waits for the given number of nanoseconds
+   */
+  StorageScrubber(
+      SegmentLogRegistry logs,
+      SnapshotFiles snapshots,
+      DamageListener listener,
+      LongConsumer rest) {
+    this.logs = logs;
+    this.snapshots = snapshots;
+    this.listener = listener;
+    this.rest = rest;
+  }
+
+  /**
+   * Repeats the scrub until it is stopped. The first one starts with a delay, because a starting
+   * node has other data to read.
+   */
+  public void run(Duration interval, BackgroundFailures failures) {
+    onFailure =
+        it -> {
+          hasFailed = true;
+          failures.report(WORK, it);
+        };
+    await(interval.toNanos() / 100);
+    while (stopped.getCount() > 0) {
+      long began = System.nanoTime();
+      hasFailed = false;
+      try {
+        round(interval);
+      } catch (IOException | RuntimeException e) {
+        LOG.warn("Scrub failed; it starts again later: {}", e.toString());
+        onFailure.accept(e);
+      }
+      if (!hasFailed) {
+        failures.clear(WORK);
+      }
+      await(interval.toNanos() - (System.nanoTime() - began));
+    }
+  }
+
+  private void await(long nanos) {
+    try {
+      stopped.await(nanos, TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      stop();
+    }
+  }
+
+  /** Reads everything once within the given time. */
+  void round(Duration within) throws IOException {
+    long bytes = 1;
+    for (String id : logs.persistenceIds()) {
+      bytes += bytesIn(logs.folder(id));
+    }
+    nanosForByte = SHARE * within.toNanos() / bytes;
+    try {
+      for (String id : logs.persistenceIds()) {
+        check(id);
+      }
+    } catch (CancellationException e) {
+      LOG.debug("The storage is being closed", e);
+    }
+  }
+
+  private static long bytesIn(Path folder) throws IOException {
+    long bytes = 0;
+    for (Path file : DurableFiles.list(folder)) {
+      try {
+        bytes += Files.size(file);
+      } catch (NoSuchFileException deletedMeanwhile) {
+        // A deleted file does not count.
+
+      }
+    }
+    return bytes;
+  }
+
+  private void check(String id) {
+    try {
+      try {
+        Optional<DamageReport> damage = damageOf(id);
+        if (damage.isPresent()) {
+          report(id, damage.get());
+        }
+        for (SnapshotFiles.Key key : snapshots.list(id)) {
+          checkSnapshot(id, key);
+        }
+      } catch (UnreadableFileException e) {
+        report(id, new DamageReport(e.file(), e.position(), 0, "read error"));
+      }
+    } catch (IOException | NewerFormatException e) {
+      LOG.warn(
+          "Scrub cannot read the log of [{}]; the next scrub tries again: {}", id, e.toString());
+      // A log may be deleted while it is read.
+      if (Files.exists(logs.folder(id))
+          && !(e instanceof NoSuchFileException || e instanceof ClosedChannelException)) {
+        onFailure.accept(e);
+      }
+    }
+  }
+
+  /**
+   * Reads the files directly, without opening the log: there may be far more logs than are in use.
+   */
+  private Optional<DamageReport> damageOf(String id) throws IOException {
+    if (!logs.isOpen(id)) {
+      LogCheckResult found =
+          new LogFileChecker(logs.folder(id), (entry, file, at) -> {}, this::pace).check();
+      if (!logs.isOpen(id)) {
+        return found.damage().filter(it -> !it.what().equals(LogFileChecker.NEWER));
+      }
+    }
+    try {
+      SegmentLog log = logs.used(id);
+      if (log != null) {
+        LogMarks.read(id, logs.folder(id));
+        log.read(
+            1,
+            entry -> {
+              pace(entry.payload().remaining());
+              return true;
+            });
+        log.checkFiles();
+      }
+      return Optional.empty();
+    } catch (DamagedLogException e) {
+      return Optional.of(new DamageReport(e.file(), e.position(), e.sequenceNr(), e.what()));
+    }
+  }
+
+  private void checkSnapshot(String id, SnapshotFiles.Key key) throws IOException {
+    Path file = snapshots.file(id, key);
+    try {
+      pace(Files.size(file));
+      if (!snapshots.isWhole(id, key)) {
+        report(id, new DamageReport(file, 0, key.sequenceNr(), "unreadable snapshot"));
+      }
+    } catch (NoSuchFileException deletedMeanwhile) {
+      LOG.debug("{} was deleted before it was read", file);
+    }
+  }
+
+  private void report(String id, DamageReport damage) throws IOException {
+    if (!damage.what().equals(DamagedLogException.MISSING) && !DurableFiles.exists(damage.file())) {
+      // The log was moved to the folder of damaged logs while it was read, and a new log took
+      // its place.
+      return;
+    }
+    LOG.error(
+        "Scrub found damage in the log of [{}], file {} at position {}: {}",
+        id,
+        damage.file(),
+        damage.position(),
+        damage.what());
+    listener.damaged(id, damage);
+  }
+
+  private void pace(long bytes) {
+    if (stopped.getCount() == 0) {
+      throw new CancellationException();
+    }
+    unpaid += bytes;
+    if (unpaid >= AT_ONCE) {
+      rest.accept((long) (unpaid * nanosForByte));
+      unpaid = 0;
+    }
+  }
+
+  /** Stops the scrub after its current read. */
+  public void stop() {
+    stopped.countDown();
+  }
+}

@@ -1,0 +1,314 @@
+package io.tidemark.internal.journal.commit;
+
+import io.tidemark.common.StorageMetrics;
+import io.tidemark.internal.journal.files.DiskOperation;
+import io.tidemark.internal.journal.log.SegmentLog;
+import io.tidemark.internal.journal.log.SegmentLog.UnflushedWrite;
+import io.tidemark.internal.journal.log.SegmentLogRegistry;
+import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
+import io.tidemark.internal.journal.segment.WriteBufferPool;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Writes a group of tasks, flushes them according to the flush policy, and then acknowledges them.
+ * Not thread-safe: {@code JournalWriter} serializes the calls.
+ *
+ * <p>With {@code each-commit}, a writer with a single busy log flushes that log. With several,
+ * small writes also go into the write-ahead file, and one flush covers them all. Large writes are
+ * flushed in their own logs, because writing them twice would cost more.
+ */
+public final class GroupCommit {
+  /**
+   * Largest write, in bytes, that the caller's thread may put into the page cache itself. That
+   * saves waking two threads. A partition writes at most this much at a time, and it takes about a
+   * millisecond.
+   */
+  private static final int QUICK = 2 << 20;
+
+  /**
+   * Largest such write, in bytes, for which space is zeroed ahead. Many logs with small writes can
+   * then be flushed later without changing their files' sizes. Larger writes would cost too much,
+   * since they write these bytes twice.
+   */
+  private static final int SMALL = 16 * 1024;
+
+  /** If a small write into the page cache takes longer than this, the disk is overloaded. */
+  private static final long SLOW_NANOS = 20_000_000;
+
+  /** How long only the writer's thread writes after such a slow write. */
+  private static final long CAREFUL_NANOS = 200_000_000;
+
+  /** From this many bytes in a group on, a log is flushed by itself. */
+  static final int LARGE = 128 * 1024;
+
+  /**
+   * After a group of several logs, so many groups of one log use the write-ahead file, too. Their
+   * own flush would also write the log's zeros, which later writes replace in the page cache.
+   */
+  static final int AHEAD_GROUPS = 16;
+
+  /**
+   * Either a write (with entries) or an action that runs by itself (without entries).
+   *
+   * @param done completes with the result of the write or the action
+   */
+  public record Task(
+      List<EncodedAtomicWrite> entries,
+      long bytes,
+      Callable<?> action,
+      CompletableFuture<Object> done,
+      long deadlineNanos) {
+
+    boolean isSmall() {
+      return action == null && bytes < LARGE;
+    }
+
+    /** The persistence ID of all entries; null for an action. */
+    String persistenceId() {
+      return action == null ? entries.get(0).persistenceId() : null;
+    }
+  }
+
+  private final SegmentLogRegistry logs;
+  private final WriteBufferPool buffers;
+  private final FlushPolicy policy;
+  private final WriteAheadLog ahead;
+  private final Consumer<SegmentLog> unforced;
+  private final StorageMetrics metrics;
+  private final DiskOperationTimer progress = new DiskOperationTimer();
+  private int aheadGroupsLeft;
+  private long carefulUntilNanos = System.nanoTime();
+
+  /**
+   * @param ahead the write-ahead file; null if the policy does not flush
+   * @param unforced receives each log that was acknowledged without a flush
+   */
+  public GroupCommit(
+      SegmentLogRegistry logs,
+      WriteBufferPool buffers,
+      FlushPolicy policy,
+      WriteAheadLog ahead,
+      Consumer<SegmentLog> unforced,
+      StorageMetrics metrics) {
+    this.logs = logs;
+    this.buffers = buffers;
+    this.policy = policy;
+    this.ahead = ahead;
+    this.unforced = unforced;
+    this.metrics = metrics;
+    if (ahead != null) {
+      logs.addLostWrites(ahead);
+    }
+  }
+
+  /** The group's writes to one log. */
+  private static final class Written {
+    final List<UnflushedWrite> placed = new ArrayList<>();
+    int entries;
+    long bytes;
+    long lastSequenceNr;
+    Throwable failure;
+  }
+
+  public void commit(List<Task> tasks) {
+    Map<SegmentLog, Written> group = new LinkedHashMap<>();
+    IdentityHashMap<Task, Throwable> refused = new IdentityHashMap<>();
+    for (Task task : tasks) {
+      append(task, group, refused);
+    }
+    long forceNanos = 0;
+    if (policy == FlushPolicy.EACH_COMMIT) {
+      long began = System.nanoTime();
+      force(group);
+      forceNanos = System.nanoTime() - began;
+    } else {
+      group.keySet().forEach(unforced);
+    }
+    count(group.values(), forceNanos);
+    group.forEach(
+        (log, written) -> {
+          if (written.failure == null) {
+            attempt(written, () -> log.acknowledge(written.lastSequenceNr));
+          }
+        });
+    for (Task task : tasks) {
+      recycle(task);
+      complete(task, group, refused);
+    }
+  }
+
+  private void count(Collection<Written> group, long forceNanos) {
+    int entries = 0;
+    long bytes = 0;
+    for (Written written : group) {
+      if (written.failure == null) {
+        entries += written.entries;
+        bytes += written.bytes;
+      }
+    }
+    if (entries > 0) {
+      metrics.committed(entries, bytes, forceNanos);
+    }
+  }
+
+  /**
+   * Returns whether the writes only copy bytes into the page cache.
+   *
+   * @param entries entries of a single log
+   */
+  boolean isQuick(List<EncodedAtomicWrite> entries) {
+    if (policy == FlushPolicy.EACH_COMMIT || carefulUntilNanos - System.nanoTime() > 0) {
+      return false;
+    }
+    long bytes = 0;
+    for (EncodedAtomicWrite each : entries) {
+      if (each.boundary() != EncodedAtomicWrite.Boundary.NONE) {
+        return false;
+      }
+      bytes += each.size();
+    }
+    return bytes <= QUICK && logs.log(entries.get(0).persistenceId()).hasRoomFor((int) bytes);
+  }
+
+  /**
+   * Commits one quick write immediately.
+   *
+   * @throws IOException as for {@link SegmentLog#append}
+   */
+  public void now(List<EncodedAtomicWrite> all) throws IOException {
+    long began = System.nanoTime();
+    try {
+      for (EncodedAtomicWrite entries : all) {
+        SegmentLog log = logs.log(entries.persistenceId());
+        log.append(entries, entries.size() <= SMALL);
+        unforced.accept(log);
+        log.acknowledge(entries.lastSequenceNr());
+        metrics.committed(entries.count(), entries.size(), 0);
+      }
+    } finally {
+      all.forEach(this::recycle);
+      long now = System.nanoTime();
+      if (now - began > SLOW_NANOS) {
+        carefulUntilNanos = now + CAREFUL_NANOS;
+      }
+    }
+  }
+
+  /** Each task can be tried on its own, because a log that has failed rejects all later writes. */
+  private void append(Task task, Map<SegmentLog, Written> group, Map<Task, Throwable> refused) {
+    try {
+      for (EncodedAtomicWrite entries : task.entries()) {
+        progress.stepBegins();
+        SegmentLog log = logs.log(entries.persistenceId());
+        if (ahead != null && entries.boundary() == EncodedAtomicWrite.Boundary.ALL_FILES) {
+          ahead.erase();
+          aheadGroupsLeft = 0;
+        }
+        UnflushedWrite placed =
+            log.append(entries, policy == FlushPolicy.EACH_COMMIT || entries.size() <= SMALL);
+        Written written = group.computeIfAbsent(log, it -> new Written());
+        written.lastSequenceNr = entries.lastSequenceNr();
+        if (placed != null) {
+          written.placed.add(placed);
+          written.entries += entries.count();
+          written.bytes += placed.bytes().remaining();
+        }
+      }
+    } catch (IOException | RuntimeException | Error e) {
+      refused.put(task, e);
+    }
+  }
+
+  private void force(Map<SegmentLog, Written> group) {
+    List<SegmentLog> alone = new ArrayList<>();
+    List<SegmentLog> together = new ArrayList<>();
+    group.forEach((log, written) -> (written.bytes < LARGE ? together : alone).add(log));
+    boolean usesAhead = together.size() > 1 || aheadGroupsLeft > 0;
+    aheadGroupsLeft = together.size() > 1 ? AHEAD_GROUPS : Math.max(0, aheadGroupsLeft - 1);
+    if (usesAhead) {
+      together.forEach(log -> attempt(group.get(log), log::forceNames));
+      together.removeIf(log -> group.get(log).failure != null);
+    }
+    if (usesAhead && writeAhead(group, together)) {
+      for (SegmentLog log : together) {
+        attempt(group.get(log), () -> log.isAhead(group.get(log).lastSequenceNr));
+      }
+    } else {
+      alone.addAll(together);
+    }
+    for (SegmentLog log : alone) {
+      attempt(group.get(log), log::force);
+    }
+  }
+
+  private boolean writeAhead(Map<SegmentLog, Written> group, List<SegmentLog> together) {
+    List<UnflushedWrite> all = new ArrayList<>();
+    together.forEach(log -> all.addAll(group.get(log).placed));
+    progress.stepBegins();
+    return ahead.write(all);
+  }
+
+  private void attempt(Written written, DiskOperation step) {
+    progress.stepBegins();
+    try {
+      step.run();
+    } catch (IOException | RuntimeException | Error e) {
+      written.failure = e;
+    }
+  }
+
+  private void complete(Task task, Map<SegmentLog, Written> group, Map<Task, Throwable> refused) {
+    Throwable failure = refused.get(task);
+    for (EncodedAtomicWrite entries : task.entries()) {
+      Written written = group.get(logs.log(entries.persistenceId()));
+      failure = failure == null && written != null ? written.failure : failure;
+    }
+    if (failure == null) {
+      task.done().complete(null);
+    } else {
+      task.done().completeExceptionally(failure);
+    }
+  }
+
+  /** Returns the task's buffers to the pool. */
+  void recycle(Task task) {
+    task.entries().forEach(this::recycle);
+  }
+
+  private void recycle(EncodedAtomicWrite entries) {
+    if (entries.bytes() != null) {
+      buffers.giveBack(entries.bytes());
+    }
+  }
+
+  public DiskOperationTimer progress() {
+    return progress;
+  }
+
+  /** See {@link WriteAheadLog#retire}. */
+  public void retireAhead() {
+    if (ahead != null) {
+      ahead.retire();
+    }
+  }
+
+  /** See {@link WriteAheadLog#close}. */
+  void closeAhead(boolean settled) throws IOException {
+    if (ahead != null) {
+      ahead.close(settled);
+    }
+  }
+
+  public long recover(String persistenceId) throws IOException {
+    return logs.log(persistenceId).recover();
+  }
+}

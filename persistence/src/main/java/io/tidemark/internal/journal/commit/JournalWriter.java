@@ -1,0 +1,287 @@
+package io.tidemark.internal.journal.commit;
+
+import io.tidemark.internal.dispatch.Trampoline;
+import io.tidemark.internal.journal.commit.GroupCommit.Task;
+import io.tidemark.internal.journal.log.SegmentLog;
+import io.tidemark.internal.journal.log.WriteRejectedException;
+import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ThreadFactory;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A writer thread. In each round it commits all small writes in the queue as a group, and then at
+ * most one large write. So a small write never waits for more than one large write, even while a
+ * replica restores its data.
+ *
+ * <p>The writes of a log keep their order, and a task runs after all writes that were submitted
+ * before it. When the queue is full, the writer holds as many further tasks for a limited time.
+ * Callers never block.
+ */
+public final class JournalWriter {
+  private static final Logger LOG = LoggerFactory.getLogger(JournalWriter.class);
+
+  /**
+   * The tasks of one round.
+   *
+   * @param small small writes, committed as a group
+   * @param last a large write or an action that runs after them; null if there is none
+   */
+  private record Round(List<Task> small, Task last) {
+    boolean isEmpty() {
+      return small.isEmpty() && last == null;
+    }
+  }
+
+  private final GroupCommit commit;
+  private final WriteQueueLimits limits;
+  private final Thread thread;
+
+  private final Deque<Task> queue = new ArrayDeque<>();
+  private final Deque<Task> held = new ArrayDeque<>();
+  private int queuedEntries;
+  private long queuedBytes;
+  private boolean closed;
+
+  /** Whether the writer's thread, or a caller of commitNow, is using the logs. */
+  private boolean busy;
+
+  /** Creates a writer and starts its thread. */
+  public JournalWriter(
+      ThreadFactory threads, String name, GroupCommit commit, WriteQueueLimits limits) {
+    this.commit = commit;
+    this.limits = limits;
+    this.thread = threads.newThread(this::run);
+    thread.setName(name);
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  /** Completes when all entries are acknowledged; fails when one of them fails. */
+  public CompletionStage<Object> write(List<EncodedAtomicWrite> entries) {
+    long bytes = 0;
+    for (EncodedAtomicWrite entry : entries) {
+      bytes += entry.size();
+    }
+    return submit(entries, bytes, null);
+  }
+
+  /**
+   * Commits on the caller's thread if the logs are not in use and the write cannot block.
+   *
+   * @param committed runs after the commit, before any other task
+   * @return false if the write was not attempted
+   * @throws IOException as for {@link SegmentLog#append}
+   */
+  public boolean commitNow(List<EncodedAtomicWrite> entries, Runnable committed)
+      throws IOException {
+    synchronized (this) {
+      if (busy || closed || !queue.isEmpty() || !commit.isQuick(entries)) {
+        return false;
+      }
+      busy = true;
+    }
+    commit.progress().stepBegins();
+    try {
+      commit.now(entries);
+      committed.run();
+      return true;
+    } finally {
+      commit.progress().idle();
+      synchronized (this) {
+        busy = false;
+        if (!queue.isEmpty() || closed) {
+          notifyAll();
+        }
+      }
+    }
+  }
+
+  /**
+   * Opens the log of the ID, unless it is open and has not failed.
+   *
+   * @return the highest sequence number; 0 for a log that never had entries
+   */
+  public CompletionStage<Long> recover(String persistenceId) {
+    return run(() -> commit.recover(persistenceId));
+  }
+
+  /** Runs the action on the writer's thread, after all tasks that were submitted before. */
+  public <T> CompletionStage<T> run(Callable<T> action) {
+    @SuppressWarnings("unchecked")
+    CompletionStage<T> done = (CompletionStage<T>) submit(List.of(), 0, action);
+    return done;
+  }
+
+  private synchronized CompletionStage<Object> submit(
+      List<EncodedAtomicWrite> entries, long bytes, Callable<?> action) {
+    Task task =
+        new Task(
+            entries,
+            bytes,
+            action,
+            new CompletableFuture<>(),
+            System.nanoTime() + limits.maxWait().toNanos());
+    if (closed) {
+      abandon(task, "the storage is closed");
+    } else if (held.isEmpty() && fits(task)) {
+      enqueue(task);
+    } else if (held.size() < limits.entries()) {
+      held.add(task);
+    } else {
+      abandon(task, "the journal's queue is full (tidemark.storage.queue)");
+    }
+    return task.done();
+  }
+
+  private boolean fits(Task task) {
+    return queue.isEmpty()
+        || queuedEntries + task.entries().size() <= limits.entries()
+            && queuedBytes + task.bytes() <= limits.bytes();
+  }
+
+  private void enqueue(Task task) {
+    queue.add(task);
+    queuedEntries += task.entries().size();
+    queuedBytes += task.bytes();
+    notifyAll();
+  }
+
+  /** Fails what was held for too long; called now and then, also while the disk hangs. */
+  public void expireHeld(long nowNanos) {
+    List<Task> expired = new ArrayList<>();
+    synchronized (this) {
+      while (!held.isEmpty() && held.peek().deadlineNanos() - nowNanos <= 0) {
+        expired.add(held.poll());
+      }
+    }
+    for (Task task : expired) {
+      abandon(
+          task,
+          "the journal's queue was full for "
+              + limits.maxWait().toMillis()
+              + " ms (tidemark.storage.queue); the disk is too slow for this load");
+    }
+  }
+
+  private void abandon(Task task, String why) {
+    commit.recycle(task);
+    task.done().completeExceptionally(new WriteRejectedException("Write rejected: " + why));
+  }
+
+  private void run() {
+    for (Round round = take(); !round.isEmpty(); round = take()) {
+      Round next = round;
+      if (round.small.size() == 1 && round.last == null) {
+        // Nothing else waits, so this thread also runs the actors that send the acknowledgement.
+        Trampoline.run(() -> run(next));
+      } else {
+        run(next);
+      }
+    }
+  }
+
+  private void run(Round round) {
+    if (!round.small.isEmpty()) {
+      commit(round.small);
+    }
+    if (round.last != null && round.last.action() != null) {
+      commit.progress().stepBegins();
+      act(round.last);
+    } else if (round.last != null) {
+      commit(List.of(round.last));
+    }
+    commit.progress().idle();
+    synchronized (this) {
+      busy = false;
+    }
+  }
+
+  /** Catches every error, so that the writer keeps running and every task completes. */
+  private void commit(List<Task> writes) {
+    try {
+      commit.commit(writes);
+    } catch (RuntimeException | Error e) {
+      LOG.error(
+          "Group commit of {} writes failed, and it is unknown which of them are on disk; their persistent actors stop and must recover",
+          writes.size(),
+          e);
+      writes.forEach(it -> it.done().completeExceptionally(e));
+    }
+  }
+
+  /** Waits for at least one task. Returns null when the writer is closed and its queue is empty. */
+  private synchronized Round take() {
+    while (queue.isEmpty() && !closed || busy) {
+      try {
+        wait();
+      } catch (InterruptedException e) {
+        LOG.debug("JournalWriter {} was interrupted; it runs until it is closed", thread.getName());
+      }
+    }
+    busy = true;
+    Round next = next();
+    while (!held.isEmpty() && fits(held.peek())) {
+      enqueue(held.poll());
+    }
+    return next;
+  }
+
+  /** Small writes overtake large writes of other logs, but never an action. */
+  private Round next() {
+    List<Task> small = new ArrayList<>();
+    Task last = null;
+    Set<String> waiting = new HashSet<>();
+    for (Iterator<Task> inOrder = queue.iterator(); inOrder.hasNext(); ) {
+      Task task = inOrder.next();
+      if (last != null && (last.action() != null || task.action() != null)) {
+        break;
+      }
+      if (task.isSmall() && !waiting.contains(task.persistenceId())) {
+        small.add(task);
+      } else {
+        waiting.add(task.persistenceId());
+        if (last != null) {
+          continue;
+        }
+        last = task;
+      }
+      inOrder.remove();
+      queuedEntries -= task.entries().size();
+      queuedBytes -= task.bytes();
+    }
+    return new Round(small, last);
+  }
+
+  private static void act(Task task) {
+    try {
+      task.done().complete(task.action().call());
+    } catch (Exception | Error e) {
+      task.done().completeExceptionally(e);
+    }
+  }
+
+  public GroupCommit commit() {
+    return commit;
+  }
+
+  /** Finishes the accepted tasks, rejects new ones, and ends the thread. */
+  void close() throws InterruptedException {
+    synchronized (this) {
+      closed = true;
+      notifyAll();
+    }
+    thread.join();
+  }
+}

@@ -1,0 +1,25 @@
+package io.tidemark.internal.journal.commit;
+
+import java.io.IOException;
+import java.util.List;
+
+/** The writers of one plugin instance. Each persistence ID always uses the same writer. */
+public record JournalWriterPool(List<JournalWriter> all) {
+  public JournalWriter of(String persistenceId) {
+    return all.get(Math.floorMod(persistenceId.hashCode(), all.size()));
+  }
+
+  /** Finishes the accepted tasks and rejects new ones. */
+  public void close() throws InterruptedException {
+    for (JournalWriter writer : all) {
+      writer.close();
+    }
+  }
+
+  /** See {@link WriteAheadLog#close}. */
+  public void closeAhead(boolean settled) throws IOException {
+    for (JournalWriter writer : all) {
+      writer.commit().closeAhead(settled);
+    }
+  }
+}

@@ -1,0 +1,347 @@
+package io.tidemark.internal.journal.commit;
+
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.files.FileHandlePool;
+import io.tidemark.internal.journal.log.DamagedLogException;
+import io.tidemark.internal.journal.log.LostWriteReplayer;
+import io.tidemark.internal.journal.log.SegmentLog;
+import io.tidemark.internal.journal.log.SegmentLog.UnflushedWrite;
+import io.tidemark.internal.journal.segment.EntryEncoder;
+import io.tidemark.internal.journal.segment.EntryFormat;
+import io.tidemark.internal.journal.segment.Segment;
+import io.tidemark.internal.journal.segment.SegmentHeader;
+import io.tidemark.internal.journal.segment.WriteBufferPool;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes a group of writes durable with one flush, however many logs they belong to. All writes of a
+ * writer go into one write-ahead file. Their segments are flushed later, before the file is reused.
+ *
+ * <p>The file has the format of a segment. Each of its entries contains one write and the place in
+ * the log's segment where it belongs. Two files take turns. With thousands of logs, one file can
+ * fill up before the logs of the other are flushed. The file then grows up to {@link #GROWTH} times
+ * its size, so that the writer need not flush each log separately. It does that only when the disk
+ * is full. The writer's thread writes; a background thread flushes the segments.
+ */
+public final class WriteAheadLog implements LostWriteReplayer {
+  private static final Logger LOG = LoggerFactory.getLogger(WriteAheadLog.class);
+  private static final long RETRY_MILLIS = 1_000;
+  private static final int GROWTH = 8;
+
+  /** How many files failed logs may keep in use before the other logs get no new file. */
+  private static final int HELD_BACK = 8;
+
+  private final Path folder;
+  private final long capacity;
+  private final ScheduledExecutorService background;
+  private final FileHandlePool files = new FileHandlePool(2);
+  private final WriteBufferPool buffers = new WriteBufferPool(4 << 20);
+
+  /** Files with data that may not be in the segments yet, oldest first. */
+  private final List<Path> needed = new CopyOnWriteArrayList<>();
+
+  private volatile BackgroundFailures failures = new BackgroundFailures(System::nanoTime);
+  private Segment active;
+  private Set<SegmentLog> activeLogs = new LinkedHashSet<>();
+
+  /** Number of the last record, and of the last flushed record. */
+  private long last;
+
+  private long forced;
+
+  /** The log of the last record. The next record repeats it, in case the last one gets lost. */
+  private String lastOwner = "/0";
+
+  /** The other file, when all its logs are flushed. It has a name that no start replays. */
+  private Path spare;
+
+  private boolean settling;
+
+  /** Whether the file that is settling must be deleted instead of reused. */
+  private boolean erasing;
+
+  /** When to try again after creating a file has failed; monotonic clock. */
+  private long retryAtNanos = System.nanoTime();
+
+  /**
+   * @param folder the writer's own folder; created at the first write
+   * @param capacity size of each of the two files
+   */
+  public WriteAheadLog(Path folder, long capacity, ScheduledExecutorService background) {
+    this.folder = folder;
+    this.capacity = capacity;
+    this.background = background;
+  }
+
+  /**
+   * Writes and flushes the group.
+   *
+   * @return false if that is not possible now; the caller then flushes each log separately
+   */
+  public boolean write(List<UnflushedWrite> group) {
+    if (group.isEmpty()) {
+      return true;
+    }
+    ByteBuffer records = encode(group);
+    try {
+      if (!makeRoom(records.remaining())) {
+        return false;
+      }
+      group.forEach(it -> activeLogs.add(it.log()));
+      EntryFormat.seal(records, active.header.salt(), last, forced);
+      active.append(records, true);
+      last += group.size();
+      active.force();
+      forced = last;
+      return true;
+    } catch (IOException | RuntimeException | Error e) {
+      failed(e);
+      retire();
+      return false;
+    } finally {
+      buffers.giveBack(records);
+    }
+  }
+
+  private ByteBuffer encode(List<UnflushedWrite> group) {
+    EntryEncoder encoder = new EntryEncoder(buffers, 64 << 10);
+    long number = last;
+    for (UnflushedWrite placed : group) {
+      String segment = placed.segment().place;
+      ByteBuffer data = placed.bytes();
+      encoder.add(
+          ++number,
+          placed.position(),
+          0,
+          segment,
+          lastOwner,
+          "",
+          false,
+          into -> into.put(data.duplicate()));
+      lastOwner = segment.substring(0, segment.indexOf('/') + 1) + placed.lastSequenceNr();
+    }
+    return encoder.finish();
+  }
+
+  /**
+   * Stops using the file, and deletes it as soon as all other logs are flushed. Needed when a log
+   * starts again empty: otherwise the old log's writes would be reported as missing in the new one.
+   */
+  void retire() {
+    if (active != null) {
+      settle(active, activeLogs, false);
+      active = null;
+      activeLogs = new LinkedHashSet<>();
+    }
+  }
+
+  /**
+   * Deletes all files as soon as their logs are flushed. A reused file would keep old records until
+   * new ones overwrite them, which may be never.
+   */
+  void erase() {
+    retire();
+    synchronized (this) {
+      erasing = settling;
+      Path unused = spare;
+      spare = null;
+      if (unused != null) {
+        background.execute(() -> delete(unused));
+      }
+    }
+  }
+
+  /** For failures that no write notices. */
+  public void reportTo(BackgroundFailures ofNode) {
+    failures = ofNode;
+  }
+
+  private void delete(Path file) {
+    try {
+      Files.deleteIfExists(file);
+    } catch (IOException e) {
+      failures.reportBriefly("Deleting a write-ahead file", e);
+      LOG.warn(
+          "Cannot delete write-ahead file {}; the next start deletes it: {}", file, e.toString());
+    }
+  }
+
+  private boolean makeRoom(long bytes) throws IOException {
+    if (active == null || active.end() + bytes > capacity) {
+      takeTurns();
+    }
+    return active != null && active.end() + bytes <= GROWTH * capacity;
+  }
+
+  /** Switches to the other file, unless some of its logs are not flushed yet. */
+  private void takeTurns() throws IOException {
+    Path used;
+    synchronized (this) {
+      if (settling || needed.size() > HELD_BACK || retryAtNanos - System.nanoTime() > 0) {
+        return;
+      }
+      used = spare;
+      spare = null;
+    }
+    Segment next = begin(used);
+    if (active != null) {
+      settle(active, activeLogs, true);
+      activeLogs = new LinkedHashSet<>();
+    }
+    active = next;
+  }
+
+  /**
+   * Reuses a file, because its disk space is already allocated and a flush then only writes data.
+   * The new name and the new salt make its old records invalid.
+   */
+  private Segment begin(Path used) throws IOException {
+    SegmentHeader header = SegmentHeader.create(last + 1, forced, GROWTH * capacity);
+    Path file = folder.resolve(header.fileName());
+    DurableFiles.createDirectory(folder);
+    if (used != null) {
+      Files.move(used, file, StandardCopyOption.ATOMIC_MOVE);
+    }
+    try (FileChannel channel = DurableFiles.openOrCreate(file)) {
+      if (channel.size() > capacity) {
+        channel.truncate(capacity);
+      }
+      DurableFiles.writeFully(channel, header.encode(), 0);
+      channel.force(true);
+      DurableFiles.forceDirectory(folder);
+      Segment next = new Segment(files, file, header, channel.size());
+      failures.clear(work());
+      needed.add(file);
+      return next;
+    } catch (IOException e) {
+      DurableFiles.discard(file, e);
+      throw e;
+    }
+  }
+
+  private String work() {
+    return "The write-ahead file in " + folder;
+  }
+
+  private synchronized void failed(Throwable why) {
+    failures.reportBriefly(work(), why);
+    LOG.warn(
+        "Write-ahead file in {} failed; each log is flushed separately for now, which is slower: {}",
+        folder,
+        why.toString());
+    retryAtNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS);
+  }
+
+  /**
+   * @param again whether the file can be reused
+   */
+  private synchronized void settle(Segment file, Set<SegmentLog> logs, boolean again) {
+    settling |= again;
+    background.execute(() -> settleAll(file, logs, again));
+  }
+
+  /** A log that fails keeps the file in use; the other logs get a new file. */
+  private void settleAll(Segment file, Set<SegmentLog> logs, boolean again) {
+    List<SegmentLog> left = unsettled(logs);
+    Path settled = again && left.isEmpty() ? rename(file) : null;
+    if (again && !keepAsSpare(settled) && settled != null) {
+      delete(settled);
+    }
+    if (settled == null) {
+      removeWhenSettled(file, left);
+    }
+  }
+
+  private synchronized boolean keepAsSpare(Path settled) {
+    boolean kept = !erasing;
+    spare = kept ? settled : null;
+    settling = false;
+    erasing = false;
+    return kept;
+  }
+
+  /** Returns null when the rename fails. */
+  private Path rename(Segment file) {
+    Path settled = file.file.resolveSibling(file.file.getFileName() + WriteAheadReplay.SETTLED);
+    try {
+      Files.move(file.file, settled, StandardCopyOption.ATOMIC_MOVE);
+      files.forget(file.file);
+      needed.remove(file.file);
+      return settled;
+    } catch (IOException e) {
+      LOG.debug("Write-ahead file {} is not reused: {}", file.file, e.toString());
+      return null;
+    }
+  }
+
+  private static List<SegmentLog> unsettled(Iterable<SegmentLog> logs) {
+    List<SegmentLog> left = new ArrayList<>();
+    for (SegmentLog log : logs) {
+      try {
+        log.settle();
+      } catch (DamagedLogException e) {
+        LOG.debug(
+            "Log of [{}] is damaged, which was reported before; the write-ahead file is not needed for it",
+            log.persistenceId);
+      } catch (IOException | RuntimeException e) {
+        LOG.debug(
+            "Log of [{}] cannot be flushed yet; its write-ahead file stays", log.persistenceId, e);
+        left.add(log);
+      }
+    }
+    return left;
+  }
+
+  private void removeWhenSettled(Segment file, List<SegmentLog> logs) {
+    if (logs.isEmpty()) {
+      needed.remove(file.file);
+      try {
+        file.remove();
+      } catch (IOException e) {
+        failures.reportBriefly("Deleting a write-ahead file", e);
+        LOG.warn(
+            "Cannot delete write-ahead file {}; the next start replays and deletes it: {}",
+            file.file,
+            e.toString());
+      }
+    } else if (!background.isShutdown()) {
+      background.schedule(
+          () -> removeWhenSettled(file, unsettled(logs)), RETRY_MILLIS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  /**
+   * Closes the file; later writes are rejected.
+   *
+   * @param settled whether the segments have all data of the files, so that the files can be
+   *     deleted
+   */
+  public void close(boolean settled) throws IOException {
+    files.close();
+    if (settled) {
+      for (Path file : DurableFiles.list(folder)) {
+        Files.deleteIfExists(file);
+      }
+    }
+  }
+
+  @Override
+  public void replay(Path folder, FileHandlePool files) throws IOException {
+    WriteAheadReplay.one(folder, needed, files);
+  }
+}

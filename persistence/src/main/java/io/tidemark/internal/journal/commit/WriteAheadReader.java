@@ -1,0 +1,125 @@
+package io.tidemark.internal.journal.commit;
+
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.files.FileHandlePool;
+import io.tidemark.internal.journal.segment.EntryCursor;
+import io.tidemark.internal.journal.segment.EntryFormat;
+import io.tidemark.internal.journal.segment.Segment;
+import io.tidemark.internal.journal.segment.SegmentFiles;
+import io.tidemark.internal.journal.segment.SegmentHeader;
+import io.tidemark.internal.journal.segment.StoredEntry;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+
+/** Reads the files that {@link WriteAheadLog} writes. */
+public final class WriteAheadReader {
+  /**
+   * One write, with the place in the segment where it belongs.
+   *
+   * @param folder name of the log's folder
+   * @param segment name of the segment file; empty when only the log is known
+   * @param lastSequenceNr last sequence number in the data
+   * @param position position in the segment
+   * @param data the bytes; valid only until the visitor returns
+   */
+  public record Entry(
+      String folder, String segment, long lastSequenceNr, long position, ByteBuffer data) {
+
+    private static Entry of(StoredEntry record) {
+      int slash = record.manifest().indexOf('/');
+      return new Entry(
+          record.manifest().substring(0, slash),
+          record.manifest().substring(slash + 1),
+          EntryFormat.lastSequenceNr(record.payload()),
+          record.timestamp(),
+          record.payload());
+    }
+
+    /** What this record repeats about the previous one. */
+    private static Entry before(StoredEntry record) {
+      int slash = record.eventManifest().indexOf('/');
+      return new Entry(
+          record.eventManifest().substring(0, slash),
+          "",
+          Long.parseLong(record.eventManifest().substring(slash + 1)),
+          0,
+          null);
+    }
+  }
+
+  public interface Visitor {
+    void on(Entry entry) throws IOException;
+
+    /**
+     * Reports that records from this position on were flushed but cannot be read.
+     *
+     * @param entry an entry without data if only one record is affected; null when its log is
+     *     unknown
+     */
+    void damaged(Path file, long position, Entry entry) throws IOException;
+  }
+
+  /** A missing record. It is damage only if a later record proves that it was flushed. */
+  private record Missing(long number, long position, Entry entry) {}
+
+  private WriteAheadReader() {}
+
+  /** The files of all writers, with each writer's files in order. */
+  public static List<Path> files(Path ahead) throws IOException {
+    List<Path> files = new ArrayList<>();
+    for (Path writer : DurableFiles.list(ahead)) {
+      files.addAll(DurableFiles.list(writer));
+    }
+    files.removeIf(it -> !it.toString().endsWith(SegmentFiles.SUFFIX));
+    files.sort(Comparator.comparing(Path::toString));
+    return files;
+  }
+
+  /**
+   * Passes the file's valid records to the visitor in order. An invalid record was never
+   * acknowledged, unless a later record proves that it was flushed.
+   */
+  public static void read(Path file, Visitor visitor) throws IOException {
+    try (FileHandlePool files = new FileHandlePool(1)) {
+      Segment records = open(file, files);
+      EntryCursor cursor = new EntryCursor(records, SegmentHeader.SIZE, records.allocated());
+      Deque<Missing> missing = new ArrayDeque<>();
+      long last = records.header.previousSequenceNr();
+      for (long end = SegmentHeader.SIZE; cursor.search(); end = cursor.position()) {
+        StoredEntry record = cursor.entry();
+        long lost = cursor.previousSequenceNr() - last;
+        if (lost > 0) {
+          missing.add(new Missing(last + 1, end, lost == 1 ? Entry.before(record) : null));
+        }
+        while (!missing.isEmpty() && missing.peek().number <= cursor.durableSequenceNr()) {
+          Missing damage = missing.poll();
+          visitor.damaged(file, damage.position, damage.entry);
+        }
+        last = cursor.sequenceNr();
+        visitor.on(Entry.of(record));
+      }
+    }
+  }
+
+  private static Segment open(Path file, FileHandlePool files) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(SegmentHeader.SIZE);
+    long size;
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+      DurableFiles.readFully(channel, bytes, 0);
+      size = channel.size();
+    }
+    SegmentHeader.check(file, bytes.flip());
+    SegmentHeader header =
+        SegmentHeader.of(file, bytes, size)
+            .orElseThrow(() -> new IOException(file + " is not a write-ahead file"));
+    return new Segment(files, file, header, size);
+  }
+}

@@ -1,0 +1,168 @@
+package io.tidemark.internal.journal.commit;
+
+import io.tidemark.internal.journal.commit.WriteAheadReader.Entry;
+import io.tidemark.internal.journal.files.DiskOperation;
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.files.FileHandlePool;
+import io.tidemark.internal.journal.files.FileHandlePool.Access;
+import io.tidemark.internal.journal.log.LogMarks;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replays write-ahead files into the segments. It is idempotent: each record contains exactly the
+ * bytes that its segment has or has lost.
+ */
+public final class WriteAheadReplay implements WriteAheadReader.Visitor {
+  static final String SETTLED = ".settled";
+
+  private static final Logger LOG = LoggerFactory.getLogger(WriteAheadReplay.class);
+
+  private final Path journal;
+  private final FileHandlePool files;
+
+  /** Whether each segment that a record names still exists. */
+  private final Map<Path, Boolean> segments = new HashMap<>();
+
+  /** The last entry that could not be replayed, by log folder. */
+  private final Map<Path, Long> lost = new HashMap<>();
+
+  private long bytes;
+  private boolean complete = true;
+
+  private WriteAheadReplay(Path journal, FileHandlePool files) {
+    this.journal = journal;
+    this.files = files;
+  }
+
+  /**
+   * Replays all write-ahead files and deletes them. Call this before any log is opened. If a
+   * write-ahead file is damaged, the affected logs lack the entries that their segments do not
+   * have.
+   *
+   * @param unattributed runs when damage cannot be attributed to certain logs; after a power loss,
+   *     any log may then lack its last acknowledged entries
+   * @throws IOException when the disk fails; the files then stay for the next start
+   */
+  public static void all(Path ahead, Path journal, DiskOperation unattributed) throws IOException {
+    List<Path> found = WriteAheadReader.files(ahead);
+    if (!found.isEmpty()) {
+      replay(found, journal, unattributed);
+    }
+    for (Path writer : DurableFiles.list(ahead)) {
+      for (Path file : DurableFiles.list(writer)) {
+        if (found.contains(file) || file.toString().endsWith(SETTLED)) {
+          Files.delete(file);
+        }
+      }
+      DurableFiles.forceDirectory(writer);
+    }
+  }
+
+  private static void replay(List<Path> found, Path journal, DiskOperation unattributed)
+      throws IOException {
+    try (FileHandlePool files = new FileHandlePool(64)) {
+      WriteAheadReplay redo = new WriteAheadReplay(journal, files);
+      for (Path file : found) {
+        WriteAheadReader.read(file, redo);
+      }
+      redo.force();
+      if (!redo.complete) {
+        unattributed.run();
+      }
+      LOG.info("Replayed {} bytes from {} write-ahead files", redo.bytes, found.size());
+    }
+  }
+
+  /**
+   * Replays the files for one log. The caller makes sure that no other thread writes to that log.
+   */
+  static void one(Path folder, List<Path> ahead, FileHandlePool files) throws IOException {
+    WriteAheadReplay redo = new WriteAheadReplay(folder.getParent(), files);
+    String folderName = folder.getFileName().toString();
+    for (Path file : ahead) {
+      WriteAheadReader.read(
+          file,
+          new WriteAheadReader.Visitor() {
+            @Override
+            public void on(Entry entry) throws IOException {
+              if (entry.folder().equals(folderName)) {
+                redo.on(entry);
+              }
+            }
+
+            @Override
+            public void damaged(Path of, long position, Entry entry) {
+              if (entry != null && entry.folder().equals(folderName)) {
+                redo.damaged(of, position, entry);
+              }
+            }
+          });
+    }
+    // Recovery flushes only the last segments, and these files are reused after it.
+    redo.force();
+  }
+
+  @Override
+  public void on(Entry entry) throws IOException {
+    Path folder = journal.resolve(entry.folder());
+    Path segment = folder.resolve(entry.segment());
+    if (!segments.containsKey(segment)) {
+      segments.put(segment, DurableFiles.exists(segment));
+    }
+    if (!segments.get(segment)) {
+      lost.merge(folder, entry.lastSequenceNr(), Math::max);
+      return;
+    }
+    bytes += entry.data().remaining();
+    files.use(
+        segment,
+        Access.WRITE,
+        channel -> {
+          DurableFiles.writeFully(channel, entry.data(), entry.position());
+          return null;
+        });
+  }
+
+  @Override
+  public void damaged(Path file, long position, Entry entry) {
+    LOG.error(
+        "Write-ahead file {} is damaged at position {}: {}",
+        file,
+        position,
+        entry == null
+            ? "any log may have lost its last entries"
+            : "log folder "
+                + entry.folder()
+                + " has lost entries, unless its segments have all entries up to sequence number "
+                + entry.lastSequenceNr());
+    if (entry == null) {
+      complete = false;
+    } else {
+      lost.merge(journal.resolve(entry.folder()), entry.lastSequenceNr(), Math::max);
+    }
+  }
+
+  private void force() throws IOException {
+    for (Map.Entry<Path, Boolean> segment : segments.entrySet()) {
+      if (segment.getValue()) {
+        files.use(
+            segment.getKey(),
+            Access.WRITE,
+            channel -> {
+              channel.force(true);
+              return null;
+            });
+      }
+    }
+    for (Map.Entry<Path, Long> claim : lost.entrySet()) {
+      LogMarks.claim(claim.getKey(), claim.getValue());
+    }
+  }
+}

@@ -1,0 +1,142 @@
+package io.tidemark.internal.journal.directory;
+
+import io.tidemark.common.StorageException;
+import io.tidemark.internal.journal.files.DurableFiles;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Locks a storage directory against other processes. The lock file also stores a short text for the
+ * next process.
+ */
+public final class DirectoryLock implements AutoCloseable {
+  public static final String FILE = "lock";
+
+  private static final Logger LOG = LoggerFactory.getLogger(DirectoryLock.class);
+  private static final int MAX_BYTES = 4096;
+
+  /**
+   * Directories that this JVM has locked. POSIX releases a process's lock when the process closes
+   * any descriptor of the file. So a second attempt must fail before it opens the lock file.
+   */
+  private static final Set<Path> HELD_HERE = ConcurrentHashMap.newKeySet();
+
+  private final Path directory;
+  private final FileChannel channel;
+
+  /**
+   * Identifies the lock file, even if its name later refers to another file; null where files have
+   * no key.
+   */
+  private final Object key;
+
+  private DirectoryLock(Path directory, FileChannel channel) throws IOException {
+    this.directory = directory;
+    this.channel = channel;
+    this.key = keyOf(directory.resolve(FILE));
+  }
+
+  /**
+   * @param directory must exist
+   * @throws StorageException when another process or ActorSystem holds it
+   */
+  static DirectoryLock take(Path directory) throws IOException {
+    Path real = directory.toRealPath();
+    if (!HELD_HERE.add(real)) {
+      throw inUse(directory);
+    }
+    FileChannel channel = null;
+    try {
+      channel = DurableFiles.openOrCreate(directory.resolve(FILE));
+      if (!isLocked(channel)) {
+        throw inUse(directory);
+      }
+      return new DirectoryLock(real, channel);
+    } catch (IOException | RuntimeException e) {
+      if (channel != null) {
+        channel.close();
+      }
+      HELD_HERE.remove(real);
+      throw e;
+    }
+  }
+
+  private static boolean isLocked(FileChannel channel) throws IOException {
+    try {
+      FileLock lock = channel.tryLock();
+      return lock != null;
+    } catch (OverlappingFileLockException otherClassLoader) {
+      return false;
+    }
+  }
+
+  private static StorageException inUse(Path path) {
+    return new StorageException(
+        "Storage directory "
+            + path
+            + " is in use by another process or ActorSystem. Stop that process, or give this"
+            + " node its own directory (tidemark.storage.directory).");
+  }
+
+  private static Object keyOf(Path file) throws IOException {
+    return Files.readAttributes(file, BasicFileAttributes.class).fileKey();
+  }
+
+  /** The real path of the locked directory. */
+  Path directory() {
+    return directory;
+  }
+
+  /** The text that the last process stored; empty if there is none. */
+  String read() throws IOException {
+    ByteBuffer content = ByteBuffer.allocate(MAX_BYTES);
+    DurableFiles.readFully(channel, content, 0);
+    return new String(content.array(), 0, content.position(), StandardCharsets.UTF_8);
+  }
+
+  /**
+   * Stores the text and flushes it. It overwrites the file, because a new file would not be locked.
+   */
+  void write(ByteBuffer text) throws IOException {
+    int length = text.remaining();
+    DurableFiles.writeFully(channel, text, 0);
+    channel.truncate(length);
+    channel.force(true);
+  }
+
+  /**
+   * Returns whether the directory was removed or replaced. Data that is written after that is lost.
+   */
+  boolean isGone() {
+    try {
+      return !Objects.equals(key, keyOf(directory.resolve(FILE)));
+    } catch (NoSuchFileException e) {
+      return true;
+    } catch (IOException e) {
+      LOG.debug("Cannot read the status of storage directory {}", directory, e);
+      return false;
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    try {
+      channel.close();
+    } finally {
+      HELD_HERE.remove(directory);
+    }
+  }
+}

@@ -1,0 +1,83 @@
+package io.tidemark.internal.journal.directory;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.zip.CRC32C;
+
+/**
+ * The state of the directory's last use, as recorded in the lock file.
+ *
+ * @param bootId the kernel's boot ID; {@code unknown} if there is none
+ * @param unflushed journals that have acknowledged writes before a flush since the last clean
+ *     shutdown
+ * @param lossy those of them that may have lost writes in a power loss, until the loss was reported
+ *     and accepted; {@link #ALL} for every journal
+ */
+record LastRunState(String bootId, Set<String> unflushed, Set<String> lossy) {
+  static final String UNKNOWN = "unknown";
+  static final String ALL = "*";
+
+  private static final String BOOT = "boot=";
+  private static final String UNFLUSHED = "unflushed=";
+  private static final String LOSSY = "lossy=";
+  private static final String CHECKSUM = "checksum=";
+
+  LastRunState {
+    unflushed = Set.copyOf(unflushed);
+    lossy = Set.copyOf(lossy);
+  }
+
+  LastRunState withUnflushed(String journal) {
+    return new LastRunState(bootId, with(unflushed, Set.of(journal)), lossy);
+  }
+
+  LastRunState withLossy(Set<String> journals) {
+    return new LastRunState(bootId, unflushed, with(lossy, journals));
+  }
+
+  private static Set<String> with(Set<String> some, Set<String> more) {
+    Set<String> all = new TreeSet<>(some);
+    all.addAll(more);
+    return all;
+  }
+
+  ByteBuffer encode() {
+    StringBuilder text = new StringBuilder(BOOT).append(bootId).append('\n');
+    new TreeSet<>(unflushed).forEach(it -> text.append(UNFLUSHED).append(it).append('\n'));
+    new TreeSet<>(lossy).forEach(it -> text.append(LOSSY).append(it).append('\n'));
+    String checksum = checksum(text.toString());
+    text.append(CHECKSUM).append(checksum).append('\n');
+    return ByteBuffer.wrap(text.toString().getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Returns empty when the text is damaged. */
+  static Optional<LastRunState> decode(String text) {
+    // After the checksum there may be the rest of an older, longer text.
+    int end = text.indexOf("\n" + CHECKSUM) + 1;
+    if (end == 0 || !text.startsWith(checksum(text.substring(0, end)), end + CHECKSUM.length())) {
+      return Optional.empty();
+    }
+    String bootId = UNKNOWN;
+    Set<String> unflushed = new TreeSet<>();
+    Set<String> lossy = new TreeSet<>();
+    for (String line : text.substring(0, end).split("\n")) {
+      if (line.startsWith(BOOT)) {
+        bootId = line.substring(BOOT.length());
+      } else if (line.startsWith(UNFLUSHED)) {
+        unflushed.add(line.substring(UNFLUSHED.length()));
+      } else if (line.startsWith(LOSSY)) {
+        lossy.add(line.substring(LOSSY.length()));
+      }
+    }
+    return Optional.of(new LastRunState(bootId, unflushed, lossy));
+  }
+
+  private static String checksum(String text) {
+    CRC32C crc = new CRC32C();
+    crc.update(text.getBytes(StandardCharsets.UTF_8));
+    return String.format("%08x", crc.getValue());
+  }
+}

@@ -1,0 +1,134 @@
+package io.tidemark.internal.journal.directory;
+
+import io.tidemark.internal.journal.files.DurableFiles;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * Lists the folders of all logs in a journal, one per line. Without this list, a log whose folder
+ * was removed by hand would look like a new log, and its replica would look complete. A second line
+ * with an exclamation mark before the name says that a flush of the log has failed. That log may
+ * lack acknowledged entries.
+ *
+ * <p>Names are not flushed. If a power loss removes some, the next start adds them again from the
+ * existing folders.
+ */
+public final class LogFolderManifest {
+  /**
+   * The dot makes it different from any persistence ID's folder, also on file systems that ignore
+   * case.
+   */
+  public static final String FILE = ".manifest";
+
+  private static final String SUSPECT = "!";
+
+  private LogFolderManifest() {}
+
+  /** Adds the folder of a new log. */
+  public static synchronized void add(Path folder) throws IOException {
+    append(folder, "", false);
+  }
+
+  /** Records that the log may lack entries, even if a later flush succeeds. Flushes the file. */
+  public static synchronized void suspect(Path folder) throws IOException {
+    append(folder, SUSPECT, true);
+  }
+
+  private static void append(Path folder, String mark, boolean forced) throws IOException {
+    byte[] line = (mark + folder.getFileName() + "\n").getBytes(StandardCharsets.US_ASCII);
+    try (FileChannel file = DurableFiles.openOrCreate(folder.resolveSibling(FILE))) {
+      DurableFiles.writeFully(file, ByteBuffer.wrap(line), file.size());
+      if (forced) {
+        file.force(true);
+      }
+    }
+  }
+
+  /** Records that all acknowledged entries of the log were found and are on disk. */
+  public static synchronized void trust(Path folder) throws IOException {
+    Path file = folder.resolveSibling(FILE);
+    String line = SUSPECT + folder.getFileName() + "\n";
+    String content = read(file);
+    if (content.contains(line)) {
+      write(file, content.replace(line, ""));
+    }
+  }
+
+  /** Removes the lines of a log that is about to be deleted. */
+  public static synchronized void remove(Path folder) throws IOException {
+    Path file = folder.resolveSibling(FILE);
+    String name = folder.getFileName().toString();
+    List<String> lines = new ArrayList<>(read(file).lines().toList());
+    if (lines.removeIf(line -> folderIn(line).equals(name))) {
+      write(file, lines(lines));
+    }
+  }
+
+  private static String read(Path file) throws IOException {
+    return DurableFiles.exists(file) ? Files.readString(file, StandardCharsets.ISO_8859_1) : "";
+  }
+
+  /**
+   * Reads the list, and adds folders that are missing in it.
+   *
+   * @return the lines of logs that are gone or may lack entries
+   */
+  static synchronized List<String> open(Path journal) throws IOException {
+    if (!DurableFiles.exists(journal)) {
+      return List.of();
+    }
+    Path file = journal.resolve(FILE);
+    String content = read(file);
+    Collection<String> present = folders(journal);
+    Collection<String> known = new TreeSet<>(present);
+    // A crash may have cut off the text after the last line break.
+    content.substring(0, content.lastIndexOf('\n') + 1).lines().forEach(known::add);
+    String complete = lines(known);
+    if (!complete.equals(content)) {
+      write(file, complete);
+    }
+    known.removeAll(present);
+    return List.copyOf(known);
+  }
+
+  static String folderIn(String line) {
+    return line.startsWith(SUSPECT) ? line.substring(SUSPECT.length()) : line;
+  }
+
+  /**
+   * Removes these lines, which {@link #open} returned and which have been reported. Lines that were
+   * added since then stay.
+   */
+  static synchronized void forget(Path journal, List<String> reported) throws IOException {
+    List<String> lines = new ArrayList<>(read(journal.resolve(FILE)).lines().toList());
+    reported.forEach(lines::remove);
+    write(journal.resolve(FILE), lines(lines));
+  }
+
+  private static Collection<String> folders(Path journal) throws IOException {
+    Collection<String> names = new TreeSet<>();
+    for (Path folder : DurableFiles.list(journal)) {
+      if (Files.isDirectory(folder)) {
+        names.add(folder.getFileName().toString());
+      }
+    }
+    return names;
+  }
+
+  private static String lines(Collection<String> names) {
+    return names.stream().map(name -> name + "\n").collect(Collectors.joining());
+  }
+
+  private static void write(Path file, String lines) throws IOException {
+    DurableFiles.replace(file, ByteBuffer.wrap(lines.getBytes(StandardCharsets.US_ASCII)));
+  }
+}

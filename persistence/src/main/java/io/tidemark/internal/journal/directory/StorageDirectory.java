@@ -1,0 +1,380 @@
+package io.tidemark.internal.journal.directory;
+
+import io.tidemark.common.StorageException;
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.files.LogFolderNames;
+import io.tidemark.internal.version.FeatureLevel;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * The directory with all data of one node. It is locked while it is open.
+ *
+ * <p>Its identity ({@code meta.properties}) has a random directory ID, and later also the broker
+ * and the cluster to which the directory belongs.
+ */
+public final class StorageDirectory implements AutoCloseable {
+  /** How the directory's last use ended. This decides what may have been lost. */
+  public enum StartCondition {
+    /** The directory is new. */
+    NEW,
+    /** The last process closed the directory: everything written is on disk. */
+    CLEAN_SHUTDOWN,
+    /** The last process died, but the kernel kept running and has every completed write. */
+    SAME_BOOT,
+    /**
+     * The machine went down while a process used the directory, and {@link #acceptStart} has not
+     * been called since. That process may be an earlier one that left acknowledged writes
+     * unflushed.
+     */
+    UNCLEAN
+  }
+
+  public static final String JOURNAL = "journal";
+  public static final String SNAPSHOTS = "snapshots";
+  public static final String AHEAD = "ahead";
+  static final String QUARANTINE = "aside";
+  public static final String CLEAN_MARKER = "clean-shutdown";
+  private static final String CLOCK = "clock";
+  private static final Path KERNEL_BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
+
+  private final Path path;
+  private final DirectoryLock lock;
+  private final StartCondition start;
+  private final boolean flushedBefore;
+
+  /** Lines of the journal's list of folders. */
+  private final List<String> missing;
+
+  /** Read without the lock, which is held while the disk writes. */
+  private volatile DirectoryIdentity identity;
+
+  private LastRunState use;
+  private boolean open = true;
+
+  private StorageDirectory(
+      DirectoryLock lock, DirectoryIdentity identity, StartCondition start, LastRunState use)
+      throws IOException {
+    this.path = lock.directory();
+    this.missing = LogFolderManifest.open(path.resolve(JOURNAL));
+    this.lock = lock;
+    this.identity = identity;
+    this.start = start;
+    this.use = use;
+    this.flushedBefore = use.unflushed().isEmpty();
+  }
+
+  /**
+   * Opens and locks the directory, and creates it if it does not exist.
+   *
+   * @param brokerId the node's broker ID; recorded at the first start that has one
+   * @throws StorageException when another process or ActorSystem uses the directory, when it
+   *     belongs to another broker, when a newer version wrote it, or when it cannot be read or
+   *     written
+   */
+  public static StorageDirectory open(Path path, OptionalInt brokerId) {
+    return open(path, brokerId, kernelBootId());
+  }
+
+  public static StorageDirectory open(Path path, OptionalInt brokerId, String bootId) {
+    DirectoryLock lock = null;
+    try {
+      DurableFiles.createDirectory(path);
+      if (DurableFiles.exists(path.resolve(DirectoryIdentity.META))) {
+        // Before the lock and the reserve, so that a build that does not fit changes no file.
+        DirectoryIdentity.read(path);
+      }
+      lock = DirectoryLock.take(path);
+      DiskSpaceMonitor.makeRoom(lock.directory());
+      return open(lock, DirectoryIdentity.establish(path, brokerId), bootId);
+    } catch (StorageException e) {
+      release(lock, e);
+      throw e;
+    } catch (IOException e) {
+      StorageException failure =
+          new StorageException(
+              "Cannot open storage directory " + path + " (tidemark.storage.directory): " + e, e);
+      release(lock, failure);
+      throw failure;
+    }
+  }
+
+  private static StorageDirectory open(
+      DirectoryLock lock, DirectoryIdentity identity, String bootId) throws IOException {
+    Path path = lock.directory();
+    String last = lock.read();
+    StartCondition end = lastShutdownKind(path, bootId, last);
+    LastRunState use = nextUse(end, bootId, last);
+    lock.write(use.encode());
+    Files.deleteIfExists(path.resolve(CLEAN_MARKER));
+    forceNames(path);
+    return new StorageDirectory(
+        lock, identity, use.lossy().isEmpty() ? end : StartCondition.UNCLEAN, use);
+  }
+
+  /** The last recorded time, in ms since the epoch; empty for none, and 0 if it is unreadable. */
+  public OptionalLong recordedTime() {
+    Path file = path.resolve(CLOCK);
+    try {
+      return DurableFiles.exists(file)
+          ? OptionalLong.of(Instant.parse(Files.readString(file)).toEpochMilli())
+          : OptionalLong.empty();
+    } catch (IOException | DateTimeException damaged) {
+      return OptionalLong.of(0);
+    }
+  }
+
+  /** The times of files cannot serve for this, because a wrong clock sets them, too. */
+  public synchronized void recordTime(long ms) throws IOException {
+    if (open) {
+      DurableFiles.replace(
+          path.resolve(CLOCK), StandardCharsets.UTF_8.encode(Instant.ofEpochMilli(ms).toString()));
+    }
+  }
+
+  private static void release(DirectoryLock lock, StorageException reason) {
+    try {
+      if (lock != null) {
+        lock.close();
+      }
+    } catch (IOException e) {
+      reason.addSuppressed(e);
+    }
+  }
+
+  /**
+   * The last process may have been killed after it created or removed a folder, but before it
+   * flushed the change.
+   */
+  private static void forceNames(Path path) throws IOException {
+    DurableFiles.forceDirectory(path);
+    DurableFiles.forceEntryOf(path);
+    for (Path folder : List.of(path.resolve(JOURNAL), path.resolve(SNAPSHOTS))) {
+      if (DurableFiles.exists(folder)) {
+        DurableFiles.forceDirectory(folder);
+      }
+    }
+  }
+
+  private static StartCondition lastShutdownKind(Path path, String bootId, String lockFile)
+      throws IOException {
+    if (DurableFiles.exists(path.resolve(CLEAN_MARKER))) {
+      return StartCondition.CLEAN_SHUTDOWN;
+    }
+    if (lockFile.isEmpty()) {
+      return DurableFiles.exists(path.resolve(JOURNAL))
+          ? StartCondition.UNCLEAN
+          : StartCondition.NEW;
+    }
+    boolean same =
+        LastRunState.decode(lockFile).map(it -> it.bootId().equals(bootId)).orElse(false);
+    return same && !bootId.isEmpty() ? StartCondition.SAME_BOOT : StartCondition.UNCLEAN;
+  }
+
+  /** Reported losses must be accepted. Until then, each new use inherits them. */
+  private static LastRunState nextUse(StartCondition end, String bootId, String lockFile) {
+    String boot = bootId.isEmpty() ? LastRunState.UNKNOWN : bootId;
+    if (end == StartCondition.NEW) {
+      return new LastRunState(boot, Set.of(), Set.of());
+    }
+    LastRunState last =
+        LastRunState.decode(lockFile)
+            .orElse(new LastRunState(boot, Set.of(), Set.of(LastRunState.ALL)));
+    LastRunState next =
+        new LastRunState(
+            boot, end == StartCondition.SAME_BOOT ? last.unflushed() : Set.of(), last.lossy());
+    return end == StartCondition.UNCLEAN ? next.withLossy(last.unflushed()) : next;
+  }
+
+  private static String kernelBootId() {
+    try {
+      return Files.readString(KERNEL_BOOT_ID).trim();
+    } catch (IOException notThisKernel) {
+      return "";
+    }
+  }
+
+  public Path path() {
+    return path;
+  }
+
+  /** A random ID, created with the directory. A different ID means a different disk. */
+  public UUID directoryId() {
+    return identity().directoryId();
+  }
+
+  /** The directory's ID, and its broker and cluster if they are known. */
+  public DirectoryIdentity identity() {
+    return identity;
+  }
+
+  /**
+   * Records the node's cluster. Only {@link #fork} changes it.
+   *
+   * @throws StorageException when the directory belongs to another cluster
+   */
+  public synchronized void recordCluster(UUID clusterId) throws IOException {
+    if (open) {
+      identity = identity.withCluster(path, clusterId);
+    }
+  }
+
+  /** Records a generation of the controller quorum, unless the directory has a higher one. */
+  public synchronized void recordGeneration(long generation) throws IOException {
+    if (open && generation > identity.generation()) {
+      identity = identity.with(path, identity.directoryId(), generation);
+    }
+  }
+
+  /** Records a generation that the directory must never join. */
+  public synchronized void refuseGeneration(long generation) throws IOException {
+    if (open && generation > identity.refusedGeneration()) {
+      identity = identity.refusing(path, generation);
+    }
+  }
+
+  /** Moves the directory to another cluster. Its logs stay. */
+  public synchronized void fork(UUID directoryId, UUID clusterId, long generation)
+      throws IOException {
+    identity = identity.forked(path, directoryId, clusterId, generation);
+  }
+
+  /** Records the cluster's feature level, unless the directory has a higher one. */
+  public synchronized void recordLevel(FeatureLevel level) throws IOException {
+    if (open && level.number() > identity.level().number()) {
+      identity = identity.with(path, level);
+    }
+  }
+
+  /**
+   * Gives the directory a new ID, so that the cluster counts it as empty. Its logs stay: they may
+   * be the last copies.
+   */
+  public synchronized void renew(long generation) throws IOException {
+    if (open) {
+      identity = identity.with(path, UUID.randomUUID(), generation);
+    }
+  }
+
+  public StartCondition start() {
+    return start;
+  }
+
+  /**
+   * Returns whether the directory was removed or replaced. Data that is written after that is lost.
+   */
+  public boolean isGone() {
+    return lock.isGone();
+  }
+
+  /** Returns whether every write that was acknowledged before this start is still on disk. */
+  public boolean cleanStart() {
+    return isComplete("");
+  }
+
+  /**
+   * Returns whether the journals with this name prefix still have every write that they
+   * acknowledged before this start. That is always true for journals that flush before they
+   * acknowledge, even if their settings have changed since.
+   */
+  public synchronized boolean isComplete(String journals) {
+    return use.lossy().stream()
+        .noneMatch(it -> it.equals(LastRunState.ALL) || it.startsWith(journals));
+  }
+
+  /** Records that this journal acknowledges writes before they are flushed. */
+  public synchronized void acknowledgesUnflushed(String journal) throws IOException {
+    if (open && !use.unflushed().contains(journal)) {
+      record(use.withUnflushed(journal));
+    }
+  }
+
+  /** Records that any log may lack writes that were acknowledged and flushed. */
+  public synchronized void lostFlushed() throws IOException {
+    record(use.withLossy(Set.of(LastRunState.ALL)));
+  }
+
+  private void record(LastRunState next) throws IOException {
+    lock.write(next.encode());
+    use = next;
+  }
+
+  /** Returns whether earlier processes have flushed everything that they wrote. */
+  public boolean wasFlushedBefore() {
+    return flushedBefore;
+  }
+
+  /**
+   * The persistence IDs whose logs may lack acknowledged entries. Either their folder was removed
+   * since an earlier start, or the disk failed to store some entries.
+   */
+  public List<String> missingLogs() {
+    return missing.stream()
+        .map(LogFolderManifest::folderIn)
+        .map(LogFolderNames::decode)
+        .distinct()
+        .toList();
+  }
+
+  /**
+   * Confirms that an unclean start and missing logs have been reported where necessary. Until then,
+   * every later start is also unclean and reports the same missing logs, even after a clean
+   * shutdown.
+   */
+  public synchronized void acceptStart() throws IOException {
+    if (open) {
+      record(new LastRunState(use.bootId(), use.unflushed(), Set.of()));
+      if (!missing.isEmpty()) {
+        LogFolderManifest.forget(journal(), missing);
+      }
+    }
+  }
+
+  public Path journal() {
+    return path.resolve(JOURNAL);
+  }
+
+  /** The folder of the write-ahead files. */
+  public Path ahead() {
+    return path.resolve(AHEAD);
+  }
+
+  /** The folder of damaged logs, which stay there until other replicas have restored them. */
+  public Path quarantine() {
+    return path.resolve(QUARANTINE);
+  }
+
+  public Path snapshots() {
+    return path.resolve(SNAPSHOTS);
+  }
+
+  /**
+   * Records a clean shutdown and unlocks the directory. The caller must have flushed everything
+   * before.
+   */
+  public synchronized void markCleanAndClose() throws IOException {
+    if (open) {
+      DurableFiles.replace(path.resolve(CLEAN_MARKER), ByteBuffer.allocate(0));
+      close();
+    }
+  }
+
+  /** Unlocks the directory without recording a clean shutdown. */
+  @Override
+  public synchronized void close() throws IOException {
+    if (open) {
+      open = false;
+      lock.close();
+    }
+  }
+}

@@ -1,0 +1,195 @@
+package io.tidemark.internal.journal.files;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.OpenOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+
+/** File operations that are durable when they return. Only the owner can access the files. */
+public final class DurableFiles {
+  private DurableFiles() {}
+
+  private static FileAttribute<?>[] permissions(Path path, String posix) {
+    return path.getFileSystem().supportedFileAttributeViews().contains("posix")
+        ? new FileAttribute<?>[] {
+          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(posix))
+        }
+        : new FileAttribute<?>[0];
+  }
+
+  /**
+   * Creates the directory and its missing parents with mode 0700, and flushes their entries. If the
+   * call fails, it can only leave empty directories behind, because the caller writes nothing
+   * before it returns.
+   */
+  public static void createDirectory(Path directory) throws IOException {
+    if (exists(directory)) {
+      if (isEmpty(directory)) {
+        forceEntryOf(directory);
+      }
+      return;
+    }
+    Path parent = directory.toAbsolutePath().getParent();
+    createDirectory(parent);
+    try {
+      Files.createDirectory(directory, permissions(directory, "rwx------"));
+    } catch (FileAlreadyExistsException e) {
+      // Another thread created it, and may not have flushed it yet.
+    }
+    forceDirectory(parent);
+  }
+
+  /**
+   * Creates the directory in an existing parent, if it does not exist. The caller flushes the
+   * parent.
+   */
+  static void createUnforced(Path directory) throws IOException {
+    if (!exists(directory)) {
+      Files.createDirectory(directory, permissions(directory, "rwx------"));
+    }
+  }
+
+  private static boolean isEmpty(Path directory) throws IOException {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
+      return !files.iterator().hasNext();
+    } catch (DirectoryIteratorException e) {
+      throw e.getCause();
+    }
+  }
+
+  /** Flushes the entry of an existing directory in its parent. */
+  public static void forceEntryOf(Path directory) throws IOException {
+    Path parent = directory.toAbsolutePath().getParent();
+    if (parent == null) {
+      return;
+    }
+    try {
+      forceDirectory(parent);
+    } catch (AccessDeniedException e) {
+      // In that case, somebody else created the directory for us.
+    }
+  }
+
+  /**
+   * Unlike {@link Files#exists}, this fails when the disk fails. It does not report the file as
+   * missing.
+   */
+  public static boolean exists(Path file) throws IOException {
+    try {
+      Files.readAttributes(file, BasicFileAttributes.class);
+      return true;
+    } catch (NoSuchFileException e) {
+      return false;
+    }
+  }
+
+  /** The directory's content, sorted; empty when the directory does not exist. */
+  public static List<Path> list(Path directory) throws IOException {
+    List<Path> found = new ArrayList<>();
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
+      files.forEach(found::add);
+    } catch (NoSuchFileException e) {
+      return List.of();
+    } catch (DirectoryIteratorException e) {
+      throw e.getCause();
+    }
+    Collections.sort(found);
+    return found;
+  }
+
+  /** Opens the file for reading and writing. Creates it with mode 0600 if it does not exist. */
+  public static FileChannel openOrCreate(Path file) throws IOException {
+    Set<OpenOption> options =
+        Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE);
+    return FileChannel.open(file, options, permissions(file, "rw-------"));
+  }
+
+  /**
+   * Replaces the file's content atomically: after a crash, the file has either the old or the new
+   * content.
+   */
+  public static void replace(Path file, ByteBuffer content) throws IOException {
+    Path next = next(file);
+    try {
+      try (FileChannel channel = openOrCreate(next)) {
+        channel.truncate(0);
+        writeFully(channel, content, 0);
+        channel.force(true);
+      }
+      moveIntoPlace(next, file);
+    } catch (IOException e) {
+      discard(next, e);
+      throw e;
+    }
+  }
+
+  /** Deletes an unfinished file, which would otherwise use space on a full disk. */
+  public static void discard(Path unfinished, IOException failure) {
+    try {
+      Files.deleteIfExists(unfinished);
+    } catch (IOException e) {
+      failure.addSuppressed(e);
+    }
+  }
+
+  /** The temporary file for the next content. It is never read if a crash leaves it behind. */
+  public static Path next(Path file) {
+    return file.resolveSibling(file.getFileName() + ".next");
+  }
+
+  public static void moveIntoPlace(Path from, Path to) throws IOException {
+    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    forceDirectory(to.toAbsolutePath().getParent());
+  }
+
+  /**
+   * Flushes the directory, so that created, renamed and removed files in it survive a power loss.
+   */
+  public static void forceDirectory(Path directory) throws IOException {
+    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+      channel.force(true);
+    }
+  }
+
+  public static void writeFully(FileChannel channel, ByteBuffer bytes, long position)
+      throws IOException {
+    long at = position;
+    while (bytes.hasRemaining()) {
+      at += channel.write(bytes, at);
+    }
+  }
+
+  /** Reads a whole file. */
+  public static byte[] read(Path file) throws IOException {
+    return UnreadableFileException.reading(file, 0, () -> Files.readAllBytes(file));
+  }
+
+  /** Reads from the position until the buffer is full or the file ends. */
+  public static void readFully(FileChannel channel, ByteBuffer into, long position)
+      throws IOException {
+    long at = position;
+    while (into.hasRemaining()) {
+      int read = channel.read(into, at);
+      if (read < 0) {
+        return;
+      }
+      at += read;
+    }
+  }
+}

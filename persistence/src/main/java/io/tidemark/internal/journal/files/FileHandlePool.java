@@ -1,0 +1,240 @@
+package io.tidemark.internal.journal.files;
+
+import java.io.IOException;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A pool of open file handles. When it is full, it closes the handle that has been unused for
+ * longest. It never closes a handle in use, so the limit can be exceeded by the number of threads.
+ *
+ * <p>Readers and writers use separate handles. An interrupt closes the handle that the thread is
+ * using, and an interrupted reader must not fail a write.
+ */
+public final class FileHandlePool implements AutoCloseable {
+  public enum Access {
+    READ,
+    WRITE
+  }
+
+  public interface Action<T> {
+    T on(FileChannel channel) throws IOException;
+  }
+
+  public interface Opening<T> {
+    T run() throws IOException;
+  }
+
+  private record Key(Path file, Access access) {}
+
+  private static final class Handle {
+    final FileChannel channel;
+    int users;
+    boolean retired;
+
+    Handle(FileChannel channel) {
+      this.channel = channel;
+    }
+  }
+
+  /** How long the pool stays smaller after the process had too many open files. */
+  private static final long SHORT_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private final int most;
+  private int limit;
+  private long raiseAtNanos;
+  private final Map<Key, Handle> handles = new LinkedHashMap<>(64, 0.75f, true);
+
+  private volatile IOException unusable;
+
+  public FileHandlePool(int limit) {
+    this.most = limit;
+    this.limit = limit;
+  }
+
+  /** Blocks all further file access: every later call fails with this cause. */
+  public void markUnusable(IOException cause) {
+    unusable = cause;
+  }
+
+  public boolean isUsable() {
+    return unusable == null;
+  }
+
+  /**
+   * @throws IOException when file access is blocked
+   */
+  public void check() throws IOException {
+    IOException cause = unusable;
+    if (cause != null) {
+      throw new IOException(cause.getMessage(), cause);
+    }
+  }
+
+  /**
+   * Runs an action that opens its own files. If the process has too many open files, it closes
+   * unused handles and tries once more.
+   *
+   * @param action must be safe to repeat
+   */
+  public <T> T opening(Opening<T> action) throws IOException {
+    check();
+    try {
+      return action.run();
+    } catch (FileSystemException e) {
+      // Java has no exception class for "too many open files", and none for a full disk. So any
+      // other disk error may be that one.
+      int half = Math.max(2, size() / 2);
+      if (e.getClass() != FileSystemException.class || !closeUnusedAbove(half)) {
+        throw e;
+      }
+      T result = action.run();
+      trimTo(half);
+      return result;
+    }
+  }
+
+  /**
+   * Closing handles has helped, so the process may open fewer files than expected. Keeps the pool
+   * smaller for a while.
+   */
+  private synchronized void trimTo(int handles) {
+    limit = Math.min(limit, handles);
+    raiseAtNanos = System.nanoTime() + SHORT_NANOS;
+  }
+
+  private void raiseLimit() {
+    if (limit < most && System.nanoTime() - raiseAtNanos > 0) {
+      limit = Math.min(most, limit * 2);
+      raiseAtNanos = System.nanoTime() + SHORT_NANOS;
+    }
+  }
+
+  /** Runs the action with the file's channel, which stays open until the action returns. */
+  public <T> T use(Path file, Access access, Action<T> action) throws IOException {
+    check();
+    Key key = new Key(file, access);
+    for (boolean retry = access == Access.READ; ; retry = false) {
+      Handle handle = acquire(key);
+      try {
+        return action.on(handle.channel);
+      } catch (ClosedByInterruptException e) {
+        retire(key, handle);
+        throw e;
+      } catch (ClosedChannelException e) {
+        retire(key, handle);
+        if (!retry) {
+          throw e;
+        }
+      } finally {
+        release(handle);
+      }
+    }
+  }
+
+  private synchronized Handle acquire(Key key) throws IOException {
+    Handle handle = handles.get(key);
+    if (handle == null) {
+      handle = new Handle(opening(() -> open(key)));
+      handles.put(key, handle);
+    }
+    handle.users++;
+    raiseLimit();
+    closeUnusedAbove(limit);
+    return handle;
+  }
+
+  private static FileChannel open(Key key) throws IOException {
+    return key.access == Access.READ
+        ? FileChannel.open(key.file, StandardOpenOption.READ)
+        : FileChannel.open(key.file, StandardOpenOption.READ, StandardOpenOption.WRITE);
+  }
+
+  /** Returns whether any handle was closed. */
+  private synchronized boolean closeUnusedAbove(int kept) throws IOException {
+    boolean closed = false;
+    Iterator<Handle> oldestFirst = handles.values().iterator();
+    while (handles.size() > kept && oldestFirst.hasNext()) {
+      Handle candidate = oldestFirst.next();
+      if (candidate.users == 0) {
+        oldestFirst.remove();
+        candidate.channel.close();
+        closed = true;
+      }
+    }
+    return closed;
+  }
+
+  private void release(Handle handle) throws IOException {
+    boolean isLast;
+    synchronized (this) {
+      handle.users--;
+      isLast = handle.retired && handle.users == 0;
+    }
+    if (isLast) {
+      handle.channel.close();
+    }
+  }
+
+  private synchronized void retire(Key key, Handle handle) {
+    handle.retired = true;
+    handles.remove(key, handle);
+  }
+
+  /**
+   * Closes the handles of a deleted file as soon as nobody uses them. Closing can take long,
+   * because it frees the file's space; other threads do not wait for it.
+   */
+  public void forget(Path file) throws IOException {
+    for (Access access : Access.values()) {
+      Handle unused = takeUnused(new Key(file, access));
+      if (unused != null) {
+        unused.channel.close();
+      }
+    }
+  }
+
+  /** Like {@link #forget}, for all files of a folder that was moved or deleted. */
+  public void forgetAllIn(Path folder) throws IOException {
+    for (Path file : filesIn(folder)) {
+      forget(file);
+    }
+  }
+
+  private synchronized List<Path> filesIn(Path folder) {
+    return handles.keySet().stream().map(Key::file).filter(it -> it.startsWith(folder)).toList();
+  }
+
+  /** Returns null if there is no handle, or if its last user will close it. */
+  private synchronized Handle takeUnused(Key key) {
+    Handle handle = handles.get(key);
+    if (handle == null) {
+      return null;
+    }
+    retire(key, handle);
+    return handle.users == 0 ? handle : null;
+  }
+
+  public synchronized int size() {
+    return handles.size();
+  }
+
+  @Override
+  public synchronized void close() throws IOException {
+    List<Handle> all = new ArrayList<>(handles.values());
+    handles.clear();
+    for (Handle handle : all) {
+      handle.channel.close();
+    }
+  }
+}

@@ -1,0 +1,48 @@
+package io.tidemark.internal.journal.files;
+
+import io.tidemark.internal.log.LogDamage;
+import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+
+/** The disk has failed to read a file, as it does at a bad sector. */
+public final class UnreadableFileException extends IOException implements LogDamage {
+  private static final long serialVersionUID = 1L;
+
+  private final transient Path file;
+  private final long position;
+
+  private UnreadableFileException(Path file, long position, IOException cause) {
+    super("Cannot read %s at position %s: %s".formatted(file, position, cause));
+    this.file = file;
+    this.position = position;
+    addSuppressed(cause);
+  }
+
+  /**
+   * Runs a read, and turns its failure into this exception. Failures that say nothing about the
+   * disk stay as they are. So does a missing file: only the caller knows whether it must exist.
+   */
+  public static <T> T reading(Path file, long position, FileHandlePool.Opening<T> read)
+      throws IOException {
+    try {
+      return read.run();
+    } catch (NoSuchFileException | ClosedChannelException e) {
+      throw e;
+    } catch (IOException e) {
+      // Java has no exception class for this error.
+      boolean lacksHandles = String.valueOf(e.getMessage()).contains("Too many open files");
+      throw lacksHandles ? e : new UnreadableFileException(file, position, e);
+    }
+  }
+
+  public Path file() {
+    return file;
+  }
+
+  /** Where the failed read began, in bytes. */
+  public long position() {
+    return position;
+  }
+}

@@ -1,0 +1,134 @@
+package io.tidemark.internal.journal.log;
+
+import io.tidemark.internal.journal.files.DiskOperation;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Deletes entries in the background, one file after the other, with pauses. Without pauses, a file
+ * system that removes many large files blocks all other writes, even those of other nodes on the
+ * machine. After a failure it retries until the disk accepts the deletion, because a full disk
+ * would otherwise stay full.
+ */
+public final class BackgroundDeleter {
+  /** Length of the pause after each removal, as a multiple of the time that the removal took. */
+  private static final int REST = 3;
+
+  private static final Logger LOG = LoggerFactory.getLogger(BackgroundDeleter.class);
+  private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final ScheduledExecutorService background;
+  private final BackgroundFailures failures;
+
+  /** Monotonic clock; only the background thread uses it. */
+  private long restUntilNanos = System.nanoTime();
+
+  private boolean failing;
+
+  /**
+   * @param background must have a single thread
+   */
+  public BackgroundDeleter(ScheduledExecutorService background, BackgroundFailures failures) {
+    this.failures = failures;
+    this.background = background;
+  }
+
+  /** Completes when the entries are deleted and their disk space is free. */
+  public CompletionStage<Void> delete(SegmentLog log, long toSequenceNr) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    run(0, done, () -> deleteTo(log, toSequenceNr, done));
+    return done;
+  }
+
+  private void deleteTo(SegmentLog log, long toSequenceNr, CompletableFuture<Void> done)
+      throws IOException {
+    log.deleteTo(toSequenceNr);
+    removeNext(log::removeDeleted, done);
+  }
+
+  /** Deletes a folder that nobody uses, with all its content. */
+  public void delete(Path folder) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    run(
+        0,
+        done,
+        () -> {
+          try (Stream<Path> all = Files.walk(folder)) {
+            Deque<Path> left = new ArrayDeque<>(all.toList());
+            run(0, done, () -> removeNext(() -> removeLast(left), done));
+          }
+        });
+  }
+
+  private static boolean removeLast(Deque<Path> files) throws IOException {
+    if (files.isEmpty()) {
+      return false;
+    }
+    Files.deleteIfExists(files.getLast());
+    files.removeLast();
+    return true;
+  }
+
+  private interface Removal {
+    /** Returns whether there was a file to remove. */
+    boolean next() throws IOException;
+  }
+
+  private void run(long inNanos, CompletableFuture<Void> done, DiskOperation step) {
+    try {
+      background.schedule(
+          () -> {
+            try {
+              step.run();
+            } catch (DamagedLogException | RuntimeException | Error e) {
+              done.completeExceptionally(e);
+            } catch (IOException e) {
+              logFailure(e);
+              run(RETRY_NANOS, done, step);
+            }
+          },
+          inNanos,
+          TimeUnit.NANOSECONDS);
+    } catch (RejectedExecutionException e) {
+      // The storage is closing. The remaining segments are removed when the log is opened again.
+      done.completeExceptionally(e);
+    }
+  }
+
+  /** Logs only the first failure until a deletion succeeds. */
+  private void logFailure(IOException failure) {
+    if (!failing) {
+      LOG.warn(
+          "Cannot delete entries, so their disk space stays in use; retrying every second: {}",
+          failure.toString());
+    }
+    failing = true;
+    failures.reportBriefly("The deletion of files", failure);
+  }
+
+  private void removeNext(Removal files, CompletableFuture<Void> done) throws IOException {
+    long began = System.nanoTime();
+    if (began - restUntilNanos < 0) {
+      run(restUntilNanos - began, done, () -> removeNext(files, done));
+    } else if (files.next()) {
+      long ended = System.nanoTime();
+      restUntilNanos = ended + REST * (ended - began);
+      removeNext(files, done);
+    } else {
+      failing = false;
+      done.complete(null);
+    }
+  }
+}

@@ -1,0 +1,68 @@
+package io.tidemark.internal.journal.log;
+
+import io.tidemark.internal.journal.segment.Segment;
+import io.tidemark.internal.log.LogDamage;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/**
+ * Entries that were on disk can no longer be read. This affects only one persistence ID. The log
+ * does not serve entries at or after the damage, and never repairs damage silently.
+ */
+public final class DamagedLogException extends IOException implements LogDamage {
+  private static final long serialVersionUID = 1L;
+
+  /** The description of a segment whose file does not exist. */
+  public static final String MISSING = "missing file";
+
+  private final transient Path file;
+  private final long position;
+  private final long sequenceNr;
+  private final String what;
+
+  DamagedLogException(
+      String persistenceId, Path file, long position, long sequenceNr, String what) {
+    super(
+        "Log of ["
+            + persistenceId
+            + "] is damaged: "
+            + what
+            + " in "
+            + file
+            + " at position "
+            + position
+            + ", first unreadable sequence number "
+            + sequenceNr
+            + ". A replica's log is restored automatically from other replicas. For any"
+            + " other log, restore its folder from a backup.");
+    this.file = file;
+    this.position = position;
+    this.sequenceNr = sequenceNr;
+    this.what = what;
+  }
+
+  static DamagedLogException missing(String persistenceId, Segment segment) {
+    return new DamagedLogException(
+        persistenceId, segment.file, 0, segment.header.firstSequenceNr(), MISSING);
+  }
+
+  /** Description of the damage. */
+  public String what() {
+    return what;
+  }
+
+  /** The damaged file. */
+  public Path file() {
+    return file;
+  }
+
+  /** Position of the first unreadable entry in the file, in bytes. */
+  public long position() {
+    return position;
+  }
+
+  /** The first unreadable sequence number. */
+  public long sequenceNr() {
+    return sequenceNr;
+  }
+}

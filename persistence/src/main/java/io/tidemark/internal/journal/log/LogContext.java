@@ -1,0 +1,95 @@
+package io.tidemark.internal.journal.log;
+
+import io.tidemark.common.StorageMetrics;
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.files.FileHandlePool;
+import io.tidemark.internal.journal.segment.SegmentSizes;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** What all logs of a storage directory share. Thread-safe. */
+final class LogContext {
+  private final Path folder;
+  private final SegmentSizes sizes;
+  private final FileHandlePool files;
+  private final StorageMetrics metrics;
+  private final Executor background;
+  private final List<LostWriteReplayer> lostWrites = new CopyOnWriteArrayList<>();
+
+  /** Number of log folders created, and how many of them are flushed. */
+  private final AtomicLong foldersMade = new AtomicLong();
+
+  private long foldersForced;
+  private volatile BackgroundFailures failures = new BackgroundFailures(System::nanoTime);
+
+  /**
+   * @param folder holds the folders of all logs
+   */
+  LogContext(
+      Path folder,
+      SegmentSizes sizes,
+      FileHandlePool files,
+      StorageMetrics metrics,
+      Executor background) {
+    this.folder = folder;
+    this.sizes = sizes;
+    this.files = files;
+    this.metrics = metrics;
+    this.background = background;
+  }
+
+  void addLostWrites(LostWriteReplayer source) {
+    lostWrites.add(source);
+  }
+
+  /** Restores lost entries of a failed log. */
+  void replayLost(Path log) throws IOException {
+    for (LostWriteReplayer each : lostWrites) {
+      each.replay(log, files);
+    }
+  }
+
+  /** Returns the number of a newly created log folder, for {@link #forceFolder}. */
+  long folderMade() {
+    return foldersMade.incrementAndGet();
+  }
+
+  /** Flushes this folder and all that were created before it. */
+  synchronized void forceFolder(long number) throws IOException {
+    if (number > foldersForced) {
+      long upTo = foldersMade.get();
+      DurableFiles.forceDirectory(folder);
+      foldersForced = upTo;
+    }
+  }
+
+  void reportTo(BackgroundFailures ofNode) {
+    failures = ofNode;
+  }
+
+  BackgroundFailures failures() {
+    return failures;
+  }
+
+  SegmentSizes sizes() {
+    return sizes;
+  }
+
+  StorageMetrics metrics() {
+    return metrics;
+  }
+
+  /** Runs work that writers should not wait for. */
+  Executor background() {
+    return background;
+  }
+
+  FileHandlePool files() {
+    return files;
+  }
+}

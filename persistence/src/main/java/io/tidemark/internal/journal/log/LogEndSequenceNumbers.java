@@ -1,0 +1,102 @@
+package io.tidemark.internal.journal.log;
+
+/**
+ * The end of a log, as sequence numbers: settled ≤ durable ≤ highest. Guarded by its log, except
+ * {@link #acknowledged}, which any thread may read.
+ */
+final class LogEndSequenceNumbers {
+  /** The last entry that readers can see. */
+  private volatile long acknowledged;
+
+  /** The last entry in the log. */
+  private long highest;
+
+  /**
+   * Everything up to here survives a power loss: it is flushed in its segment or in a write-ahead
+   * file.
+   */
+  private long durable;
+
+  /** Everything up to here is flushed in its segment. */
+  private long settled;
+
+  /** The first sequence number of the next write. It is above highest + 1 after rejected events. */
+  private long expected;
+
+  /** Recovery found that the log ends here and is completely on disk. */
+  void found(long last) {
+    highest = last;
+    durable = last;
+    settled = last;
+  }
+
+  /** The writer has learned the log's end from recovery, and can write again. */
+  void writerRecovered() {
+    expected = highest + 1;
+  }
+
+  void appended(long last) {
+    highest = last;
+  }
+
+  void expectAfter(long last) {
+    expected = last + 1;
+  }
+
+  /** Entries up to this sequence number are flushed in a write-ahead file. */
+  void ahead(long sequenceNr) {
+    durable = Math.max(durable, Math.min(sequenceNr, highest));
+  }
+
+  void settled(long upTo) {
+    durable = Math.max(durable, upTo);
+    settled = upTo;
+  }
+
+  void acknowledge(long sequenceNr) {
+    acknowledged = Math.max(acknowledged, Math.min(sequenceNr, highest));
+  }
+
+  /**
+   * Sets the acknowledged end, even to a lower value, after a recovery or when the log starts again
+   * empty.
+   */
+  void acknowledgeOnly(long sequenceNr) {
+    acknowledged = sequenceNr;
+  }
+
+  long acknowledged() {
+    return acknowledged;
+  }
+
+  long highest() {
+    return highest;
+  }
+
+  long durable() {
+    return durable;
+  }
+
+  long settled() {
+    return settled;
+  }
+
+  /** Rejects a write out of order, or a repeated one. */
+  void refuseUnlessNext(String persistenceId, long firstSequenceNr) throws WriteRejectedException {
+    if (firstSequenceNr != expected) {
+      throw new WriteRejectedException(
+          "Log of [%s] expects sequence number %s next, but the write begins with %s. Probably two actors write with this persistence id; stop one of them."
+              .formatted(persistenceId, expected, firstSequenceNr));
+    }
+  }
+
+  /** The last entry that this process knows to have been in the log. */
+  long known() {
+    return Math.max(acknowledged, durable);
+  }
+
+  /** Returns whether a power loss can remove acknowledged entries. */
+  boolean hasMoreAcknowledged() {
+    return acknowledged > durable;
+  }
+}

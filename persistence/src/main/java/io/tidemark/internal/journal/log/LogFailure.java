@@ -1,0 +1,72 @@
+package io.tidemark.internal.journal.log;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Why a log rejects writes. After a failed write or flush, the state on disk is unknown. Guarded by
+ * its log, except {@link #isPresent}, which any thread may call.
+ */
+final class LogFailure {
+  private static final Logger LOG = LoggerFactory.getLogger(LogFailure.class);
+
+  private final String persistenceId;
+  private final Path folder;
+  private volatile Throwable cause;
+  private boolean repaired;
+
+  LogFailure(String persistenceId, Path folder) {
+    this.persistenceId = persistenceId;
+    this.folder = folder;
+  }
+
+  /** Records the first failure, and returns the exception to throw. */
+  IOException note(Throwable failure, long acknowledged) {
+    if (cause == null) {
+      cause = failure;
+      LOG.error(
+          "Log of [{}] in {} failed after sequence number {}: {}; it rejects writes"
+              + " until its persistent actor has restarted and recovered",
+          persistenceId,
+          folder,
+          acknowledged,
+          failure.toString(),
+          failure instanceof IOException ? null : failure);
+    }
+    return new IOException("Log of [" + persistenceId + "] failed: " + failure, failure);
+  }
+
+  void refuse() throws WriteRejectedException {
+    if (cause != null) {
+      throw new WriteRejectedException(
+          "Log of ["
+              + persistenceId
+              + "] failed earlier; it rejects writes until its persistent actor has restarted and recovered",
+          cause);
+    }
+  }
+
+  boolean isPresent() {
+    return cause != null;
+  }
+
+  /** Returns whether the files must be checked and repaired before any other use. */
+  boolean needsRepair() {
+    return cause != null && !repaired;
+  }
+
+  /**
+   * The files are repaired. The log still rejects writes until its writer has asked for the log's
+   * end.
+   */
+  void filesRepaired() {
+    repaired = true;
+  }
+
+  void clear() {
+    cause = null;
+    repaired = false;
+  }
+}

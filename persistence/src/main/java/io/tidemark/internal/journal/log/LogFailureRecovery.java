@@ -1,0 +1,92 @@
+package io.tidemark.internal.journal.log;
+
+import io.tidemark.internal.journal.directory.LogFolderManifest;
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.files.FileHandlePool;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Repairs a log's files when the log is opened and after a failure. Stores what a later process
+ * must know about the failure. Guarded by its log.
+ */
+final class LogFailureRecovery {
+  private static final Logger LOG = LoggerFactory.getLogger(LogFailureRecovery.class);
+
+  private final String persistenceId;
+  private final Path folder;
+  private final LogContext context;
+
+  /** The last reported damage, so that repeated attempts do not log it again. */
+  private String reported = "";
+
+  LogFailureRecovery(String persistenceId, Path folder, LogContext context) {
+    this.persistenceId = persistenceId;
+    this.folder = folder;
+    this.context = context;
+  }
+
+  /** Opens the log for the first time in this process. */
+  LogRecovery.Recovered open() throws IOException {
+    try {
+      return recover(0, Long.MAX_VALUE);
+    } catch (DamagedLogException e) {
+      report(e);
+      throw e;
+    }
+  }
+
+  /**
+   * Opens the log after a failure. Restores entries from the write-ahead files.
+   *
+   * @param known the last entry that must be in the log
+   * @param settled the last entry that was flushed in its segment
+   */
+  LogRecovery.Recovered reopen(long known, long settled) throws IOException {
+    try {
+      if (DurableFiles.exists(folder)) {
+        // The folder may have been created for a write that failed before the flush.
+        DurableFiles.forceEntryOf(folder);
+      }
+      context.replayLost(folder);
+      LogRecovery.Recovered recovered = recover(known, settled);
+      LogFolderManifest.trust(folder);
+      return recovered;
+    } catch (DamagedLogException e) {
+      // A later process cannot know what was acknowledged here.
+      LogMarks.claim(folder, known);
+      report(e);
+      throw e;
+    }
+  }
+
+  private LogRecovery.Recovered recover(long known, long settled) throws IOException {
+    FileHandlePool files = context.files();
+    return files.opening(() -> LogRecovery.recover(persistenceId, folder, files, known, settled));
+  }
+
+  private void report(DamagedLogException damage) {
+    if (!damage.getMessage().equals(reported)) {
+      reported = damage.getMessage();
+      LOG.error(reported);
+    }
+  }
+
+  /**
+   * Records that the disk failed to store acknowledged entries. The kernel drops such data, and the
+   * next flush succeeds without it. Unless this process repairs the log, a later start must not
+   * treat it as complete.
+   */
+  void flushFailed() {
+    try {
+      LogFolderManifest.suspect(folder);
+    } catch (IOException e) {
+      LOG.error(
+          "Cannot record the failed flush of [{}] in its journal; after a restart, this node may not notice that the log lacks entries",
+          persistenceId,
+          e);
+    }
+  }
+}

@@ -1,0 +1,115 @@
+package io.tidemark.internal.journal.log;
+
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.segment.Segment;
+import io.tidemark.internal.journal.segment.SegmentHeader;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.zip.CRC32C;
+
+/**
+ * Facts about a log that its segments do not contain, stored in a small file that is replaced
+ * atomically.
+ *
+ * @param deleted highest deleted sequence number; 0 if none is deleted
+ * @param durable an unreadable entry up to here is damage, and never an unfinished write; also the
+ *     highest sequence number of a log whose segments are all deleted
+ * @param position the log's end in its last segment at that time; a recovery reads from there on. 0
+ *     if the entry was acknowledged but may be lost
+ * @param salt the salt of that segment
+ */
+public record LogMarks(long deleted, long durable, long position, int salt) {
+  public static final LogMarks NONE = new LogMarks(0, 0, 0, 0);
+  public static final String FILE = "marks";
+  private static final int MAGIC = 0x544d4d4b;
+  private static final int VERSION = 1;
+  private static final int SIZE = 40;
+
+  public static LogMarks read(String persistenceId, Path folder) throws IOException {
+    Path file = folder.resolve(FILE);
+    if (!DurableFiles.exists(file)) {
+      return NONE;
+    }
+    byte[] content = DurableFiles.read(file);
+    ByteBuffer bytes = ByteBuffer.wrap(content);
+    boolean whole =
+        content.length >= SIZE
+            && bytes.getInt(content.length - 4) == crc(content)
+            && bytes.getInt() == MAGIC;
+    if (whole) {
+      NewerFormatException.check("marks " + file, bytes.getInt(), VERSION);
+    }
+    if (!whole || content.length != SIZE) {
+      throw new DamagedLogException(persistenceId, file, 0, 1, "marks file is unreadable");
+    }
+    return new LogMarks(bytes.getLong(), bytes.getLong(), bytes.getLong(), bytes.getInt());
+  }
+
+  /**
+   * The marks of a log that is completely flushed.
+   *
+   * @param last the log's last segment; null if there is none
+   */
+  static LogMarks of(long deleted, long durable, Segment last) {
+    return last == null
+        ? new LogMarks(deleted, durable, SegmentHeader.SIZE, 0)
+        : new LogMarks(deleted, durable, last.end(), last.header.salt());
+  }
+
+  /** Returns whether this is the segment that was checked up to {@link #position}. */
+  boolean endIn(Segment segment) {
+    return position > 0 && salt == segment.header.salt() && position <= segment.allocated();
+  }
+
+  /**
+   * All entries up to here were valid and on disk. Returns 0 for marks that only claim entries,
+   * which may be lost.
+   */
+  long checked() {
+    return position > 0 ? durable : 0;
+  }
+
+  /**
+   * Records that the log must have this entry, although it may be lost. Recovery then reports the
+   * entry as damage instead of treating it as an unfinished write, unless the entry is deleted.
+   */
+  public static void claim(Path folder, long sequenceNr) throws IOException {
+    if (!DurableFiles.exists(folder)) {
+      return;
+    }
+    // An earlier start may have written these marks and failed to flush them. The reason for the
+    // claim will be deleted now.
+    DurableFiles.forceDirectory(folder);
+    LogMarks marks;
+    try {
+      marks = read(folder.getFileName().toString(), folder);
+    } catch (DamagedLogException e) {
+      // The log's own recovery reports the damage.
+      return;
+    }
+    if (sequenceNr > Math.max(marks.deleted(), marks.durable())) {
+      new LogMarks(marks.deleted(), sequenceNr, 0, 0).write(folder);
+    }
+  }
+
+  public void write(Path folder) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(SIZE);
+    bytes
+        .putInt(MAGIC)
+        .putInt(VERSION)
+        .putLong(deleted)
+        .putLong(durable)
+        .putLong(position)
+        .putInt(salt);
+    bytes.putInt(crc(bytes.array()));
+    DurableFiles.replace(folder.resolve(FILE), bytes.flip());
+  }
+
+  private static int crc(byte[] bytes) {
+    CRC32C crc = new CRC32C();
+    crc.update(bytes, 0, bytes.length - 4);
+    return (int) crc.getValue();
+  }
+}

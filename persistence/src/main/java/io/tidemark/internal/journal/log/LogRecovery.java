@@ -1,0 +1,314 @@
+package io.tidemark.internal.journal.log;
+
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.files.FileHandlePool;
+import io.tidemark.internal.journal.segment.EntryCursor;
+import io.tidemark.internal.journal.segment.IndexFile;
+import io.tidemark.internal.journal.segment.RepairedSegment;
+import io.tidemark.internal.journal.segment.Segment;
+import io.tidemark.internal.journal.segment.SegmentFiles;
+import io.tidemark.internal.journal.segment.SegmentHeader;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Recovers the files of a log after a crash or a failure.
+ *
+ * <p>Every entry records how far the log was flushed when it was written. An unreadable entry at or
+ * below the highest such number is damage. An unreadable entry above it was never safely on disk,
+ * so recovery truncates it. An atomic write is kept completely or not at all. After recovery, the
+ * remaining log is on disk and only zeros follow it. So no old write can reappear when the log
+ * grows.
+ */
+public final class LogRecovery {
+  private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
+
+  /**
+   * A log that is completely on disk.
+   *
+   * @param highest the last sequence number
+   * @param cut number of bytes of unfinished writes that were truncated
+   * @param scanned number of bytes that were read and checked
+   */
+  record Recovered(List<Segment> segments, LogMarks marks, long highest, long cut, long scanned) {}
+
+  private final String persistenceId;
+  private final Path folder;
+  private final FileHandlePool files;
+  private final long settled;
+  private final LogMarks marks;
+  private final List<Segment> segments = new ArrayList<>();
+
+  /** Segments whose headers were lost. */
+  private final List<Segment> headless = new ArrayList<>();
+
+  /**
+   * Index files that contain truncated entries. They must be deleted, or reads would look for new
+   * entries at wrong positions.
+   */
+  private final List<Path> overtaken = new ArrayList<>();
+
+  /** Everything up to here was flushed at some time. */
+  private long durable;
+
+  /**
+   * The last complete atomic write: its last segment, its end in that segment, and its last entry.
+   */
+  private int goodSegment;
+
+  private long goodEnd;
+  private long scanned;
+  private long highest;
+
+  private LogRecovery(
+      String persistenceId, Path folder, FileHandlePool files, long acknowledged, long settled)
+      throws IOException {
+    this.persistenceId = persistenceId;
+    this.folder = folder;
+    this.files = files;
+    this.settled = settled;
+    this.marks = LogMarks.read(persistenceId, folder);
+    this.durable = Math.max(marks.durable(), acknowledged);
+    this.highest = marks.durable();
+  }
+
+  /**
+   * Recovers the log.
+   *
+   * @param acknowledged the last entry that this process knows to have been acknowledged; 0 at a
+   *     start
+   * @param settled the last entry that this process has flushed in its segment; higher than all
+   *     entries when no flush has failed, as at a start
+   */
+  static Recovered recover(
+      String persistenceId, Path folder, FileHandlePool files, long acknowledged, long settled)
+      throws IOException {
+    return new LogRecovery(persistenceId, folder, files, acknowledged, settled).recover();
+  }
+
+  private Recovered recover() throws IOException {
+    RepairedSegment.finishReplacements(folder, files);
+    openSegments();
+    if (segments.isEmpty()) {
+      if (durable > marks.deleted()) {
+        throw damage(folder, 0, marks.deleted() + 1, "segments are missing");
+      }
+      return new Recovered(List.of(), marks, highest, 0, 0);
+    }
+    if (segments.get(0).header.previousSequenceNr() > marks.deleted()) {
+      return withoutBeginning();
+    }
+    int first = firstToScan();
+    scan(first);
+    scanBeyond();
+    Segment last = segments.get(goodSegment);
+    if (highest < marks.deleted() && durable <= marks.deleted()) {
+      return drop(0);
+    }
+    if (highest < durable) {
+      throw damage(last.file, goodEnd, highest + 1, "unreadable entry that was flushed to disk");
+    }
+    long cut = settle(first);
+    return new Recovered(List.copyOf(segments), marks, highest, cut, scanned);
+  }
+
+  /** A power loss can remove a segment that was not flushed, and leave the next one. */
+  private Recovered withoutBeginning() throws IOException {
+    goodEnd = SegmentHeader.SIZE;
+    scanBeyond();
+    Path oldest = segments.get(0).file;
+    if (durable > marks.deleted()) {
+      throw damage(oldest, 0, marks.deleted() + 1, "the previous segment is missing");
+    }
+    LOG.warn(
+        "Log of [{}]: truncated all entries after sequence number {} in {}, because earlier entries were not"
+            + " flushed before a crash",
+        persistenceId,
+        marks.durable(),
+        oldest);
+    return drop(segments.stream().mapToLong(Segment::allocated).sum());
+  }
+
+  /** Drops all segments, for example those of a deleted log that reappeared after a power loss. */
+  private Recovered drop(long cut) throws IOException {
+    for (Segment segment : segments) {
+      segment.remove();
+    }
+    DurableFiles.forceDirectory(folder);
+    return new Recovered(List.of(), marks, marks.durable(), cut, scanned);
+  }
+
+  private void openSegments() throws IOException {
+    List<Path> found = new ArrayList<>();
+    List<Path> all = DurableFiles.list(folder);
+    if (!all.isEmpty()) {
+      // The files may have been created or renamed just before a crash, or a flush may have
+      // failed. So flush the directory before deleting segments: the marks that replace them must
+      // survive a power loss.
+      DurableFiles.forceDirectory(folder);
+    }
+    for (Path file : all) {
+      String name = file.getFileName().toString();
+      if (name.endsWith(SegmentFiles.SUFFIX)) {
+        found.add(file);
+      } else if (name.endsWith(".next")) {
+        // The thread that creates a spare segment may delete it at any time after a failure.
+        Files.deleteIfExists(file);
+      }
+    }
+    for (int i = 0; i < found.size(); i++) {
+      if (i + 1 < found.size()
+          && SegmentFiles.firstSequenceNrIn(found.get(i + 1)) - 1 <= marks.deleted()) {
+        removeDeleted(found.get(i));
+      } else {
+        segments.add(openSegment(found.get(i)));
+      }
+    }
+  }
+
+  /**
+   * Removes a segment with only deleted entries. A crash can leave it behind, and after a power
+   * loss it can reappear, possibly without its neighbours.
+   */
+  private static void removeDeleted(Path segment) throws IOException {
+    Files.deleteIfExists(segment);
+    Files.deleteIfExists(SegmentFiles.indexOf(segment));
+  }
+
+  private Segment openSegment(Path file) throws IOException {
+    ByteBuffer bytes = SegmentHeader.bytesIn(file);
+    long size = Files.size(file);
+    SegmentHeader.check(file, bytes);
+    SegmentHeader header = SegmentHeader.of(file, bytes, size).orElse(null);
+    if (header == null) {
+      throw damage(
+          file, 0, Math.max(1, SegmentFiles.firstSequenceNrIn(file)), "unreadable segment header");
+    }
+    Segment segment = new Segment(files, file, header, Math.max(size, SegmentHeader.SIZE));
+    if (!header.encode().equals(bytes)) {
+      headless.add(segment);
+    }
+    return segment;
+  }
+
+  /**
+   * Returns the last segment, or an earlier one if that was not flushed before the next one began.
+   */
+  private int firstToScan() {
+    int index = segments.size() - 1;
+    while (index > 0 && !isCompleteBefore(segments.get(index).header)) {
+      index--;
+    }
+    return index;
+  }
+
+  private boolean isCompleteBefore(SegmentHeader header) {
+    return Math.max(header.durableSequenceNr(), marks.checked()) >= header.previousSequenceNr();
+  }
+
+  private void scan(int first) throws IOException {
+    goodSegment = first;
+    goodEnd = SegmentHeader.SIZE;
+    highest = segments.get(first).header.previousSequenceNr();
+    for (int i = first; i < segments.size(); i++) {
+      Segment segment = segments.get(i);
+      durable = Math.max(durable, segment.header.durableSequenceNr());
+      if (segment.header.previousSequenceNr() != highest) {
+        return;
+      }
+      goodSegment = i;
+      scan(segment);
+    }
+  }
+
+  /**
+   * Reads only entries after the position that an earlier start has checked. Older ones are checked
+   * when they are read.
+   */
+  private void scan(Segment segment) throws IOException {
+    goodEnd = SegmentHeader.SIZE;
+    IndexFile.load(segment);
+    if (marks.endIn(segment)) {
+      highest = marks.durable();
+      goodEnd = marks.position();
+    }
+    long began = goodEnd;
+    EntryCursor cursor = new EntryCursor(segment, goodEnd, segment.allocated());
+    long previous = highest;
+    while (cursor.advance()
+        && cursor.previousSequenceNr() == previous
+        && cursor.sequenceNr() > previous) {
+      previous = cursor.sequenceNr();
+      durable = Math.max(durable, cursor.durableSequenceNr());
+      segment.index.note(previous, cursor.entryAt());
+      if (!cursor.continues()) {
+        highest = previous;
+        goodEnd = cursor.position();
+      }
+    }
+    if (segment.endsAt(goodEnd)) {
+      overtaken.add(SegmentFiles.indexOf(segment.file));
+    }
+    scanned += cursor.position() - began;
+  }
+
+  /**
+   * Searches for entries after the last valid one. They can prove that the log was flushed further.
+   */
+  private void scanBeyond() throws IOException {
+    for (int i = goodSegment; i < segments.size(); i++) {
+      Segment segment = segments.get(i);
+      long from = i == goodSegment ? goodEnd : SegmentHeader.SIZE;
+      durable = Math.max(durable, segment.header.durableSequenceNr());
+      EntryCursor cursor = new EntryCursor(segment, from, segment.allocated());
+      while (cursor.search()) {
+        durable = Math.max(durable, cursor.durableSequenceNr());
+      }
+    }
+  }
+
+  private long settle(int first) throws IOException {
+    Segment last = segments.get(goodSegment);
+    long cut = last.hasBytesBehind(goodEnd) ? last.allocated() - goodEnd : 0;
+    boolean removed = segments.size() - 1 > goodSegment;
+    while (segments.size() - 1 > goodSegment) {
+      Segment unreachable = segments.remove(segments.size() - 1);
+      cut += unreachable.allocated();
+      unreachable.remove();
+    }
+    for (Path index : overtaken) {
+      removed |= Files.deleteIfExists(index);
+    }
+    if (removed) {
+      DurableFiles.forceDirectory(folder);
+    }
+    headless.retainAll(segments);
+    for (Segment segment : headless) {
+      segment.writeHeader();
+    }
+    for (Segment segment : segments.subList(first, segments.size())) {
+      long from = Math.min(durable, settled);
+      segment.settle(segment.index.positionBefore(from, SegmentHeader.SIZE));
+    }
+    if (cut > 0) {
+      LOG.warn(
+          "Log of [{}]: truncated an unfinished write after sequence number {} in {} at position {};"
+              + " it was not flushed before a crash, and was acknowledged only if the flush policy is os",
+          persistenceId,
+          highest,
+          last.file,
+          goodEnd);
+    }
+    return cut;
+  }
+
+  private DamagedLogException damage(Path file, long position, long sequenceNr, String what) {
+    return new DamagedLogException(persistenceId, file, position, sequenceNr, what);
+  }
+}

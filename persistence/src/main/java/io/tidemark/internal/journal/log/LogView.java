@@ -1,0 +1,129 @@
+package io.tidemark.internal.journal.log;
+
+import io.tidemark.internal.journal.segment.EntryCursor;
+import io.tidemark.internal.journal.segment.IndexFile;
+import io.tidemark.internal.journal.segment.Segment;
+import io.tidemark.internal.journal.segment.SegmentHeader;
+import io.tidemark.internal.journal.segment.SparseIndex;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
+import java.util.Map;
+import java.util.NavigableMap;
+
+/**
+ * A reader's view of a log: all entries that were acknowledged when the view was created.
+ *
+ * @param segments the segments by first sequence number; shared with the log, which may delete
+ *     segments meanwhile
+ * @param deleted entries up to here are hidden
+ * @param upTo the last visible entry
+ */
+public record LogView(
+    String persistenceId, NavigableMap<Long, Segment> segments, long deleted, long upTo) {
+  public interface Reader {
+    /**
+     * Handles the cursor's current entry. Its bytes are valid only during the call. Returns false
+     * to stop.
+     */
+    boolean on(EntryCursor entry) throws IOException;
+  }
+
+  private static final long UNKNOWN = -1;
+
+  /** Passes the entries from the sequence number on to the reader, in order. */
+  void read(long fromSequenceNr, Reader reader) throws IOException {
+    read(fromSequenceNr, false, reader);
+  }
+
+  /**
+   * @param little whether the reader needs only a few KiB
+   */
+  void read(long fromSequenceNr, boolean little, Reader reader) throws IOException {
+    long from = Math.max(fromSequenceNr, deleted + 1);
+    Map.Entry<Long, Segment> at = segments.floorEntry(from);
+    if (at == null) {
+      at = segments.firstEntry();
+    }
+    while (at != null && at.getKey() <= upTo) {
+      Map.Entry<Long, Segment> next = segments.higherEntry(at.getKey());
+      long last = next == null ? upTo : Math.min(upTo, next.getValue().header.previousSequenceNr());
+      ByteBuffer buffer = ReadBufferPool.take();
+      try {
+        if (from <= last && !read(at.getValue(), from, last, buffer, little, reader)) {
+          return;
+        }
+      } catch (NoSuchFileException e) {
+        Map.Entry<Long, Segment> now = segments.floorEntry(at.getKey());
+        if (now != null) {
+          throw now.getValue() == at.getValue()
+              ? DamagedLogException.missing(persistenceId, at.getValue())
+              : new IOException("A repair has replaced " + at.getValue().file + "; read again", e);
+        }
+        // The segment was deleted while it was read; the remaining entries are in later
+        // segments.
+      } finally {
+        ReadBufferPool.release(buffer);
+      }
+      at = next;
+    }
+  }
+
+  /** Checks that each segment's file exists, with its header. An open handle would hide both. */
+  void checkFiles() throws IOException {
+    for (Segment segment : segments.values()) {
+      long first = segment.header.firstSequenceNr();
+      try {
+        if (!SegmentHeader.bytesIn(segment.file).equals(segment.header.encode())) {
+          throw new DamagedLogException(
+              persistenceId, segment.file, 0, first, "unreadable segment header");
+        }
+      } catch (NoSuchFileException e) {
+        if (segments.get(first) == segment) {
+          throw DamagedLogException.missing(persistenceId, segment);
+        }
+      }
+    }
+  }
+
+  /** The last entry up to this one whose position is known; 0 for none. */
+  long indexedUpTo(long sequenceNr) throws IOException {
+    Map.Entry<Long, Segment> at = segments.floorEntry(sequenceNr);
+    return at == null ? 0 : indexOf(at.getValue()).sequenceNrUpTo(sequenceNr, at.getKey());
+  }
+
+  private static SparseIndex indexOf(Segment segment) throws IOException {
+    if (segment.index.size() == 0) {
+      IndexFile.load(segment);
+    }
+    return segment.index;
+  }
+
+  private boolean read(
+      Segment segment, long from, long last, ByteBuffer buffer, boolean little, Reader reader)
+      throws IOException {
+    long start = indexOf(segment).positionBefore(from, SegmentHeader.SIZE);
+    EntryCursor cursor = new EntryCursor(segment, start, segment.allocated(), buffer);
+    if (little) {
+      cursor.readLittleAhead();
+    }
+    boolean atStart = start == SegmentHeader.SIZE;
+    long previous = atStart ? segment.header.previousSequenceNr() : UNKNOWN;
+    while (previous < last) {
+      if (!cursor.advance() || previous != UNKNOWN && cursor.previousSequenceNr() != previous) {
+        throw new DamagedLogException(
+            persistenceId,
+            segment.file,
+            cursor.position(),
+            Math.max(previous + 1, segment.header.firstSequenceNr()),
+            "unreadable entry");
+      }
+      previous = cursor.sequenceNr();
+      segment.index.note(previous, cursor.entryAt());
+      if (previous >= from && previous <= last && !reader.on(cursor)) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

@@ -1,0 +1,40 @@
+package io.tidemark.internal.journal.log;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/**
+ * Buffers outside the heap, into which the kernel reads segments without a further copy.
+ * Thread-safe.
+ */
+final class ReadBufferPool {
+  /** Enough for the usual largest event with its headers. */
+  private static final int BYTES = (1 << 20) + (8 << 10);
+
+  /** Further readers at the same time get a buffer on the heap. */
+  private static final int MAX_BUFFERS = 8;
+
+  private static final int HEAP_BYTES = 128 << 10;
+
+  /** The last one first, because it may still be in the processor's cache. */
+  private static final Deque<ByteBuffer> FREE = new ArrayDeque<>();
+
+  private static int created;
+
+  private ReadBufferPool() {}
+
+  static synchronized ByteBuffer take() {
+    if (FREE.isEmpty() && created < MAX_BUFFERS) {
+      FREE.push(ByteBuffer.allocateDirect(BYTES));
+      created++;
+    }
+    return FREE.isEmpty() ? ByteBuffer.allocate(HEAP_BYTES) : FREE.pop();
+  }
+
+  static synchronized void release(ByteBuffer buffer) {
+    if (buffer.isDirect()) {
+      FREE.push(buffer);
+    }
+  }
+}

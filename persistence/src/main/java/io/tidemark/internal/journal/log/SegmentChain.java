@@ -1,0 +1,212 @@
+package io.tidemark.internal.journal.log;
+
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.files.LogFolderNames;
+import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
+import io.tidemark.internal.journal.segment.EntryFormat;
+import io.tidemark.internal.journal.segment.IndexFile;
+import io.tidemark.internal.journal.segment.PreallocatedSegment;
+import io.tidemark.internal.journal.segment.Segment;
+import io.tidemark.internal.journal.segment.SegmentHeader;
+import io.tidemark.internal.journal.segment.SegmentSizes;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/**
+ * The segment files of an open log. Decides where the next entry goes and which files must be
+ * flushed. Guarded by its log, except {@link #all}, which any thread may call.
+ */
+final class SegmentChain {
+  private static final long MUCH_UNFORCED = 8 << 20;
+
+  private final String persistenceId;
+  private final Path folder;
+  private final LogContext context;
+  private final NavigableMap<Long, Segment> segments = new ConcurrentSkipListMap<>();
+  private final Set<Segment> unforced = new LinkedHashSet<>();
+  private final PreallocatedSegment spare;
+  private final UnflushedDirectoryEntries names;
+
+  /** Bytes that were appended since {@link #hasMuchUnforced} last returned true. */
+  private long unforcedBytes;
+
+  /** The last segment, cached because each write needs it. */
+  private volatile Segment last;
+
+  SegmentChain(String persistenceId, Path folder, LogContext context, List<Segment> recovered) {
+    this.persistenceId = persistenceId;
+    this.folder = folder;
+    this.context = context;
+    this.spare = new PreallocatedSegment(folder, context.background());
+    this.names = new UnflushedDirectoryEntries(folder, context);
+    recovered.forEach(
+        it -> {
+          segments.put(it.header.firstSequenceNr(), it);
+          last = it;
+        });
+    context.metrics().segments(segments.size());
+  }
+
+  /** The segments by first sequence number. They may be read while the map changes. */
+  NavigableMap<Long, Segment> all() {
+    return segments;
+  }
+
+  /** The segment that receives writes; null when there is none. */
+  Segment last() {
+    return last;
+  }
+
+  /**
+   * Seals the entries, and returns the segment to which the caller must append them. A new segment
+   * is durable when its first entries and its {@link #names} are flushed.
+   */
+  Segment prepareAppend(EncodedAtomicWrite write, LogEndSequenceNumbers end) throws IOException {
+    Segment segment = context.files().opening(() -> segmentFor(write, end));
+    EntryFormat.seal(write.bytes(), segment.header.salt(), end.highest(), end.durable());
+    unforced.add(segment);
+    unforcedBytes += write.size();
+    return segment;
+  }
+
+  /** Returns a segment with enough space for the bytes. */
+  private Segment segmentFor(EncodedAtomicWrite write, LogEndSequenceNumbers end)
+      throws IOException {
+    int bytes = write.size();
+    boolean early =
+        write.boundary() != EncodedAtomicWrite.Boundary.NONE && last != null && !last.isEmpty();
+    SegmentSizes sizes = context.sizes();
+    if (!early && last != null && last.hasRoomFor(bytes)) {
+      if (sizes.isLarge(last.header.capacity()) && last.end() > last.header.capacity() / 2) {
+        spare.prepare(sizes.next(last.header.capacity()));
+      }
+      return last;
+    }
+    long before = last == null ? 0 : last.header.capacity();
+    // Segments do not grow when they end before they are half full.
+    long capacity =
+        Math.max(
+            sizes.next(early && last.end() <= before / 2 ? last.end() : before),
+            SegmentHeader.SIZE + bytes);
+    if (last == null) {
+      LogFolderNames.create(folder, persistenceId, false);
+      if (end.highest() == 0) {
+        names.ofFolder();
+      }
+    } else if (last.isEmpty()) {
+      removeTooSmall();
+    } else {
+      // Recovery assumes that all durable entries before the last segment are flushed in their
+      // segments.
+      if (end.durable() > end.settled()) {
+        last.force();
+        unforced.remove(last);
+      }
+      if (last.index.size() > 1) {
+        IndexFile.write(last, context.failures());
+      }
+    }
+    SegmentHeader header = SegmentHeader.create(end.highest() + 1, end.durable(), capacity);
+    Segment next = Segment.create(context.files(), folder, spare, header);
+    names.ofSegment();
+    segments.put(next.header.firstSequenceNr(), next);
+    last = next;
+    context.metrics().segments(1);
+    return next;
+  }
+
+  /**
+   * Removes an empty segment that is too small, before its successor is created. Two segments must
+   * never begin with the same sequence number.
+   */
+  private void removeTooSmall() throws IOException {
+    unforced.remove(last);
+    last.remove();
+    DurableFiles.forceDirectory(folder);
+    segments.remove(last.header.firstSequenceNr());
+    context.metrics().segments(-1);
+  }
+
+  /**
+   * Returns whether so many bytes are unflushed that the disk should start writing them. Flushing
+   * too much at once would delay all other writes. Returns true only once for the same bytes.
+   */
+  boolean hasMuchUnforced() {
+    boolean much = unforcedBytes >= MUCH_UNFORCED;
+    unforcedBytes = much ? 0 : unforcedBytes;
+    return much;
+  }
+
+  /** Returns the segments that the caller must flush to make all writes durable. */
+  List<Segment> takeUnforced() {
+    List<Segment> taken = new ArrayList<>(unforced);
+    unforced.clear();
+    unforcedBytes = 0;
+    return taken;
+  }
+
+  void seal() {
+    if (last != null) {
+      last.seal();
+    }
+  }
+
+  /** Returns whether a segment ends with this entry. */
+  boolean hasBorderAfter(long sequenceNr, long highest) {
+    return sequenceNr == highest || segments.containsKey(sequenceNr + 1);
+  }
+
+  /** Puts a flushed segment in the place of all that begin with one of its entries. */
+  void replace(Segment mended, long lastSequenceNr) throws IOException {
+    long first = mended.header.firstSequenceNr();
+    List<Segment> old = List.copyOf(segments.subMap(first, true, lastSequenceNr, true).values());
+    segments.put(first, mended);
+    segments.subMap(first, false, lastSequenceNr, true).clear();
+    last = segments.lastEntry().getValue();
+    context.metrics().segments(1 - old.size());
+    for (Segment segment : old) {
+      unforced.remove(segment);
+      segment.remove();
+    }
+  }
+
+  /** The names that must be flushed too. */
+  UnflushedDirectoryEntries names() {
+    return names;
+  }
+
+  /**
+   * Takes the oldest segment out of the log if all its entries are deleted. The caller removes its
+   * file. A segment without entries stays, because the next write uses it.
+   *
+   * @param deleted highest deleted sequence number
+   * @param highest sequence number of the last entry
+   * @return null when there is no segment to remove
+   */
+  Segment takeDeleted(long deleted, long highest) {
+    Map.Entry<Long, Segment> oldest = segments.firstEntry();
+    if (oldest == null) {
+      return null;
+    }
+    Map.Entry<Long, Segment> second = segments.higherEntry(oldest.getKey());
+    long end = second == null ? highest : second.getValue().header.previousSequenceNr();
+    if (end > deleted || second == null && oldest.getValue().isEmpty()) {
+      return null;
+    }
+    segments.remove(oldest.getKey());
+    unforced.remove(oldest.getValue());
+    context.metrics().segments(-1);
+    if (second == null) {
+      last = null;
+      spare.drop();
+    }
+    return oldest.getValue();
+  }
+}

@@ -1,0 +1,449 @@
+package io.tidemark.internal.journal.log;
+
+import io.tidemark.internal.journal.files.DiskOperation;
+import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
+import io.tidemark.internal.journal.segment.IndexFile;
+import io.tidemark.internal.journal.segment.RepairedSegment;
+import io.tidemark.internal.journal.segment.Segment;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/**
+ * The log of one persistence id.
+ *
+ * <p>After a failed write or flush, the log rejects all writes until {@link #recover} has checked
+ * the files, because the state on disk is unknown. Readers see only acknowledged entries and need
+ * no lock.
+ */
+public final class SegmentLog {
+  /**
+   * An atomic write that is in its segment in the page cache, but not flushed.
+   *
+   * @param position position of its entries in the segment
+   * @param bytes the sealed entries; the buffer is reused after the group commit
+   * @param lastSequenceNr sequence number of the last entry
+   */
+  public record UnflushedWrite(
+      SegmentLog log, Segment segment, long position, ByteBuffer bytes, long lastSequenceNr) {}
+
+  public final String persistenceId;
+  private final Path folder;
+  private final LogContext context;
+  private final LogFiles files;
+  private final LogFailure failure;
+  private final LogEndSequenceNumbers end = new LogEndSequenceNumbers();
+  private final LogCheckpointWriter checkpoints;
+  private boolean removed;
+
+  /**
+   * Held during a flush. So a thread that finds nothing to flush knows that the flush is complete.
+   */
+  private final Object forcing = new Object();
+
+  private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+
+  SegmentLog(String persistenceId, Path folder, LogContext context) {
+    this.persistenceId = persistenceId;
+    this.folder = folder;
+    this.context = context;
+    this.files = new LogFiles(persistenceId, folder, context);
+    this.failure = new LogFailure(persistenceId, folder);
+    this.checkpoints = new LogCheckpointWriter(persistenceId, folder, context.files());
+  }
+
+  /**
+   * Opens the log, unless it is open and has not failed.
+   *
+   * @return the highest sequence number; 0 for a log that never had entries
+   */
+  public long recover() throws IOException {
+    synchronized (forcing) {
+      synchronized (this) {
+        openFiles();
+        failure.clear();
+        end.writerRecovered();
+        return end.highest();
+      }
+    }
+  }
+
+  /**
+   * Flushes all acknowledged entries in their segments, even after earlier failures. A failed log
+   * still rejects writes until its writer has recovered it.
+   */
+  public void settle() throws IOException {
+    synchronized (forcing) {
+      if (!failure.isPresent()) {
+        force();
+        return;
+      }
+      synchronized (this) {
+        openFiles();
+        failure.filesRepaired();
+      }
+    }
+  }
+
+  /** The caller must hold both locks. */
+  private void openFiles() throws IOException {
+    if (files.segments() == null || failure.needsRepair()) {
+      files.open(end, checkpoints::opened);
+      for (boolean more = true; more; ) {
+        more = removeDeleted();
+      }
+    }
+  }
+
+  /**
+   * Starts the log again empty after its files have been moved. Rejects writes that were already in
+   * progress.
+   */
+  public void resetToEmpty(DiskOperation removal) throws IOException {
+    synchronized (forcing) {
+      synchronized (this) {
+        removal.run();
+        failure.clear();
+        checkpoints.opened(LogMarks.NONE);
+        end.found(0);
+        end.acknowledgeOnly(0);
+        files.forget();
+      }
+    }
+  }
+
+  /**
+   * Ends the log after its files have been moved. Background work may still hold this object: it
+   * finds an empty log that rejects writes.
+   */
+  void remove(DiskOperation removal) throws IOException {
+    synchronized (forcing) {
+      synchronized (this) {
+        resetToEmpty(removal);
+        files.stayEmpty();
+        removed = true;
+      }
+    }
+  }
+
+  /** Opens the log if it was never opened. Does not repair a failed log. */
+  void open() throws IOException {
+    if (files.segments() == null) {
+      recover();
+    }
+  }
+
+  /** How many bytes of unfinished writes recoveries of this log have truncated. */
+  public synchronized long cutBytes() {
+    return files.cutBytes();
+  }
+
+  /**
+   * Appends the entries in the page cache.
+   *
+   * @param zeroAhead whether to zero space ahead, which makes flushes after each write faster
+   * @return the place of the entries; null for a write that the plugin rejected
+   * @throws WriteRejectedException when the write does not follow the last sequence number, or the
+   *     log has failed before; nothing was written
+   * @throws IOException when the write failed; recovery then finds out how much of it is on disk
+   */
+  public UnflushedWrite append(EncodedAtomicWrite write, boolean zeroAhead) throws IOException {
+    open();
+    synchronized (this) {
+      failure.refuse();
+      if (removed) {
+        throw new WriteRejectedException("Log of [" + persistenceId + "] was deleted");
+      }
+      end.refuseUnlessNext(persistenceId, write.firstSequenceNr());
+      UnflushedWrite placed = write.bytes() == null ? null : place(write, zeroAhead);
+      end.expectAfter(write.lastSequenceNr());
+      return placed;
+    }
+  }
+
+  private UnflushedWrite place(EncodedAtomicWrite write, boolean zeroAhead) throws IOException {
+    try {
+      Segment segment = files.segments().prepareAppend(write, end);
+      long position = segment.append(write.bytes(), zeroAhead);
+      UnflushedWrite placed =
+          new UnflushedWrite(this, segment, position, write.bytes(), write.lastSequenceNr());
+      end.appended(write.lastSequenceNr());
+      return placed;
+    } catch (IOException | RuntimeException | Error e) {
+      throw failed(e);
+    }
+  }
+
+  /**
+   * Flushes everything that was appended before this call.
+   *
+   * @return the last flushed sequence number
+   */
+  public long force() throws IOException {
+    synchronized (forcing) {
+      List<Segment> dirty;
+      SegmentChain chain;
+      long upTo;
+      synchronized (this) {
+        open();
+        failure.refuse();
+        chain = files.segments();
+        dirty = chain.takeUnforced();
+        upTo = end.highest();
+      }
+      try {
+        for (Segment segment : dirty) {
+          segment.force();
+        }
+        chain.names().force();
+      } catch (IOException | RuntimeException | Error e) {
+        if (hasMoreAcknowledged()) {
+          files.flushFailed();
+        }
+        throw failed(e);
+      }
+      synchronized (this) {
+        failure.refuse();
+        end.settled(upTo);
+        return upTo;
+      }
+    }
+  }
+
+  private synchronized boolean hasMoreAcknowledged() {
+    return end.hasMoreAcknowledged();
+  }
+
+  /** See {@link SegmentChain#hasMuchUnforced}. */
+  synchronized boolean hasMuchUnforced() {
+    SegmentChain open = files.segments();
+    return open != null && open.hasMuchUnforced();
+  }
+
+  /**
+   * Flushes the names of the segments that have new entries. A write-ahead file depends on that: it
+   * can restore lost bytes of a segment, but not a lost segment.
+   */
+  public void forceNames() throws IOException {
+    try {
+      files.segments().names().force();
+    } catch (IOException | RuntimeException | Error e) {
+      throw failed(e);
+    }
+  }
+
+  /** Records that entries up to the sequence number are flushed in a write-ahead file. */
+  public synchronized void isAhead(long sequenceNr) throws WriteRejectedException {
+    failure.refuse();
+    end.ahead(sequenceNr);
+  }
+
+  private synchronized IOException failed(Throwable cause) {
+    return failure.note(cause, end.acknowledged());
+  }
+
+  /**
+   * Makes entries up to the sequence number visible to readers.
+   *
+   * @throws WriteRejectedException when the log has failed meanwhile; recovery then finds out which
+   *     entries it has
+   */
+  public void acknowledge(long sequenceNr) throws WriteRejectedException {
+    synchronized (this) {
+      failure.refuse();
+      end.acknowledge(sequenceNr);
+    }
+    listeners.forEach(Runnable::run);
+  }
+
+  /** Returns whether the log is open, has not failed, and contains this sequence number. */
+  public synchronized boolean holds(long sequenceNr) {
+    return files.segments() != null && !failure.isPresent() && sequenceNr <= end.highest();
+  }
+
+  /** Returns whether the bytes fit without creating a new file. */
+  public boolean hasRoomFor(int bytes) {
+    SegmentChain open = files.segments();
+    Segment last = open == null ? null : open.last();
+    return last != null && last.hasRoomFor(bytes);
+  }
+
+  public boolean hasFailed() {
+    return failure.isPresent();
+  }
+
+  public Path folder() {
+    return folder;
+  }
+
+  /** The last sequence number that readers can see. Opens the log if necessary. */
+  public long acknowledged() throws IOException {
+    open();
+    return end.acknowledged();
+  }
+
+  /** The highest deleted sequence number; 0 when there is none or the log is not open. */
+  public long deleted() {
+    return checkpoints.deleted();
+  }
+
+  /** Like {@link #deleted}, but opens the log if necessary. */
+  public long findDeleted() throws IOException {
+    open();
+    return deleted();
+  }
+
+  /**
+   * Flushes the log and records its end, so that the next start need not read the entries before
+   * it.
+   */
+  public void checkpoint() throws IOException {
+    deleteTo(0);
+  }
+
+  /**
+   * Deletes entries up to the sequence number permanently, together with a checkpoint. {@link
+   * #removeDeleted} frees their disk space, even after a restart.
+   */
+  void deleteTo(long sequenceNr) throws IOException {
+    synchronized (forcing) {
+      open();
+      Segment last;
+      LogMarks reached;
+      synchronized (this) {
+        long highest = end.highest();
+        last = files.segments().last();
+        reached = LogMarks.of(Math.max(deleted(), Math.min(sequenceNr, highest)), highest, last);
+      }
+      force();
+      checkpoints.store(reached);
+      if (last != null) {
+        IndexFile.write(last, context.failures());
+      }
+    }
+  }
+
+  /**
+   * Removes the oldest segment if all of its entries are deleted. The log accepts writes meanwhile,
+   * because a file system can take long to remove a large file.
+   *
+   * @return whether a segment was removed
+   */
+  boolean removeDeleted() throws IOException {
+    synchronized (forcing) {
+      return checkpoints.remove(this::takeDeletedSegment);
+    }
+  }
+
+  private synchronized Segment takeDeletedSegment() {
+    return files.segments().takeDeleted(deleted(), end.highest());
+  }
+
+  /** Guarded by this log. */
+  LogEndSequenceNumbers end() {
+    return end;
+  }
+
+  /** Null until the log is open. */
+  SegmentChain segments() {
+    return files.segments();
+  }
+
+  /**
+   * Passes acknowledged entries from the sequence number on to the reader, in order. It ends with
+   * the last entry that was acknowledged at the call.
+   */
+  public void read(long fromSequenceNr, LogView.Reader reader) throws IOException {
+    view().read(fromSequenceNr, reader);
+  }
+
+  LogView view() throws IOException {
+    long upTo = acknowledged();
+    return new LogView(persistenceId, files.segments().all(), checkpoints.deleted(), upTo);
+  }
+
+  /** Throws {@link DamagedLogException} if a segment's file is missing or has a wrong header. */
+  public void checkFiles() throws IOException {
+    view().checkFiles();
+  }
+
+  /** Returns whether the files are recovered, so that the log knows its segments and its end. */
+  public synchronized boolean isOpen() {
+    return files.segments() != null && !failure.needsRepair();
+  }
+
+  /**
+   * Flushes the log, and makes the next write begin a new segment.
+   *
+   * @return the last entry of the segments that can be replaced now
+   */
+  public long seal() throws IOException {
+    long last;
+    synchronized (this) {
+      last = end.highest();
+      files.segments().seal();
+    }
+    settle();
+    return last;
+  }
+
+  /**
+   * Writes the marks again. An open log knows them, and ignores the argument.
+   *
+   * @param assumed for a log that cannot be opened
+   */
+  public void restoreMarks(LogMarks assumed) throws IOException {
+    synchronized (forcing) {
+      checkpoints.restore(isOpen() ? null : assumed);
+    }
+  }
+
+  /** Puts a mended segment in the place of the segments with the same entries. */
+  public void replace(RepairedSegment mended) throws IOException {
+    synchronized (forcing) {
+      synchronized (this) {
+        if (mended.last() <= deleted()) {
+          return;
+        }
+        if (removed || isOpen() && !files.segments().hasBorderAfter(mended.last(), end.highest())) {
+          throw new IOException("Log of [" + persistenceId + "] has changed during its repair");
+        }
+        try {
+          files.replace(mended);
+        } catch (IOException | RuntimeException | Error e) {
+          throw failed(e);
+        }
+      }
+    }
+  }
+
+  /** Listeners that the writer's thread calls whenever more entries are acknowledged. */
+  public List<Runnable> listeners() {
+    return listeners;
+  }
+
+  /**
+   * Flushes the log and records its end. After that, damage at the end cannot be mistaken for an
+   * unfinished write.
+   *
+   * @return false when this fails, so that unflushed entries may be lost
+   */
+  boolean close() {
+    if (files.segments() == null) {
+      return true;
+    }
+    try {
+      if (failure.isPresent()) {
+        settle();
+      } else {
+        checkpoint();
+      }
+      return true;
+    } catch (IOException e) {
+      failed(e);
+      return false;
+    }
+  }
+}

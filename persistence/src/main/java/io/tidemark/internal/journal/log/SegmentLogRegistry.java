@@ -1,0 +1,175 @@
+package io.tidemark.internal.journal.log;
+
+import io.tidemark.common.StorageMetrics;
+import io.tidemark.internal.journal.directory.LogFolderManifest;
+import io.tidemark.internal.journal.files.DiskOperation;
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.files.FileHandlePool;
+import io.tidemark.internal.journal.files.LogFolderNames;
+import io.tidemark.internal.journal.segment.SegmentSizes;
+import io.tidemark.internal.log.read.JournalEntrySource;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The logs of all persistence ids of a storage directory. */
+public final class SegmentLogRegistry implements JournalEntrySource {
+  private static final Logger LOG = LoggerFactory.getLogger(SegmentLogRegistry.class);
+
+  private final Path folder;
+  private final FileHandlePool files;
+  private final LogContext context;
+  private final ConcurrentMap<String, SegmentLog> logs = new ConcurrentHashMap<>();
+
+  /**
+   * @param background runs work that writers should not wait for
+   */
+  public SegmentLogRegistry(
+      Path folder, SegmentSizes sizes, int openFiles, StorageMetrics metrics, Executor background)
+      throws IOException {
+    DurableFiles.createDirectory(folder);
+    this.folder = folder;
+    this.files = new FileHandlePool(openFiles);
+    this.context = new LogContext(folder, sizes, files, metrics, background);
+  }
+
+  /** For failures that no write notices. */
+  public void reportTo(BackgroundFailures failures) {
+    context.reportTo(failures);
+  }
+
+  /** Returns the log of the ID. Its files are opened at the first use. */
+  public SegmentLog log(String persistenceId) {
+    SegmentLog known = logs.get(persistenceId);
+    return known != null ? known : logs.computeIfAbsent(persistenceId, this::newLog);
+  }
+
+  private SegmentLog newLog(String persistenceId) {
+    return new SegmentLog(persistenceId, folder(persistenceId), context);
+  }
+
+  /**
+   * Forgets a log completely. A later use of its ID starts a new log.
+   *
+   * @param removal moves the log's folder away
+   */
+  public void remove(String persistenceId, DiskOperation removal) throws IOException {
+    SegmentLog log = log(persistenceId);
+    log.remove(
+        () -> {
+          // First, because a listed folder that is missing counts as a lost log.
+          LogFolderManifest.remove(log.folder());
+          removal.run();
+        });
+    logs.remove(persistenceId, log);
+  }
+
+  /** Adds a source from which failed logs restore their entries. */
+  public void addLostWrites(LostWriteReplayer files) {
+    context.addLostWrites(files);
+  }
+
+  /** The folder of the ID's files. It may not exist. */
+  public Path folder(String persistenceId) {
+    return folder.resolve(LogFolderNames.encode(persistenceId));
+  }
+
+  /** Like {@link #log}, but null for a log that has not been used or was deleted. */
+  public SegmentLog used(String persistenceId) {
+    return logs.get(persistenceId);
+  }
+
+  /** Returns whether the ID's log has been used since the start. */
+  public boolean isOpen(String persistenceId) {
+    return logs.containsKey(persistenceId);
+  }
+
+  /** All persistence IDs that have a folder, so all that ever wrote an entry. */
+  public List<String> persistenceIds() throws IOException {
+    return LogFolderNames.list(folder);
+  }
+
+  @Override
+  public void read(String persistenceId, long fromSequenceNr, Visitor visitor) throws IOException {
+    log(persistenceId)
+        .view()
+        .read(
+            fromSequenceNr,
+            visitor.readsLittle(),
+            entry -> visitor.entry(entry.sequenceNr(), entry.payload(), entry.payloadRegion()));
+  }
+
+  @Override
+  public long indexedUpTo(String persistenceId, long sequenceNr) throws IOException {
+    return log(persistenceId).view().indexedUpTo(sequenceNr);
+  }
+
+  /** The logs that were truncated, with the number of bytes. */
+  public Map<String, Long> cuts() {
+    Map<String, Long> cuts = new HashMap<>();
+    for (SegmentLog log : logs.values()) {
+      if (log.cutBytes() > 0) {
+        cuts.put(log.persistenceId, log.cutBytes());
+      }
+    }
+    return cuts;
+  }
+
+  /** Bytes of unfinished writes that were truncated since the start, in all logs. */
+  public long cutBytes() {
+    return logs.values().stream().mapToLong(SegmentLog::cutBytes).sum();
+  }
+
+  /** Returns whether file access is still allowed. */
+  public boolean isUsable() {
+    return files.isUsable();
+  }
+
+  /** Blocks all further reads and writes: every later call fails with this cause. */
+  public void markUnusable(IOException cause) {
+    files.markUnusable(cause);
+  }
+
+  public FileHandlePool files() {
+    return files;
+  }
+
+  /**
+   * Opens all logs that are not open yet, which flushes them.
+   *
+   * @throws IOException when one of them fails; a damaged log stays as it is
+   */
+  public void openAll() throws IOException {
+    for (String id : persistenceIds()) {
+      if (!isOpen(id)) {
+        try {
+          log(id).recover();
+        } catch (DamagedLogException e) {
+          LOG.debug("Damaged log skipped; its damage was reported before", e);
+        }
+      }
+    }
+  }
+
+  /**
+   * Flushes and closes all logs.
+   *
+   * @return whether everything that was ever acknowledged is on disk
+   */
+  public boolean close() throws IOException {
+    boolean clean = true;
+    for (SegmentLog log : logs.values()) {
+      clean &= log.close();
+    }
+    files.close();
+    return clean;
+  }
+}

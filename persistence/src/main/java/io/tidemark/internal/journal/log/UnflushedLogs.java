@@ -1,0 +1,48 @@
+package io.tidemark.internal.journal.log;
+
+import java.io.IOException;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Logs that were acknowledged before a flush. A background thread flushes them. */
+public final class UnflushedLogs {
+  private static final Logger LOG = LoggerFactory.getLogger(UnflushedLogs.class);
+
+  private final Set<SegmentLog> logs = ConcurrentHashMap.newKeySet();
+  private final Executor background;
+
+  public UnflushedLogs(Executor background) {
+    this.background = background;
+  }
+
+  /** Called on the writers' threads. */
+  public void add(SegmentLog log) {
+    logs.add(log);
+    if (log.hasMuchUnforced()) {
+      background.execute(() -> force(log));
+    }
+  }
+
+  /** Called in the background at each flush interval. */
+  public void forceAll() {
+    logs.forEach(this::force);
+  }
+
+  /**
+   * Removes the log from the set before the flush, so that a write during the flush adds it again.
+   */
+  private void force(SegmentLog log) {
+    logs.remove(log);
+    try {
+      log.settle();
+    } catch (DamagedLogException e) {
+      LOG.debug("Flush skipped: the log is damaged, which was reported before", e);
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("Flush of [{}] failed; the log has reported the reason", log.persistenceId, e);
+      logs.add(log);
+    }
+  }
+}

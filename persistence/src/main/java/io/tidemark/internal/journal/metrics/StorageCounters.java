@@ -1,0 +1,109 @@
+package io.tidemark.internal.journal.metrics;
+
+import io.tidemark.common.StorageMetrics;
+import io.tidemark.internal.metrics.LatencyHistogram;
+import io.tidemark.internal.metrics.LatencyRecorder;
+import java.util.concurrent.atomic.LongAdder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Statistics about the storage since it was opened. Forwards all events to the application's own
+ * {@link StorageMetrics}.
+ */
+public final class StorageCounters implements StorageMetrics {
+  private static final Logger LOG = LoggerFactory.getLogger(StorageCounters.class);
+
+  /**
+   * All statistics at one moment. A commit that happens meanwhile may be counted partly.
+   *
+   * @param commits number of group commits
+   * @param entries number of entries in them
+   * @param bytes size of these entries
+   * @param flush durations of the flushes
+   * @param recoveries number of logs that were opened
+   * @param recoveryNanos total time for opening them
+   * @param recoveryBytes bytes that were read and checked for it
+   * @param segments number of segments of open logs
+   */
+  public record Snapshot(
+      long commits,
+      long entries,
+      long bytes,
+      LatencyHistogram flush,
+      long recoveries,
+      long recoveryNanos,
+      long recoveryBytes,
+      long segments) {
+
+    /** Average number of entries per commit; 0 when there are none. */
+    public double entriesPerCommit() {
+      return commits == 0 ? 0 : (double) entries / commits;
+    }
+  }
+
+  private final LongAdder commits = new LongAdder();
+  private final LongAdder entries = new LongAdder();
+  private final LongAdder bytes = new LongAdder();
+  private final LatencyRecorder flushes = new LatencyRecorder();
+  private final LongAdder recoveries = new LongAdder();
+  private final LongAdder recoveryNanos = new LongAdder();
+  private final LongAdder recoveryBytes = new LongAdder();
+  private final LongAdder segments = new LongAdder();
+  private volatile StorageMetrics next;
+
+  public StorageCounters(StorageMetrics next) {
+    this.next = next;
+  }
+
+  @Override
+  public void committed(int entries, long bytes, long forceNanos) {
+    commits.increment();
+    this.entries.add(entries);
+    this.bytes.add(bytes);
+    if (forceNanos > 0) {
+      flushes.record(forceNanos);
+    }
+    passOn(() -> next.committed(entries, bytes, forceNanos));
+  }
+
+  @Override
+  public void recovered(String persistenceId, long nanos, long bytesScanned) {
+    recoveries.increment();
+    recoveryNanos.add(nanos);
+    recoveryBytes.add(bytesScanned);
+    passOn(() -> next.recovered(persistenceId, nanos, bytesScanned));
+  }
+
+  @Override
+  public void segments(int delta) {
+    segments.add(delta);
+    passOn(() -> next.segments(delta));
+  }
+
+  /** A failure in the application's listener must not fail a write. */
+  private void passOn(Runnable call) {
+    try {
+      call.run();
+    } catch (Throwable e) {
+      LOG.error(
+          "Storage metrics listener {} failed and receives no more events; the storage continues",
+          next.getClass().getName(),
+          e);
+      next = NONE;
+    }
+  }
+
+  /** The current statistics. */
+  public Snapshot snapshot() {
+    return new Snapshot(
+        commits.sum(),
+        entries.sum(),
+        bytes.sum(),
+        flushes.snapshot(),
+        recoveries.sum(),
+        recoveryNanos.sum(),
+        recoveryBytes.sum(),
+        segments.sum());
+  }
+}

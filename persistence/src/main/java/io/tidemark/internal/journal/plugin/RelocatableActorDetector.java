@@ -1,0 +1,68 @@
+package io.tidemark.internal.journal.plugin;
+
+import akka.actor.ActorRef;
+import akka.actor.ActorRefWithCell;
+import akka.actor.ActorSystem;
+import akka.actor.ExtendedActorSystem;
+import akka.cluster.Cluster;
+import com.typesafe.config.Config;
+import io.tidemark.common.StorageException;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Finds the persistent actors that Akka may start on another node: sharded entities, singletons,
+ * their children, and sharding's own stores. The journal is local, so such an actor would recover
+ * there without its events, and without an error.
+ */
+final class RelocatableActorDetector {
+  /** By name, because an application may lack these modules. */
+  private static final Set<String> PARENTS =
+      Set.of("akka.cluster.sharding.ShardRegion", "akka.cluster.singleton.ClusterSingletonManager");
+
+  /** With several entries in one of these, other nodes will join even if none has yet. */
+  private static final List<String> NODE_LISTS =
+      List.of("akka.cluster.seed-nodes", "tidemark.controller.voters");
+
+  private final ActorSystem system;
+  private final boolean clustered;
+  private final boolean expectsOthers;
+
+  RelocatableActorDetector(ExtendedActorSystem system) {
+    Config config = system.settings().config();
+    this.system = system;
+    this.clustered = system.settings().HasCluster();
+    this.expectsOthers =
+        clustered
+            && NODE_LISTS.stream()
+                .anyMatch(it -> config.hasPath(it) && config.getStringList(it).size() > 1);
+  }
+
+  boolean contains(ActorRef actor) {
+    return clustered
+        && hasMovingParent(actor)
+        && (expectsOthers || Cluster.get(system).state().members().size() > 1);
+  }
+
+  static StorageException refusal(ActorRef actor, String journal) {
+    return new StorageException(
+        ("%s cannot use the journal %s. This journal is on one node's disk, and Akka may move the"
+                + " actor to another node, where its events would be missing. Give sharded"
+                + " entities and singletons the replicated journal: add the module tidemark-entities,"
+                + " and include tidemark-journal.conf (docs/how-to/entities.md)."
+                + " For remember-entities, set akka.cluster.sharding.remember-entities-store = ddata")
+            .formatted(actor.path().toStringWithoutAddress(), journal));
+  }
+
+  private static boolean hasMovingParent(ActorRef actor) {
+    ActorRef ref = actor;
+    // The root guardian is its own parent.
+    while (ref instanceof ActorRefWithCell local && local.getParent() != ref) {
+      if (PARENTS.contains(local.underlying().props().actorClass().getName())) {
+        return true;
+      }
+      ref = local.getParent();
+    }
+    return false;
+  }
+}

@@ -1,0 +1,281 @@
+package io.tidemark.internal.journal.plugin;
+
+import akka.actor.ActorRef;
+import akka.actor.ExtendedActorSystem;
+import akka.persistence.AtomicWrite;
+import akka.persistence.JournalProtocol.ReplayMessages;
+import akka.persistence.JournalProtocol.ReplayMessagesFailure;
+import akka.persistence.JournalProtocol.WriteMessages;
+import akka.persistence.PersistentRepr;
+import akka.persistence.journal.japi.AsyncWriteJournal;
+import com.typesafe.config.Config;
+import io.tidemark.common.StorageException;
+import io.tidemark.internal.dispatch.ApplicationDispatcher;
+import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.dispatch.PerEntitySequencer;
+import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.journal.PluginSettings;
+import io.tidemark.internal.journal.commit.FlushPolicy;
+import io.tidemark.internal.journal.commit.JournalWriter;
+import io.tidemark.internal.journal.commit.JournalWriterPool;
+import io.tidemark.internal.journal.log.SegmentLog;
+import io.tidemark.internal.journal.log.WriteRejectedException;
+import io.tidemark.internal.journal.repair.MissingSnapshotException;
+import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import scala.PartialFunction;
+import scala.concurrent.Future;
+import scala.jdk.javaapi.FutureConverters;
+import scala.runtime.BoxedUnit;
+
+/**
+ * The journal plugin. Its actor never blocks: the application's serializers run in the {@link
+ * ElasticThreadPool}, and writers write and flush the events.
+ *
+ * <p>The journal rejects an event that cannot be serialized; its sequence number stays used. Any
+ * other error fails the write and stops the persistent actor. The actor's recovery then finds out
+ * which events are on disk.
+ */
+public final class SegmentJournal extends AsyncWriteJournal {
+  public static final String BLOCKING = "tidemark.blocking-dispatcher";
+
+  /** With more waiting requests, the writers get groups that are worth waking them. */
+  private static final int BACKLOG = 64;
+
+  private final String path;
+  private final RelocatableActorDetector movable;
+  private final LocalStorage storage;
+  private final JournalEventCodec codec;
+  private final JournalWriterPool writers;
+  private final Executor replays;
+  private final ElasticThreadPool.TaskQueue serializers;
+
+  /** A recovery or a deletion must not pass a write that is being serialized. */
+  private final PerEntitySequencer order = new PerEntitySequencer();
+
+  private final Object answering = new Object();
+
+  /**
+   * Whether this instance writes the events that free disk space. Such writes may use the reserve
+   * of a full disk.
+   */
+  private final boolean ownLogs;
+
+  /** Akka calls this; {@code path} is the path of this instance's configuration. */
+  public SegmentJournal(Config config, String path) {
+    ExtendedActorSystem system = (ExtendedActorSystem) context().system();
+    this.path = path;
+    ownLogs = path.startsWith(PluginSettings.LOG_JOURNALS) || path.equals(PluginSettings.QUORUM);
+    if (ownLogs) {
+      // Already now, because Akka never repeats a constructor that has failed.
+      FatalFailureMonitor.get(system).watch(self());
+    }
+    movable = new RelocatableActorDetector(system);
+    storage = LocalStorage.get(context().system());
+    codec = new JournalEventCodec(system, storage.buffers());
+    String sharing = path.replace(PluginSettings.LOG_JOURNALS, "tidemark.journal.");
+    Config settings = path.equals(sharing) ? config.atPath(path) : system.settings().config();
+    FlushPolicy policy = PluginSettings.flushPolicy(settings, sharing);
+    if (policy == FlushPolicy.OS) {
+      try {
+        storage.directory().acknowledgesUnflushed(path);
+      } catch (IOException e) {
+        throw new StorageException(
+            "Journal " + path + " cannot write to its storage directory: " + e, e);
+      }
+    }
+    writers = storage.writers(sharing, PluginSettings.writerCount(settings, sharing), policy);
+    ElasticThreadPool pool = ApplicationDispatcher.pool(system);
+    serializers = pool.newLane();
+    replays = ownLogs ? system.dispatchers().lookup(BLOCKING) : pool.newParallelLane();
+  }
+
+  @Override
+  public void preStart() {
+    FatalFailureMonitor.get(context().system()).watch(self());
+  }
+
+  /**
+   * Handles writes directly, which is faster than through Akka's base class; see {@link
+   * JournalWriteRequest}.
+   */
+  @Override
+  public void aroundReceive(PartialFunction<Object, BoxedUnit> receive, Object message) {
+    if (message instanceof WriteMessages request) {
+      JournalWriteRequest write = new JournalWriteRequest(request, self(), answering);
+      if (isRefused(request.persistentActor())) {
+        write.failed(refusal(request.persistentActor()));
+      } else if (ownLogs || write.writes().isEmpty()) {
+        write(write);
+      } else {
+        order
+            .run(
+                write.writes().get(0).persistenceId(),
+                () -> CompletableFuture.runAsync(() -> write(write), serializers))
+            .exceptionally(
+                failure -> {
+                  write.failed(failure);
+                  return null;
+                });
+      }
+    } else if (message instanceof ReplayMessages replay && isRefused(replay.persistentActor())) {
+      ActorRef actor = replay.persistentActor();
+      actor.tell(new ReplayMessagesFailure(refusal(actor)), self());
+    } else {
+      super.aroundReceive(receive, message);
+    }
+  }
+
+  /** Replicas are sharded, too, but each stays on the node that has its log. */
+  private boolean isRefused(ActorRef persistentActor) {
+    return !ownLogs && (storage.isTemporary() || movable.contains(persistentActor));
+  }
+
+  private StorageException refusal(ActorRef actor) {
+    return storage.isTemporary()
+        ? new StorageException(
+            "%s cannot use the journal %s: tidemark.broker.storage is off, so its events would end with this node. Use the replicated journal (docs/how-to/entities.md)"
+                .formatted(actor.path().toStringWithoutAddress(), path))
+        : RelocatableActorDetector.refusal(actor, path);
+  }
+
+  private void write(JournalWriteRequest request) {
+    if (!ownLogs && storage.space().isInReserve()) {
+      request.failed(new WriteRejectedException("Write rejected. " + storage.diskFull()));
+      return;
+    }
+    List<EncodedAtomicWrite> entries = new ArrayList<>();
+    List<Throwable> rejections = new ArrayList<>();
+    boolean rejected = false;
+    for (AtomicWrite write : request.writes()) {
+      try {
+        entries.add(codec.encode(write, this::adaptToJournal));
+        rejections.add(null);
+      } catch (Throwable e) {
+        rejected = true;
+        entries.add(
+            new EncodedAtomicWrite(
+                write.persistenceId(), write.lowestSequenceNr(), write.highestSequenceNr(), null));
+        rejections.add(e);
+      }
+    }
+    if (!ownLogs) {
+      // An interrupt that a serializer has left would close the file.
+      Thread.interrupted();
+    }
+    if (entries.isEmpty()) {
+      request.succeeded(List.of());
+      return;
+    }
+    List<Throwable> results = rejected ? rejections : List.of();
+    JournalWriter writer = writers.of(entries.get(0).persistenceId());
+    boolean done;
+    try {
+      done =
+          (ownLogs || serializers.waiting() <= BACKLOG)
+              && writer.commitNow(entries, () -> request.succeeded(results));
+    } catch (IOException | RuntimeException | Error e) {
+      request.failed(e);
+      return;
+    }
+    if (!done) {
+      writer
+          .write(entries)
+          .whenComplete(
+              (written, failure) -> {
+                if (failure == null) {
+                  request.succeeded(results);
+                } else {
+                  request.failed(failure);
+                }
+              });
+    }
+  }
+
+  /** Starts a call when the writer has all earlier writes of the ID, and none of the later ones. */
+  private <T> CompletionStage<T> inTurn(
+      String persistenceId, Function<JournalWriter, CompletionStage<T>> call) {
+    JournalWriter writer = writers.of(persistenceId);
+    return order
+        .run(persistenceId, () -> CompletableFuture.completedFuture(call.apply(writer)))
+        .thenCompose(started -> started);
+  }
+
+  @Override
+  public Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(Iterable<AtomicWrite> writes) {
+    throw new UnsupportedOperationException("The base class must not receive write requests");
+  }
+
+  @Override
+  public Future<Void> doAsyncDeleteMessagesTo(String persistenceId, long toSequenceNr) {
+    SegmentLog log = storage.logs().log(persistenceId);
+    // Never deletes events that are written after this call, even if the given number is higher.
+    return FutureConverters.asScala(
+        inTurn(persistenceId, it -> it.run(() -> Math.min(toSequenceNr, log.acknowledged())))
+            .thenCompose(to -> storage.delete(log, to)));
+  }
+
+  @Override
+  public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
+    return FutureConverters.asScala(
+        inTurn(persistenceId, it -> it.recover(persistenceId))
+            .thenApply(highest -> atLeast(persistenceId, fromSequenceNr, highest)));
+  }
+
+  private static long atLeast(String persistenceId, long needed, long highest) {
+    if (highest < needed) {
+      throw new MissingEntriesException(persistenceId, highest, needed);
+    }
+    return highest;
+  }
+
+  /** Akka reads the highest sequence number first, and that waits for all accepted writes. */
+  @Override
+  public Future<Void> doAsyncReplayMessages(
+      String persistenceId,
+      long fromSequenceNr,
+      long toSequenceNr,
+      long max,
+      Consumer<PersistentRepr> replay) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    replays.execute(
+        () -> {
+          try {
+            replay(persistenceId, fromSequenceNr, toSequenceNr, max, replay);
+            done.complete(null);
+          } catch (Throwable e) {
+            done.completeExceptionally(e);
+          }
+        });
+    return FutureConverters.asScala(done);
+  }
+
+  private void replay(
+      String persistenceId, long from, long to, long max, Consumer<PersistentRepr> replay)
+      throws IOException {
+    SegmentLog log = storage.logs().log(persistenceId);
+    if (from > 1 && from <= log.deleted()) {
+      throw new MissingSnapshotException(
+          persistenceId, log.deleted(), "the snapshot that covers them is missing or damaged");
+    }
+    long[] left = {max};
+    log.read(
+        from,
+        entry -> {
+          if (entry.sequenceNr() > to || left[0] <= 0) {
+            return false;
+          }
+          replay.accept(codec.decode(persistenceId, entry.entry()));
+          return --left[0] > 0;
+        });
+  }
+}

@@ -1,0 +1,270 @@
+package io.tidemark.internal.journal.plugin;
+
+import akka.actor.ActorRef;
+import akka.actor.ActorSystem;
+import akka.actor.NoSerializationVerificationNeeded;
+import akka.dispatch.Futures;
+import akka.japi.pf.ReceiveBuilder;
+import akka.persistence.SelectedSnapshot;
+import akka.persistence.SnapshotMetadata;
+import akka.persistence.SnapshotSelectionCriteria;
+import akka.serialization.Serialization;
+import akka.serialization.SerializationExtension;
+import akka.serialization.Serializer;
+import akka.serialization.Serializers;
+import com.typesafe.config.Config;
+import io.tidemark.internal.dispatch.ApplicationDispatcher;
+import io.tidemark.internal.dispatch.PerEntitySequencer;
+import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.journal.PluginSettings;
+import io.tidemark.internal.journal.repair.LogStateRecovery;
+import io.tidemark.internal.journal.repair.MissingSnapshotException;
+import io.tidemark.internal.journal.snapshot.SnapshotFiles;
+import io.tidemark.internal.journal.snapshot.SnapshotFiles.Content;
+import io.tidemark.internal.log.LogState;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import scala.PartialFunction;
+import scala.concurrent.ExecutionContext;
+import scala.concurrent.Future;
+import scala.concurrent.Promise;
+import scala.runtime.BoxedUnit;
+
+/**
+ * The snapshot store plugin. Its actor reads and writes one file at a time, on a dispatcher that
+ * may block. The application's serializers run beside it. A snapshot becomes visible only after the
+ * journal is flushed up to it, so recovery never finds a snapshot of lost events.
+ */
+public final class SegmentSnapshotStore extends AtomicSnapshotStore {
+  private static final Logger LOG = LoggerFactory.getLogger(SegmentSnapshotStore.class);
+
+  /** Limits how many logs recover at the same time, and so the memory for it. Idle threads end. */
+  private static final ThreadPoolExecutor RECOVERIES = recoveries();
+
+  private record FileStep(Runnable work) implements NoSerializationVerificationNeeded {}
+
+  private record Stored(SnapshotMetadata metadata, Content content) {}
+
+  private final PerEntitySequencer order = new PerEntitySequencer();
+  private final Executor serializers;
+
+  /** Runs in the actor, so that no file changes after it has stopped. */
+  private final Executor disk;
+
+  private final int keep;
+  private final LocalStorage storage;
+  private final SnapshotFiles files;
+  private final Serialization serialization;
+
+  /** Null except in the store of the replicated logs. */
+  private final LogStateRecovery logStates;
+
+  /** Akka calls this; {@code path} is the path of this instance's configuration. */
+  public SegmentSnapshotStore(Config config, String path) {
+    keep = PluginSettings.snapshotsToKeep(config.atPath(path), path);
+    ActorSystem system = context().system();
+    storage = LocalStorage.get(system);
+    files = storage.snapshots();
+    serialization = SerializationExtension.get(system);
+    logStates =
+        path.equals(PluginSettings.LOG_SNAPSHOTS)
+            ? new LogStateRecovery(storage.logs(), files)
+            : null;
+    ActorRef self = self();
+    serializers = logStates == null ? ApplicationDispatcher.pool(system).newLane() : Runnable::run;
+    disk = logStates == null ? work -> self.tell(new FileStep(work), self) : Runnable::run;
+  }
+
+  @Override
+  public PartialFunction<Object, BoxedUnit> receivePluginInternal() {
+    return ReceiveBuilder.create().match(FileStep.class, it -> it.work().run()).build().onMessage();
+  }
+
+  private static ThreadPoolExecutor recoveries() {
+    int threads = Runtime.getRuntime().availableProcessors();
+    ThreadPoolExecutor executor =
+        new ThreadPoolExecutor(
+            threads,
+            threads,
+            1,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            work -> {
+              Thread thread = new Thread(work, "tidemark-log-recovery");
+              thread.setDaemon(true);
+              return thread;
+            });
+    executor.allowCoreThreadTimeOut(true);
+    return executor;
+  }
+
+  @Override
+  public Future<Optional<SelectedSnapshot>> doLoadAsync(
+      String persistenceId, SnapshotSelectionCriteria criteria) {
+    return logStates == null
+        ? inOrder(
+            persistenceId,
+            () ->
+                on(disk, () -> load(persistenceId, criteria))
+                    .thenApplyAsync(it -> it.map(this::deserialize), serializers))
+        : Futures.future(
+            () -> upToDate(persistenceId, load(persistenceId, criteria).map(this::deserialize)),
+            ExecutionContext.fromExecutor(RECOVERIES));
+  }
+
+  /**
+   * Returns a snapshot of the log's current state, so that the log's actor has no events to replay.
+   */
+  private Optional<SelectedSnapshot> upToDate(
+      String persistenceId, Optional<SelectedSnapshot> stored) throws IOException {
+    LogState old = stored.map(it -> (LogState) it.snapshot()).orElse(LogState.EMPTY);
+    LogState state = logStates.upToDate(persistenceId, old);
+    if (state == old) {
+      return stored;
+    }
+    SnapshotFiles.Key key = new SnapshotFiles.Key(state.sequenceNr(), System.currentTimeMillis());
+    return Optional.of(SelectedSnapshot.create(metadata(persistenceId, key), state));
+  }
+
+  private SelectedSnapshot deserialize(Stored stored) {
+    Content it = stored.content();
+    return SelectedSnapshot.create(
+        stored.metadata(),
+        serialization.deserialize(it.payload(), it.serializerId(), it.manifest()).get());
+  }
+
+  private Optional<Stored> load(String persistenceId, SnapshotSelectionCriteria criteria)
+      throws IOException {
+    List<SnapshotFiles.Key> candidates = select(persistenceId, matching(criteria));
+    for (SnapshotFiles.Key key : candidates) {
+      Optional<Content> content = files.load(persistenceId, key);
+      if (content.isPresent()) {
+        return Optional.of(new Stored(metadata(persistenceId, key), content.get()));
+      }
+      LOG.warn(
+          "Snapshot of [{}] in {} is damaged; trying the previous one",
+          persistenceId,
+          files.file(persistenceId, key));
+    }
+    long deleted = candidates.isEmpty() ? 0 : storage.logs().log(persistenceId).findDeleted();
+    if (deleted > 0) {
+      throw new MissingSnapshotException(
+          persistenceId,
+          deleted,
+          "all snapshots are damaged; the newest one is "
+              + files.file(persistenceId, candidates.get(0)));
+    }
+    return Optional.empty();
+  }
+
+  private static SnapshotMetadata metadata(String persistenceId, SnapshotFiles.Key key) {
+    return new SnapshotMetadata(persistenceId, key.sequenceNr(), key.timestamp());
+  }
+
+  private static Predicate<SnapshotFiles.Key> matching(SnapshotSelectionCriteria criteria) {
+    return key ->
+        key.sequenceNr() >= criteria.minSequenceNr()
+            && key.sequenceNr() <= criteria.maxSequenceNr()
+            && key.timestamp() >= criteria.minTimestamp()
+            && key.timestamp() <= criteria.maxTimestamp();
+  }
+
+  private List<SnapshotFiles.Key> select(
+      String persistenceId, Predicate<SnapshotFiles.Key> predicate) throws IOException {
+    return files.list(persistenceId).stream().filter(predicate).toList();
+  }
+
+  @Override
+  public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object snapshot) {
+    return inOrder(
+        metadata.persistenceId(),
+        () -> on(serializers, () -> serialize(snapshot)).thenCompose(it -> save(metadata, it)));
+  }
+
+  private Content serialize(Object snapshot) throws IOException {
+    Serializer serializer = serialization.serializerFor(snapshot.getClass());
+    return new Content(
+        serializer.identifier(),
+        Serializers.manifestFor(serializer, snapshot),
+        serialization.serialize(snapshot).get());
+  }
+
+  private CompletionStage<Void> save(SnapshotMetadata metadata, Content content) {
+    return on(
+        disk,
+        () -> {
+          storage.logs().files().check();
+          String id = metadata.persistenceId();
+          SnapshotFiles.Key key =
+              new SnapshotFiles.Key(metadata.sequenceNr(), metadata.timestamp());
+          files.save(id, key, content, () -> storage.logs().log(id).checkpoint());
+          dropOld(id);
+          return null;
+        });
+  }
+
+  private void dropOld(String persistenceId) throws IOException {
+    List<SnapshotFiles.Key> newestFirst = files.list(persistenceId);
+    if (keep > 0 && newestFirst.size() > keep) {
+      files.delete(persistenceId, newestFirst.subList(keep, newestFirst.size()));
+    }
+  }
+
+  @Override
+  public Future<Void> doDeleteAsync(SnapshotMetadata metadata) {
+    return delete(
+        metadata.persistenceId(),
+        key ->
+            key.sequenceNr() == metadata.sequenceNr()
+                && (metadata.timestamp() == 0 || key.timestamp() == metadata.timestamp()));
+  }
+
+  @Override
+  public Future<Void> doDeleteAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
+    return delete(persistenceId, matching(criteria));
+  }
+
+  private Future<Void> delete(String persistenceId, Predicate<SnapshotFiles.Key> predicate) {
+    Callable<Void> deletion =
+        () -> {
+          files.delete(persistenceId, select(persistenceId, predicate));
+          return null;
+        };
+    return inOrder(persistenceId, () -> on(disk, deletion));
+  }
+
+  private <T> Future<T> inOrder(String persistenceId, Supplier<CompletionStage<T>> call) {
+    Promise<T> result = Futures.promise();
+    order
+        .run(persistenceId, call)
+        .handle(
+            (value, wrapper) ->
+                wrapper == null ? result.success(value) : result.failure(wrapper.getCause()));
+    return result.future();
+  }
+
+  private static <T> CompletionStage<T> on(Executor executor, Callable<T> action) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try {
+            return action.call();
+          } catch (Exception e) {
+            throw new CompletionException(e);
+          }
+        },
+        executor);
+  }
+}

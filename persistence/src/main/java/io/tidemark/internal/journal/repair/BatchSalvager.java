@@ -1,0 +1,194 @@
+package io.tidemark.internal.journal.repair;
+
+import io.tidemark.internal.journal.files.FileHandlePool;
+import io.tidemark.internal.journal.segment.DamagedSegment;
+import io.tidemark.internal.journal.segment.EntryCursor;
+import io.tidemark.internal.journal.segment.SegmentFiles;
+import io.tidemark.internal.journal.segment.SegmentHeader;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogEvent.BatchesCleaned;
+import io.tidemark.internal.log.LogEventCodec;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.repair.MissingRange;
+import io.tidemark.internal.log.repair.ReplacementBatches;
+import io.tidemark.internal.record.RecordBatch;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Finds intact batches in the files of a log, for a replica that has lost them. It needs no actor
+ * of the log, so it also reads logs that are quarantined or cannot be recovered. Thread-safe.
+ */
+final class BatchSalvager {
+  private static final int MAX_PLACES = 16;
+
+  private record FilePosition(Path file, long position) {}
+
+  private record RangeRequest(Path folder, MissingRange range) {}
+
+  /** Where the latest answers ended, because their receivers ask for the rest next. */
+  private final Map<RangeRequest, FilePosition> ends = new LinkedHashMap<>();
+
+  /** The cleaned event that was read last, for the same reason; null for none. */
+  private FilePosition lastCleaned;
+
+  private long lastCleanedNr;
+
+  /** The first batches of the range: at least one if it is here, and else at most these bytes. */
+  synchronized byte[] read(Path folder, MissingRange range, int maxBytes) throws IOException {
+    ByteArrayOutputStream found = new ByteArrayOutputStream();
+    List<Path> segments = DamagedSegment.filesIn(folder);
+    try (FileHandlePool files = new FileHandlePool(2)) {
+      FilePosition known = ends.remove(new RangeRequest(folder, range));
+      int first = known == null ? -1 : segments.indexOf(known.file());
+      long position = first < 0 ? SegmentHeader.SIZE : known.position();
+      first = first < 0 ? lastBeginningUpTo(range.from(), segments, files) : first;
+      boolean isPast = false;
+      for (int i = first; i < segments.size() && !isPast; i++) {
+        DamagedSegment segment = DamagedSegment.open(files, segments.get(i));
+        isPast = collect(segment, position, range, maxBytes, found);
+        position = SegmentHeader.SIZE;
+      }
+    }
+    return found.toByteArray();
+  }
+
+  /**
+   * The same for a cleaned range, from one event. The log's {@link ReplacementBatches.Pass}
+   * precedes the batches.
+   */
+  synchronized byte[] readCleaned(Path folder, LogState log, MissingRange range, int maxBytes)
+      throws IOException {
+    ByteArrayOutputStream found = new ByteArrayOutputStream();
+    found.writeBytes(ReplacementBatches.Pass.of(log).bytes());
+    MissingRange rest = range;
+    for (RecordBatch batch : cleanedBatches(folder, log.cleaning().eventAt(range.from()))) {
+      if (rest.beginsWith(batch)
+          && (rest == range || found.size() + batch.sizeInBytes() <= maxBytes)) {
+        write(batch, found);
+        rest = rest.after(batch);
+      }
+    }
+    return rest == range ? new byte[0] : found.toByteArray();
+  }
+
+  /** Empty when the event is unreadable, or a later pass has deleted it. */
+  private List<RecordBatch> cleanedBatches(Path folder, long sequenceNr) throws IOException {
+    Path file = null;
+    for (Path each : DamagedSegment.filesIn(folder)) {
+      file = SegmentFiles.firstSequenceNrIn(each) <= sequenceNr ? each : file;
+    }
+    if (file == null) {
+      return List.of();
+    }
+    boolean continues =
+        lastCleaned != null && file.equals(lastCleaned.file()) && lastCleanedNr <= sequenceNr;
+    long position = continues ? lastCleaned.position() : SegmentHeader.SIZE;
+    lastCleaned = null;
+    try (FileHandlePool files = new FileHandlePool(2)) {
+      EntryCursor cursor = DamagedSegment.open(files, file).cursorAt(position);
+      while (cursor.search() && cursor.sequenceNr() <= sequenceNr) {
+        if (cursor.sequenceNr() == sequenceNr
+            && LogEventCodec.decode(cursor.entry().payload()) instanceof BatchesCleaned event) {
+          lastCleaned = new FilePosition(file, cursor.entryAt());
+          lastCleanedNr = sequenceNr;
+          return event.content().list();
+        }
+      }
+    }
+    return List.of();
+  }
+
+  private static void write(RecordBatch batch, ByteArrayOutputStream out) {
+    byte[] bytes = new byte[batch.sizeInBytes()];
+    batch.buffer().get(bytes);
+    out.writeBytes(bytes);
+  }
+
+  /** Returns whether later segments need not be read. */
+  private boolean collect(
+      DamagedSegment segment,
+      long position,
+      MissingRange range,
+      int maxBytes,
+      ByteArrayOutputStream found)
+      throws IOException {
+    MissingRange rest = range;
+    boolean wasCommitted = false;
+    EntryCursor cursor = segment.cursorAt(position);
+    for (BatchesAppended event = nextIn(cursor); event != null; event = nextIn(cursor)) {
+      for (RecordBatch batch : event.content().list()) {
+        boolean isNext = rest.beginsWith(batch);
+        if (found.size() > 0 && (!isNext || found.size() + batch.sizeInBytes() > maxBytes)) {
+          remember(rest, new FilePosition(segment.file, cursor.entryAt()));
+          return true;
+        }
+        if (isNext) {
+          write(batch, found);
+          rest = rest.after(batch);
+        }
+        // Until then, a truncation may still bring the batch in a later segment.
+        wasCommitted = event.highWatermark() > range.from() && batch.leaderEpoch() >= range.epoch();
+      }
+    }
+    return found.size() > 0 || wasCommitted;
+  }
+
+  private void remember(MissingRange rest, FilePosition place) {
+    ends.put(new RangeRequest(place.file().getParent(), rest), place);
+    if (ends.size() > MAX_PLACES) {
+      ends.remove(ends.keySet().iterator().next());
+    }
+  }
+
+  /**
+   * Deletes the oldest segments of a log that is not in use, as far as they end below an offset.
+   */
+  static void deleteBelow(Path folder, long offset) throws IOException {
+    List<Path> segments = DamagedSegment.filesIn(folder);
+    try (FileHandlePool files = new FileHandlePool(2)) {
+      int deleted = 0;
+      for (int i = 1; i < segments.size(); i++) {
+        long begin = firstOffsetIn(segments.get(i), files);
+        if (begin > offset) {
+          return;
+        }
+        for (; begin >= 0 && deleted < i; deleted++) {
+          DamagedSegment.open(files, segments.get(deleted)).remove();
+        }
+      }
+    }
+  }
+
+  private static int lastBeginningUpTo(long offset, List<Path> segments, FileHandlePool files)
+      throws IOException {
+    for (int i = segments.size() - 1; i > 0; i--) {
+      long begin = firstOffsetIn(segments.get(i), files);
+      if (begin >= 0 && begin <= offset) {
+        return i;
+      }
+    }
+    return 0;
+  }
+
+  /** −1 when the segment has no readable batch. */
+  private static long firstOffsetIn(Path segment, FileHandlePool files) throws IOException {
+    BatchesAppended first =
+        nextIn(DamagedSegment.open(files, segment).cursorAt(SegmentHeader.SIZE));
+    return first == null ? -1 : first.content().list().get(0).baseOffset();
+  }
+
+  /** The next readable event with batches; null when there is none. */
+  private static BatchesAppended nextIn(EntryCursor cursor) throws IOException {
+    while (cursor.search()) {
+      if (LogEventCodec.decode(cursor.payload()) instanceof BatchesAppended appended) {
+        return appended;
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,342 @@
+package io.tidemark.internal.journal.repair;
+
+import io.tidemark.internal.journal.files.FileHandlePool;
+import io.tidemark.internal.journal.files.LogFolderNames;
+import io.tidemark.internal.journal.log.SegmentLog;
+import io.tidemark.internal.journal.segment.DamagedSegment;
+import io.tidemark.internal.journal.segment.EntryCursor;
+import io.tidemark.internal.journal.segment.RepairedSegment;
+import io.tidemark.internal.journal.segment.SegmentFiles;
+import io.tidemark.internal.journal.segment.SegmentHeader;
+import io.tidemark.internal.journal.segment.StoredEntry;
+import io.tidemark.internal.journal.snapshot.SnapshotFiles;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.repair.LostCleanedEvent;
+import io.tidemark.internal.log.repair.LostEvents;
+import io.tidemark.internal.log.repair.RepairProgress;
+import io.tidemark.internal.log.repair.ReplacementBatches;
+import io.tidemark.internal.record.RecordBatch;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One attempt to mend a replica's log, which may be in use meanwhile. It checks one segment after
+ * the other. It copies a damaged one into a {@link RepairedSegment}, and replaces the lost events
+ * on the way. Each step reads about one segment. Not thread-safe.
+ *
+ * <p>Invariant: a file is deleted only when a flushed one has all of its readable entries.
+ */
+final class LogRepairAttempt implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(LogRepairAttempt.class);
+
+  /** What the events up to some sequence number tell about those that follow. */
+  private static final class ReplayState {
+    private LogState state;
+    private long nextOffset;
+    private long highWatermark;
+
+    /** Akka's replay drops the events of a writer that returns after another one. */
+    private String writer = "repair";
+
+    void pass(StoredEntry entry) {
+      LogEvent event = LogStateRecovery.eventIn(entry.payload());
+      if (entry.sequenceNr() == state.sequenceNr() + 1) {
+        state = state.apply(event);
+      }
+      for (RecordBatch batch : LostEvents.liveBatches(state, entry.sequenceNr(), event)) {
+        nextOffset = batch.nextOffset();
+      }
+      if (event instanceof LogEvent.BatchesAppended appended) {
+        highWatermark = appended.highWatermark();
+      }
+      writer = entry.writerUuid();
+    }
+
+    ReplayState copy() {
+      ReplayState copy = new ReplayState();
+      copy.state = state;
+      copy.nextOffset = nextOffset;
+      copy.highWatermark = highWatermark;
+      copy.writer = writer;
+      return copy;
+    }
+  }
+
+  private final FileHandlePool files = new FileHandlePool(2);
+  private final SegmentLog log;
+  private final RepairBaseState base;
+  private ReplayState trail = new ReplayState();
+
+  /** The events up to here are done; −1 before the first step. */
+  private long done = -1;
+
+  /** The trail after the damaged segment, in case that it stays as it is. */
+  private ReplayState unmended;
+
+  /** The copy in progress, its source, and the lost events at its end; null when there is none. */
+  private RepairedSegment mended;
+
+  private EntryCursor source;
+  private LostEvents lost;
+  private LostCleanedEvent lostCleaned;
+
+  /** Whether a segment has stayed as it is for lack of cleaned batches. */
+  private boolean lacksCleaned;
+
+  /** Whether {@link #source} is at an entry that has not been copied yet. */
+  private boolean hasEntry;
+
+  LogRepairAttempt(SegmentLog log, RepairBaseState base) {
+    this.log = log;
+    this.base = base;
+    this.trail.state = base.state();
+  }
+
+  /**
+   * @param supplied for the range that the last step lacked
+   * @param isStopped whether no actor uses the log until the attempt ends
+   */
+  RepairProgress step(ReplacementBatches supplied, boolean isStopped) throws IOException {
+    List<RecordBatch> batches = supplied.batches();
+    try {
+      if (done < 0) {
+        return begin();
+      }
+      if (lostCleaned != null && !batches.isEmpty()) {
+        return addCleaned(supplied, isStopped);
+      }
+      if (mended != null && !batches.isEmpty()) {
+        if (batches.get(0).baseOffset() < trail.nextOffset) {
+          return new RepairProgress.Impossible("another replica has merged the lost batches");
+        }
+        lost.add(batches);
+        return copy();
+      }
+      if (mended != null) {
+        lacksCleaned |= lostCleaned != null;
+        trail = unmended;
+        endCopy();
+      }
+      RepairProgress progress = checkNext();
+      return lacksCleaned && progress instanceof RepairProgress.Finished
+          ? new RepairProgress.Impossible(
+              "no replica that is compacted as far supplied its records")
+          : progress;
+    } catch (IllegalStateException e) {
+      return new RepairProgress.Impossible(e.getMessage());
+    }
+  }
+
+  private RepairProgress addCleaned(ReplacementBatches supplied, boolean isStopped)
+      throws IOException {
+    if (!lostCleaned.add(supplied)) {
+      return new RepairProgress.Rejected();
+    }
+    if (lostCleaned.log() != trail.state) {
+      if (!isStopped) {
+        return new RepairProgress.NeedsStop();
+      }
+      trail.state = lostCleaned.log();
+      base.replace(trail.state);
+      if (unmended.state.sequenceNr() == trail.state.sequenceNr()) {
+        unmended.state = trail.state;
+      }
+    }
+    return copy();
+  }
+
+  private RepairProgress begin() throws IOException {
+    if (base.deleted() > base.state().sequenceNr()) {
+      return new RepairProgress.Impossible("no readable snapshot covers its deleted events");
+    }
+    base.restoreMarksAndSnapshots();
+    done = base.deleted();
+    return new RepairProgress.Advanced();
+  }
+
+  private RepairProgress checkNext() throws IOException {
+    boolean isOpen = log.isOpen();
+    // Before the files are listed, so that they have all events up to this end.
+    long end = isOpen ? log.acknowledged() : base.durable();
+    done = Math.max(done, log.deleted());
+    Path file = null;
+    long first = done + 1;
+    long last = Long.MAX_VALUE;
+    for (Path each : DamagedSegment.filesIn(log.folder())) {
+      long begin = SegmentFiles.firstSequenceNrIn(each);
+      if (begin > done + 1) {
+        last = begin - 1;
+        break;
+      }
+      file = each;
+      first = begin;
+    }
+    boolean isLast = last == Long.MAX_VALUE;
+    DamagedSegment segment = file == null ? null : DamagedSegment.open(files, file);
+    ReplayState before = trail.copy();
+    long expected = first;
+    boolean hasGap = false;
+    EntryCursor cursor = segment == null ? null : segment.cursorAt(SegmentHeader.SIZE);
+    long upTo = isLast && isOpen ? end : last;
+    while (cursor != null && expected <= upTo && cursor.search()) {
+      hasGap |= cursor.sequenceNr() != expected;
+      expected = cursor.sequenceNr() + 1;
+      trail.pass(cursor.entry());
+    }
+    last = isLast ? Math.max(end, isOpen ? 0 : expected - 1) : last;
+    if (last <= done) {
+      return new RepairProgress.Finished();
+    }
+    long deleted = Math.max(base.deleted(), log.deleted());
+    if (first <= done && done > deleted || deleted > before.state.sequenceNr()) {
+      // The trail does not lead to this segment.
+      throw new IOException("files were deleted during the repair");
+    }
+    if (!hasGap && expected > last && !segment.isFaulty()) {
+      done = last;
+      return isLast ? new RepairProgress.Finished() : new RepairProgress.Advanced();
+    }
+    unmended = trail;
+    trail = before;
+    return beginCopy(file, first, isLast && isOpen ? sealedEndAfter(first) : last);
+  }
+
+  /** The log may have begun further segments since its files were listed. */
+  private long sealedEndAfter(long first) throws IOException {
+    long end = log.seal();
+    for (Path file : DamagedSegment.filesIn(log.folder())) {
+      long begin = SegmentFiles.firstSequenceNrIn(file);
+      end = begin > first ? Math.min(end, begin - 1) : end;
+    }
+    return end;
+  }
+
+  private RepairProgress beginCopy(Path file, long first, long last) throws IOException {
+    base.save();
+    LogFolderNames.create(log.folder(), log.persistenceId);
+    mended = new RepairedSegment(log.folder(), first, last);
+    source = file == null ? null : DamagedSegment.open(files, file).cursorAt(SegmentHeader.SIZE);
+    hasEntry = source != null && source.search();
+    return copy();
+  }
+
+  /** Copies entries until the segment is complete or batches are needed. */
+  private RepairProgress copy() throws IOException {
+    while (mended.next() <= mended.last()) {
+      long cleaned = trail.state.cleaning().firstEventFrom(mended.next());
+      if (lostCleaned != null) {
+        if (lostCleaned.missing() != null) {
+          return new RepairProgress.NeedsRecords(lostCleaned.missing());
+        }
+        append(entryOf(lostCleaned.replacement(System.currentTimeMillis())));
+        lostCleaned = null;
+      } else if (lost != null && !lost.isReplaced()) {
+        LogEvent event = lost.next(trail.highWatermark);
+        if (event == null) {
+          return new RepairProgress.NeedsRecords(lost.missing());
+        }
+        append(entryOf(event));
+      } else if (hasEntry && source.sequenceNr() == mended.next()) {
+        append(source.entry());
+        hasEntry = source.search();
+      } else if (cleaned == mended.next()) {
+        lostCleaned = new LostCleanedEvent(trail.state, cleaned);
+      } else {
+        long readable = hasEntry ? source.sequenceNr() : Long.MAX_VALUE;
+        long last = Math.min(mended.last(), Math.min(cleaned, readable) - 1);
+        lost = lostEvents(mended.next(), last);
+        if (lost == null) {
+          return new RepairProgress.Impossible(
+              "its events %s to %s had unknown or compacted records"
+                  .formatted(mended.next(), last));
+        }
+      }
+    }
+    mended.force();
+    log.replace(mended);
+    LOG.debug("Mended the segment of [{}] that ends at event {}", log.persistenceId, mended.last());
+    endCopy();
+    return new RepairProgress.Advanced();
+  }
+
+  private void append(StoredEntry entry) throws IOException {
+    mended.append(entry);
+    trail.pass(entry);
+  }
+
+  private StoredEntry entryOf(LogEvent event) {
+    SnapshotFiles.Content content = LogStateRecovery.contentOf(event);
+    return new StoredEntry(
+        mended.next(),
+        System.currentTimeMillis(),
+        content.serializerId(),
+        content.manifest(),
+        "",
+        trail.writer,
+        ByteBuffer.wrap(content.payload()));
+  }
+
+  /** Null when their batches are unknown. */
+  private LostEvents lostEvents(long first, long last) throws IOException {
+    LogState state = trail.state;
+    long known = state.sequenceNr();
+    if (first <= known) {
+      long upTo = Math.min(last, known);
+      return LostEvents.within(state, first, upTo, trail.nextOffset, firstBatchIn(upTo, known));
+    }
+    // An older snapshot may need deleted events, until a lost event moves the start.
+    return first == known + 1 && state.firstLiveSequenceNr() > base.deleted()
+        ? LostEvents.following(state, last, firstBatchIn(last, Long.MAX_VALUE))
+        : null;
+  }
+
+  /** The first readable live batch in the events after one, up to another; null for none. */
+  private RecordBatch firstBatchIn(long after, long upTo) throws IOException {
+    List<Path> all = DamagedSegment.filesIn(log.folder());
+    for (int i = 0; i < all.size() && after < upTo; i++) {
+      if (i + 1 < all.size() && SegmentFiles.firstSequenceNrIn(all.get(i + 1)) <= after + 1) {
+        continue;
+      }
+      boolean isSource = SegmentFiles.firstSequenceNrIn(all.get(i)) <= after && hasEntry;
+      EntryCursor cursor =
+          DamagedSegment.open(files, all.get(i))
+              .cursorAt(isSource ? source.entryAt() : SegmentHeader.SIZE);
+      while (cursor.search()) {
+        long sequenceNr = cursor.sequenceNr();
+        if (sequenceNr > upTo) {
+          return null;
+        }
+        List<RecordBatch> live =
+            LostEvents.liveBatches(
+                trail.state, sequenceNr, LogStateRecovery.eventIn(cursor.payload()));
+        if (sequenceNr > after && !live.isEmpty()) {
+          return live.get(0);
+        }
+      }
+    }
+    return null;
+  }
+
+  private void endCopy() throws IOException {
+    done = mended.last();
+    lost = null;
+    lostCleaned = null;
+    source = null;
+    close();
+  }
+
+  @Override
+  public void close() throws IOException {
+    files.close();
+    RepairedSegment unfinished = mended;
+    mended = null;
+    if (unfinished != null) {
+      unfinished.close();
+    }
+  }
+}

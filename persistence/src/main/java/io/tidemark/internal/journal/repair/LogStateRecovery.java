@@ -1,0 +1,120 @@
+package io.tidemark.internal.journal.repair;
+
+import io.tidemark.internal.journal.log.SegmentLogRegistry;
+import io.tidemark.internal.journal.snapshot.SnapshotFiles;
+import io.tidemark.internal.journal.snapshot.SnapshotFiles.Content;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogEventCodec;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.actor.LogSerializer;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Recovers the states of replicated logs without their actors. Akka would push all events after the
+ * snapshot into an actor's mailbox as fast as the disk delivers them.
+ */
+public final class LogStateRecovery {
+  private static final Logger LOG = LoggerFactory.getLogger(LogStateRecovery.class);
+
+  private final SegmentLogRegistry logs;
+  private final SnapshotFiles snapshots;
+
+  public LogStateRecovery(SegmentLogRegistry logs, SnapshotFiles snapshots) {
+    this.logs = logs;
+    this.snapshots = snapshots;
+  }
+
+  /**
+   * Applies the events after the snapshot one by one, so only one event is in memory at a time. It
+   * reads only the headers of record batches.
+   */
+  public LogState upToDate(String persistenceId, LogState snapshot) throws IOException {
+    if (logs.log(persistenceId).hasFailed()) {
+      return snapshot;
+    }
+    long deleted = logs.log(persistenceId).findDeleted();
+    if (deleted > snapshot.sequenceNr()) {
+      throw new MissingSnapshotException(
+          persistenceId,
+          deleted,
+          "the newest snapshot has sequence number " + snapshot.sequenceNr());
+    }
+    try {
+      return replay(persistenceId, snapshot);
+    } catch (IllegalStateException e) {
+      // A repair restores only the batches of lost events. Later events may need the others, too.
+      throw new MissingSnapshotException(persistenceId, e);
+    }
+  }
+
+  private LogState replay(String persistenceId, LogState snapshot) throws IOException {
+    LogState[] state = {snapshot};
+    logs.read(
+        persistenceId,
+        snapshot.sequenceNr() + 1,
+        (sequenceNr, payload) -> {
+          boolean isNext = sequenceNr == state[0].sequenceNr() + 1;
+          if (isNext) {
+            state[0] = state[0].apply(eventIn(payload));
+          }
+          return isNext;
+        });
+    return state[0];
+  }
+
+  /** The payload is valid only during the visit, but a state may keep some of its bytes. */
+  static LogEvent eventIn(ByteBuffer payload) {
+    LogEvent event = LogEventCodec.decode(payload.duplicate());
+    if (event instanceof BatchesAppended || event instanceof LogEvent.BatchesCleaned) {
+      return event;
+    }
+    ByteBuffer own = ByteBuffer.allocate(payload.remaining()).put(payload.duplicate()).flip();
+    return LogEventCodec.decode(own);
+  }
+
+  /**
+   * Saves the states as additional snapshots. It does not flush the files: a power loss may damage
+   * one, and recovery then uses the previous snapshot.
+   *
+   * @param last states by persistence ID, without logs that have failed or been replaced since
+   */
+  public void save(Map<String, LogState> last) {
+
+    last.forEach(
+        (persistenceId, state) -> {
+          try {
+            if (isNewer(persistenceId, state)) {
+              SnapshotFiles.Key key =
+                  new SnapshotFiles.Key(state.sequenceNr(), System.currentTimeMillis());
+
+              snapshots.saveUnforced(persistenceId, key, contentOf(state));
+            }
+          } catch (IOException e) {
+            LOG.warn(
+                "Cannot save a snapshot of [{}] at shutdown; the next start replays its last events instead: {}",
+                persistenceId,
+                e.toString());
+          }
+        });
+  }
+
+  static Content contentOf(Object stateOrEvent) {
+    LogSerializer serializer = new LogSerializer(null);
+    return new Content(
+        serializer.identifier(),
+        serializer.manifest(stateOrEvent),
+        serializer.toBinary(stateOrEvent));
+  }
+
+  private boolean isNewer(String persistenceId, LogState state) throws IOException {
+    List<SnapshotFiles.Key> known = snapshots.list(persistenceId);
+    long snapshot = known.isEmpty() ? 0 : known.get(0).sequenceNr();
+    return snapshot < state.sequenceNr() && logs.log(persistenceId).holds(state.sequenceNr());
+  }
+}

@@ -1,0 +1,22 @@
+package io.tidemark.internal.journal.repair;
+
+import io.tidemark.internal.log.LogDamage;
+import java.io.IOException;
+
+/** Events are deleted, and no readable snapshot covers them. */
+public final class MissingSnapshotException extends IOException implements LogDamage {
+  private static final long serialVersionUID = 1L;
+
+  public MissingSnapshotException(String persistenceId, long deleted, String snapshots) {
+    super(
+        ("Events of [%s] are deleted up to sequence number %s, and %s. A replica's log is restored"
+                + " from other replicas automatically. For any other log, restore its snapshots from a backup.")
+            .formatted(persistenceId, deleted, snapshots));
+  }
+
+  MissingSnapshotException(String persistenceId, IllegalStateException misfit) {
+    super(
+        "Events of [%s] cannot be replayed, and no snapshot covers them: %s"
+            .formatted(persistenceId, misfit.getMessage()));
+  }
+}

@@ -1,0 +1,70 @@
+package io.tidemark.internal.journal.repair;
+
+import io.tidemark.internal.journal.directory.StorageDirectory;
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.log.SegmentLog;
+import io.tidemark.internal.journal.snapshot.SnapshotFiles;
+import io.tidemark.internal.log.LogState;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+
+/**
+ * Keeps damaged logs until other replicas have restored them. If those replicas fail meanwhile,
+ * this copy may be the only one that has the records. The same holds for an earlier damaged log of
+ * the same persistence ID, so it stays, too.
+ *
+ * <p>Snapshots are moved first. A log without snapshots can be recovered or is recognised as
+ * damaged, but snapshots without their log could be mistaken for the new log's.
+ */
+public final class QuarantineDirectory {
+  private final Path folder;
+  private final Path snapshots;
+
+  public QuarantineDirectory(Path folder, Path snapshots) {
+    this.folder = folder;
+    this.snapshots = snapshots;
+  }
+
+  public void take(SegmentLog log) throws IOException {
+    String name = log.folder().getFileName().toString();
+    Path logDirectory = folder.resolve(name);
+    DurableFiles.createDirectory(logDirectory);
+    int earlier = DurableFiles.list(logDirectory).size();
+    String suffix = earlier == 0 ? "" : "-" + earlier;
+    move(snapshots.resolve(name), logDirectory.resolve(StorageDirectory.SNAPSHOTS + suffix));
+    log.resetToEmpty(
+        () -> move(log.folder(), logDirectory.resolve(StorageDirectory.JOURNAL + suffix)));
+  }
+
+  /** Moves the damaged copies to the folder {@code kept}, which the node never reads. */
+  public void keep(String name) throws IOException {
+    Path kept = folder.resolveSibling("kept");
+    DurableFiles.createDirectory(kept);
+    move(folder.resolve(name), kept.resolve(name + "-" + System.currentTimeMillis()));
+  }
+
+  /** The folders with the segments of the damaged copies. */
+  List<Path> journalsOf(String name) throws IOException {
+    return DurableFiles.list(folder.resolve(name)).stream()
+        .filter(it -> it.getFileName().toString().startsWith(StorageDirectory.JOURNAL))
+        .toList();
+  }
+
+  /** The last stored state of one of the {@link #journalsOf journals}. */
+  static LogState stateOf(Path journal) throws IOException {
+    String suffix = journal.getFileName().toString().substring(StorageDirectory.JOURNAL.length());
+    return RepairBaseState.newestIn(
+        new SnapshotFiles(journal.getParent()), StorageDirectory.SNAPSHOTS + suffix);
+  }
+
+  private static void move(Path from, Path to) throws IOException {
+    if (DurableFiles.exists(from)) {
+      Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+      DurableFiles.forceDirectory(to.getParent());
+      DurableFiles.forceDirectory(from.getParent());
+    }
+  }
+}

@@ -1,0 +1,153 @@
+package io.tidemark.internal.journal.repair;
+
+import io.tidemark.internal.journal.files.UnreadableFileException;
+import io.tidemark.internal.journal.log.DamagedLogException;
+import io.tidemark.internal.journal.log.LogMarks;
+import io.tidemark.internal.journal.log.SegmentLog;
+import io.tidemark.internal.journal.segment.DamagedSegment;
+import io.tidemark.internal.journal.segment.SegmentFiles;
+import io.tidemark.internal.journal.snapshot.SnapshotFiles;
+import io.tidemark.internal.log.LogDamage;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.actor.LogSerializer;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Finds the state from which a log is mended, and restores the log's marks and snapshots. */
+final class RepairBaseState {
+
+  private final SegmentLog log;
+  private final SnapshotFiles snapshots;
+  private final Consumer<LogState> corrections;
+  private final List<SnapshotFiles.Key> damaged = new ArrayList<>();
+  private LogState state;
+  private boolean isSaved;
+  private long deleted;
+  private long durable;
+
+  /**
+   * @param latest the last state that the log's actor had in this process
+   * @param corrections replaces that state
+   */
+  RepairBaseState(
+      SegmentLog log, SnapshotFiles snapshots, LogState latest, Consumer<LogState> corrections)
+      throws IOException {
+    this.corrections = corrections;
+    this.log = log;
+    this.snapshots = snapshots;
+    this.state = latest;
+    this.isSaved = latest.sequenceNr() == 0;
+    for (SnapshotFiles.Key key : snapshots.list(log.persistenceId)) {
+      look(key);
+    }
+    try {
+      log.settle();
+      deleted = log.deleted();
+    } catch (IOException e) {
+      if (!LogDamage.isIn(e)) {
+        throw e;
+      }
+      assumeMarks();
+    }
+  }
+
+  private void look(SnapshotFiles.Key key) throws IOException {
+    try {
+      Optional<SnapshotFiles.Content> content = snapshots.load(log.persistenceId, key);
+      if (content.isEmpty()) {
+        damaged.add(key);
+      } else if (key.sequenceNr() >= state.sequenceNr()) {
+        state = stateIn(content.get());
+        isSaved = true;
+      }
+    } catch (UnreadableFileException e) {
+      damaged.add(key);
+    } catch (NoSuchFileException deletedMeanwhile) {
+      // A newer snapshot has replaced it.
+    }
+  }
+
+  private static LogState stateIn(SnapshotFiles.Content content) throws IOException {
+    return (LogState) new LogSerializer(null).fromBinary(content.payload(), content.manifest());
+  }
+
+  /** The state in the newest readable snapshot; an empty one when there is none. */
+  static LogState newestIn(SnapshotFiles snapshots, String persistenceId) throws IOException {
+    for (SnapshotFiles.Key key : snapshots.list(persistenceId)) {
+      try {
+        Optional<SnapshotFiles.Content> content = snapshots.look(persistenceId, key);
+        if (content.isPresent()) {
+          return stateIn(content.get());
+        }
+      } catch (UnreadableFileException | NoSuchFileException lost) {
+        // An older one knows the same pass, or a pass whose events are still true.
+      }
+    }
+    return LogState.EMPTY;
+  }
+
+  /** Events before the first file count as deleted, as far as the state does not need them. */
+  private void assumeMarks() throws IOException {
+    LogMarks marks;
+    try {
+      marks = LogMarks.read(log.persistenceId, log.folder());
+    } catch (DamagedLogException | UnreadableFileException e) {
+      marks = LogMarks.NONE;
+    }
+    List<Path> files = DamagedSegment.filesIn(log.folder());
+    long first = files.isEmpty() ? Long.MAX_VALUE : SegmentFiles.firstSequenceNrIn(files.get(0));
+    deleted = Math.max(marks.deleted(), Math.min(first, state.firstLiveSequenceNr()) - 1);
+    durable = Math.max(marks.durable(), state.sequenceNr());
+  }
+
+  LogState state() {
+    return state;
+  }
+
+  /** The highest deleted sequence number. */
+  long deleted() {
+    return deleted;
+  }
+
+  /** A log that cannot be opened has had the events up to here. */
+  long durable() {
+    return durable;
+  }
+
+  void restoreMarksAndSnapshots() throws IOException {
+    log.restoreMarks(new LogMarks(deleted, durable, 0, 0));
+    if (!damaged.isEmpty()
+        || state.sequenceNr() > 0 && snapshots.list(log.persistenceId).isEmpty()) {
+      save();
+      snapshots.delete(log.persistenceId, damaged);
+    }
+  }
+
+  /** Stores a corrected state, from which the log's next recovery begins. */
+  void replace(LogState corrected) throws IOException {
+    List<SnapshotFiles.Key> older = snapshots.list(log.persistenceId);
+    long newest = older.stream().mapToLong(SnapshotFiles.Key::timestamp).max().orElse(0);
+    state = corrected;
+    saveAt(Math.max(newest + 1, System.currentTimeMillis()));
+    corrections.accept(corrected);
+    snapshots.delete(log.persistenceId, older);
+  }
+
+  /** Stores the state, because a mended segment lacks the lost events that had no batches. */
+  void save() throws IOException {
+    if (!isSaved) {
+      saveAt(System.currentTimeMillis());
+    }
+  }
+
+  private void saveAt(long timestamp) throws IOException {
+    SnapshotFiles.Key key = new SnapshotFiles.Key(state.sequenceNr(), timestamp);
+    snapshots.save(log.persistenceId, key, LogStateRecovery.contentOf(state), () -> {});
+    isSaved = true;
+  }
+}

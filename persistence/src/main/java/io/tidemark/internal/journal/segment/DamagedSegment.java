@@ -1,0 +1,88 @@
+package io.tidemark.internal.journal.segment;
+
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.files.FileHandlePool;
+import io.tidemark.internal.journal.files.UnreadableFileException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * A segment file of which any part may be damaged, for reading what is left. Pages that the disk
+ * cannot read appear as zeros, and so does a missing file.
+ */
+public final class DamagedSegment extends Segment {
+  private static final int PAGE = 4096;
+
+  private boolean faulty;
+
+  private DamagedSegment(FileHandlePool files, Path file, SegmentHeader header, long size) {
+    super(files, file, header, size);
+  }
+
+  /** The segment files of a folder, oldest first. */
+  public static List<Path> filesIn(Path folder) throws IOException {
+    return DurableFiles.list(folder).stream()
+        .filter(it -> SegmentHeader.of(it, ByteBuffer.allocate(0), 0).isPresent())
+        .toList();
+  }
+
+  /**
+   * @param file one of {@link #filesIn}
+   */
+  public static DamagedSegment open(FileHandlePool files, Path file) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(0);
+    long size = 0;
+    try {
+      size = UnreadableFileException.reading(file, 0, () -> Files.size(file));
+      bytes = SegmentHeader.bytesIn(file);
+    } catch (UnreadableFileException | NoSuchFileException e) {
+      // The file's name has the facts of the header that a reader needs.
+    }
+    SegmentHeader.check(file, bytes);
+    SegmentHeader header = SegmentHeader.of(file, bytes, size).orElseThrow();
+    DamagedSegment segment = new DamagedSegment(files, file, header, size);
+    segment.faulty = !header.encode().equals(bytes);
+    return segment;
+  }
+
+  /** A cursor before the position; {@link EntryCursor#search} steps over damage. */
+  public EntryCursor cursorAt(long position) {
+    return new EntryCursor(this, position, allocated());
+  }
+
+  /** Returns whether the header is damaged, or a read has failed so far. */
+  public boolean isFaulty() {
+    return faulty;
+  }
+
+  @Override
+  void read(ByteBuffer into, long position) throws IOException {
+    if (tryToRead(into, position)) {
+      return;
+    }
+    // One bad sector fails a whole large read.
+    for (long at = position; into.hasRemaining(); ) {
+      int length = (int) Math.min(into.remaining(), PAGE - at % PAGE);
+      ByteBuffer page = ByteBuffer.allocate(length);
+      tryToRead(page, at);
+      into.put(page.clear());
+      at += length;
+    }
+  }
+
+  private boolean tryToRead(ByteBuffer into, long position) throws IOException {
+    int start = into.position();
+    try {
+      super.read(into, position);
+      return true;
+    } catch (UnreadableFileException | NoSuchFileException e) {
+      into.position(start);
+      faulty = true;
+      return false;
+    }
+  }
+}

@@ -1,0 +1,112 @@
+package io.tidemark.internal.journal.segment;
+
+import io.tidemark.internal.record.encoding.Crc32cCombiner;
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
+
+/**
+ * Positions of an entry's fields, relative to the entry; big-endian. Entries begin at multiples of
+ * 8. {@code docs/internals/storage-format.md} has the table.
+ */
+public final class EntryFormat {
+  static final int LENGTH = 0;
+  public static final int CRC = 4;
+  public static final int SEQUENCE_NR = 8;
+  static final int PREVIOUS = 16;
+  static final int DURABLE = 24;
+  static final int TIMESTAMP = 32;
+  static final int SERIALIZER_ID = 40;
+  static final int PAYLOAD_LENGTH = 44;
+  static final int MANIFEST_LENGTH = 48;
+  static final int EVENT_MANIFEST_LENGTH = 50;
+  static final int WRITER_LENGTH = 52;
+  static final int FLAGS = 54;
+  public static final int FIXED = 56;
+
+  /** The next entry belongs to the same atomic write. */
+  static final byte CONTINUES = 1;
+
+  static final int LONGEST_STRING = 0xffff;
+
+  /** Maximum size of an entry. An entry up to this size gets its own segment if necessary. */
+  static final int LONGEST = 1 << 30;
+
+  private EntryFormat() {}
+
+  static int padded(int length) {
+    return (length + 7) & ~7;
+  }
+
+  /** Returns whether an unsealed entry stores its payload's checksum in the checksum field. */
+  static boolean hasPrecomputedChecksum(int payloadLength) {
+    return payloadLength >= Crc32cCombiner.WORTH_JOINING;
+  }
+
+  /**
+   * Completes encoded entries with the fields that are known only at the write: their place in the
+   * log, and the checksums.
+   */
+  public static void seal(ByteBuffer entries, int salt, long previous, long durable) {
+    long before = previous;
+    int at = entries.position();
+    while (at < entries.limit()) {
+      int length = entries.getInt(at + LENGTH);
+      entries.putLong(at + PREVIOUS, before);
+      entries.putLong(at + DURABLE, durable);
+      int crc =
+          hasPrecomputedChecksum(entries.getInt(at + PAYLOAD_LENGTH))
+              ? crcAround(entries, at, length, salt)
+              : crc(entries, at, length, salt);
+      entries.putInt(at + CRC, crc);
+      before = entries.getLong(at + SEQUENCE_NR);
+      at += length;
+    }
+  }
+
+  /** The last sequence number in these entries. */
+  public static long lastSequenceNr(ByteBuffer entries) {
+    long last = 0;
+    for (int at = entries.position(); at < entries.limit(); at += entries.getInt(at + LENGTH)) {
+      last = entries.getLong(at + SEQUENCE_NR);
+    }
+    return last;
+  }
+
+  public static int crc(ByteBuffer bytes, int at, int length, int salt) {
+    CRC32C crc = new CRC32C();
+    crc.update(salt >>> 24);
+    crc.update(salt >>> 16);
+    crc.update(salt >>> 8);
+    crc.update(salt);
+    crc.update(bytes.slice(at + SEQUENCE_NR, length - SEQUENCE_NR));
+    return (int) crc.getValue();
+  }
+
+  /** Computes the same checksum from the payload's checksum, which is already known. */
+  private static int crcAround(ByteBuffer bytes, int at, int length, int salt) {
+    int payloadLength = bytes.getInt(at + PAYLOAD_LENGTH);
+    int payloadAt = at + FIXED + stringsLength(bytes, at);
+    int payloadEnd = payloadAt + payloadLength;
+    int crc = crc(bytes, at, payloadAt - at, salt);
+    crc = Crc32cCombiner.join(crc, bytes.getInt(at + CRC), payloadLength);
+    return Crc32cCombiner.join(
+        crc, Crc32cCombiner.of(bytes, payloadEnd, at + length), at + length - payloadEnd);
+  }
+
+  private static int stringsLength(ByteBuffer bytes, int at) {
+    return Short.toUnsignedInt(bytes.getShort(at + MANIFEST_LENGTH))
+        + Short.toUnsignedInt(bytes.getShort(at + EVENT_MANIFEST_LENGTH))
+        + Short.toUnsignedInt(bytes.getShort(at + WRITER_LENGTH));
+  }
+
+  /** Returns whether the lengths at the position describe an entry that ends within the limit. */
+  static boolean isPlausible(ByteBuffer bytes, int at, long available) {
+    int length = bytes.getInt(at + LENGTH);
+    int payload = bytes.getInt(at + PAYLOAD_LENGTH);
+    if (length < FIXED || length > available || length > LONGEST || (length & 7) != 0) {
+      return false;
+    }
+    long unpadded = (long) FIXED + stringsLength(bytes, at) + payload;
+    return payload >= 0 && ((unpadded + 7) & ~7L) == length;
+  }
+}

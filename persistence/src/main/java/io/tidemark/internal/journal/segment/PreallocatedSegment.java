@@ -1,0 +1,101 @@
+package io.tidemark.internal.journal.segment;
+
+import io.tidemark.internal.journal.files.DurableFiles;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The file for a log's next segment. Another thread creates, zeros and flushes it while the current
+ * segment fills up. The writer then only writes the header and does not wait for the zeros.
+ *
+ * <p>This is an optimization: if the file is not ready, the writer creates one itself. An unused
+ * file is deleted when the log is opened.
+ */
+public final class PreallocatedSegment {
+  private static final Logger LOG = LoggerFactory.getLogger(PreallocatedSegment.class);
+
+  private final Path file;
+  private final Executor background;
+
+  /**
+   * Completes with the number of zeroed bytes, or with null if creating the file failed. Null when
+   * no file was requested.
+   */
+  private CompletableFuture<Long> made;
+
+  public PreallocatedSegment(Path folder, Executor background) {
+    this.file = folder.resolve("spare.next");
+    this.background = background;
+  }
+
+  /** Starts creating the file, unless it exists or is being created. */
+  public void prepare(long capacity) {
+    if (made != null) {
+      return;
+    }
+    CompletableFuture<Long> making = new CompletableFuture<>();
+    try {
+      background.execute(() -> making.complete(make(capacity)));
+      made = making;
+    } catch (RejectedExecutionException e) {
+      LOG.debug("No spare segment {}: the storage is closing", file);
+    }
+  }
+
+  private Long make(long capacity) {
+    try (FileChannel channel = DurableFiles.openOrCreate(file)) {
+      long zeroed = SegmentFiles.zero(channel, capacity);
+      channel.force(true);
+      return zeroed;
+    } catch (IOException | RuntimeException | Error e) {
+      LOG.debug("Cannot create spare segment {}: {}", file, e.toString());
+      remove();
+      return null;
+    }
+  }
+
+  /**
+   * Renames the file to the next segment's name, if it is ready.
+   *
+   * @return the number of zeroed bytes; 0 if there is no spare segment
+   */
+  long takeAs(Path next) throws IOException {
+    if (made == null || !made.isDone()) {
+      return 0;
+    }
+    Long zeroed = made.join();
+    made = null;
+    if (zeroed == null || !DurableFiles.exists(file)) {
+      return 0;
+    }
+    Files.move(file, next, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    return zeroed;
+  }
+
+  /** Deletes the file of an empty log to free its space. */
+  public void drop() {
+    if (made != null) {
+      made.thenRun(this::remove);
+      made = null;
+    }
+  }
+
+  private void remove() {
+    try {
+      Files.deleteIfExists(file);
+    } catch (IOException e) {
+      LOG.debug(
+          "Cannot delete spare segment {}; it is deleted when its log is opened: {}",
+          file,
+          e.toString());
+    }
+  }
+}

@@ -1,0 +1,124 @@
+package io.tidemark.internal.journal.segment;
+
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.files.FileHandlePool;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * A new segment for the entries of a damaged one. It has a new name and salt, so that no index,
+ * write-ahead record or reader applies old positions to it.
+ *
+ * <p>The file is {@code .next} while it is written, and {@code .mended} when it is flushed. Only
+ * then is the old segment deleted. A crash before that rename leaves the old segment, and recovery
+ * finishes the replacement after it.
+ */
+public final class RepairedSegment implements AutoCloseable {
+  private static final String STAGED = ".mended";
+
+  private final WriteBufferPool buffers = new WriteBufferPool(4 << 20);
+  private final SegmentHeader draft;
+  private final long last;
+  private final Path file;
+  private final FileChannel channel;
+  private long next;
+  private long size = SegmentHeader.SIZE;
+
+  /** Begins a segment for the entries between two sequence numbers, both included. */
+  public RepairedSegment(Path folder, long first, long last) throws IOException {
+    this.draft = SegmentHeader.create(first, first - 1, 0);
+    this.last = last;
+    this.next = first;
+    this.file = folder.resolve(draft.fileName());
+    this.channel = DurableFiles.openOrCreate(DurableFiles.next(file));
+  }
+
+  public long last() {
+    return last;
+  }
+
+  /** The sequence number of the entry that is needed now. */
+  public long next() {
+    return next;
+  }
+
+  public void append(StoredEntry entry) throws IOException {
+    if (entry.sequenceNr() != next) {
+      throw new IllegalArgumentException("expected entry " + next + ", not " + entry.sequenceNr());
+    }
+    EntryEncoder encoder = new EntryEncoder(buffers, entry.payload().remaining() + 256);
+    encoder.add(
+        next,
+        entry.timestamp(),
+        entry.serializerId(),
+        entry.manifest(),
+        entry.eventManifest(),
+        entry.writerUuid(),
+        false,
+        into -> into.put(entry.payload().duplicate()));
+    ByteBuffer bytes = encoder.finish();
+    // No entry of this file is visible before all are flushed.
+    EntryFormat.seal(bytes, draft.salt(), next - 1, last);
+    int length = bytes.remaining();
+    DurableFiles.writeFully(channel, bytes, size);
+    buffers.giveBack(bytes);
+    size += length;
+    next++;
+  }
+
+  /** The segment is full: a log that ends with it begins a new one. */
+  private SegmentHeader header() {
+    return new SegmentHeader(
+        draft.firstSequenceNr(), draft.durableSequenceNr(), size, draft.salt());
+  }
+
+  /** Call it after the last entry, and before {@link #moveIntoPlace}. */
+  public void force() throws IOException {
+    DurableFiles.writeFully(channel, header().encode(), 0);
+    channel.force(true);
+  }
+
+  /** Replaces the file that begins with the same entry, if there is one. */
+  public Segment moveIntoPlace(FileHandlePool files) throws IOException {
+    Path staged = file.resolveSibling(file.getFileName() + STAGED);
+    DurableFiles.moveIntoPlace(DurableFiles.next(file), staged);
+    finishReplacements(file.getParent(), files);
+    Segment segment = new Segment(files, file, header(), size);
+    segment.endsAt(size);
+    return segment;
+  }
+
+  /** Puts each flushed segment of the folder in the place of the old one. */
+  public static void finishReplacements(Path folder, FileHandlePool files) throws IOException {
+    List<Path> all = DurableFiles.list(folder);
+    for (Path staged : all) {
+      String name = staged.getFileName().toString();
+      if (name.endsWith(STAGED)) {
+        // An earlier process may not have flushed the rename.
+        DurableFiles.forceDirectory(folder);
+        for (Path old : all) {
+          if (old.toString().endsWith(SegmentFiles.SUFFIX)
+              && SegmentFiles.firstSequenceNrIn(old) == SegmentFiles.firstSequenceNrIn(staged)) {
+            Files.deleteIfExists(SegmentFiles.indexOf(old));
+            Files.deleteIfExists(old);
+            files.forget(old);
+          }
+        }
+        DurableFiles.forceDirectory(folder);
+        DurableFiles.moveIntoPlace(
+            staged, folder.resolve(name.substring(0, name.length() - STAGED.length())));
+      }
+    }
+  }
+
+  /** Deletes the file, unless it is in place. */
+  @Override
+  public void close() throws IOException {
+    channel.close();
+    Files.deleteIfExists(DurableFiles.next(file));
+  }
+}

@@ -1,0 +1,247 @@
+package io.tidemark.internal.journal.segment;
+
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.files.FileHandlePool;
+import io.tidemark.internal.journal.files.FileHandlePool.Access;
+import io.tidemark.internal.journal.files.UnreadableFileException;
+import io.tidemark.internal.record.FileRegion;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Arrays;
+
+/**
+ * One segment file. If writes are flushed one by one, their space is zeroed ahead. A flush then
+ * need not change the file's size or its block map.
+ *
+ * <p>Writes are guarded by the log; any thread may read.
+ */
+public class Segment implements FileRegion.Source {
+
+  private final FileHandlePool files;
+  public final Path file;
+  public final SegmentHeader header;
+
+  /** The names of its folder and file. */
+  public final String place;
+
+  public final SparseIndex index = new SparseIndex();
+
+  /** Position of the next entry. */
+  private volatile long end = SegmentHeader.SIZE;
+
+  /** Size of the file; all bytes after {@link #end} are zeros. */
+  private volatile long allocated;
+
+  private volatile boolean sealed;
+
+  public Segment(FileHandlePool files, Path file, SegmentHeader header, long allocated) {
+    this.files = files;
+    this.file = file;
+    this.header = header;
+    this.place = file.getParent().getFileName() + "/" + file.getFileName();
+    this.allocated = allocated;
+  }
+
+  /** Creates a segment. A power loss can remove it until the file and its folder are flushed. */
+  public static Segment create(
+      FileHandlePool files, Path folder, PreallocatedSegment spare, SegmentHeader header)
+      throws IOException {
+    Path file = folder.resolve(header.fileName());
+    Path next = DurableFiles.next(file);
+    try {
+      long allocated = spare.takeAs(next);
+      try (FileChannel channel = DurableFiles.openOrCreate(next)) {
+        if (allocated == 0) {
+          allocated = SegmentFiles.zero(channel, header.capacity());
+        }
+        DurableFiles.writeFully(channel, header.encode(), 0);
+      }
+      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      return new Segment(files, file, header, allocated);
+    } catch (IOException e) {
+      DurableFiles.discard(next, e);
+      throw e;
+    }
+  }
+
+  public boolean hasRoomFor(int bytes) {
+    return !sealed && end + bytes <= header.capacity();
+  }
+
+  public boolean isEmpty() {
+    return end == SegmentHeader.SIZE;
+  }
+
+  public long end() {
+    return end;
+  }
+
+  /** Size of the file in bytes. */
+  public long allocated() {
+    return allocated;
+  }
+
+  /**
+   * Writes the sealed entries. Does not change the buffer's position.
+   *
+   * @param zeroAhead whether to zero space for later writes if none is left
+   * @return the entries' position
+   */
+  public long append(ByteBuffer entries, boolean zeroAhead) throws IOException {
+    ByteBuffer bytes = entries.duplicate();
+    long start = end;
+    long after = start + bytes.remaining();
+    long firstSequenceNr = bytes.getLong(bytes.position() + EntryFormat.SEQUENCE_NR);
+    files.use(
+        file,
+        Access.WRITE,
+        channel -> {
+          long target = Math.max(allocated, after);
+          if (after > allocated && zeroAhead) {
+            target =
+                Math.min(
+                    header.capacity(),
+                    after + SegmentSizes.zerosBehind(bytes.remaining(), header.capacity()));
+            SegmentFiles.writeZeros(channel, after, target);
+          }
+          DurableFiles.writeFully(channel, bytes, start);
+          allocated = target;
+          return null;
+        });
+    end = after;
+    index.note(firstSequenceNr, start);
+    return start;
+  }
+
+  /** Writes and flushes a header that was lost. */
+  public void writeHeader() throws IOException {
+    files.use(
+        file,
+        Access.WRITE,
+        channel -> {
+          DurableFiles.writeFully(channel, header.encode(), 0);
+          channel.force(true);
+          return null;
+        });
+  }
+
+  public void force() throws IOException {
+    files.use(
+        file,
+        Access.WRITE,
+        channel -> {
+          channel.force(false);
+          return null;
+        });
+  }
+
+  /** Reads from the position until the buffer is full or the file ends. */
+  void read(ByteBuffer into, long position) throws IOException {
+    files.check();
+    UnreadableFileException.reading(
+        file,
+        position,
+        () ->
+            files.use(
+                file,
+                Access.READ,
+                channel -> {
+                  DurableFiles.readFully(channel, into, position);
+                  return null;
+                }));
+  }
+
+  /** Makes the next write begin a new segment. */
+  public void seal() {
+    sealed = true;
+  }
+
+  @Override
+  public long transfer(long position, long count, FileRegion.Target target) throws IOException {
+    return files.use(
+        file,
+        Access.READ,
+        channel -> {
+          try {
+            long taken = target.transferFrom(channel, position, count);
+            if (!channel.isOpen() || taken <= 0 && position >= channel.size()) {
+              throw new FileSystemException(file.toString(), null, "unreadable at " + position);
+            }
+            return taken;
+          } catch (ClosedChannelException e) {
+            // The pool would try again, but the target may have taken some of the bytes.
+            throw new IOException("the transfer from " + file + " was cut off", e);
+          }
+        });
+  }
+
+  /**
+   * Truncates the segment at {@link #end} permanently: zeros the bytes after it, writes the bytes
+   * from the given position on again, and flushes all. Writing them again matters after a failed
+   * flush, because the page cache may hold bytes that the kernel will not write anymore.
+   */
+  public void settle(long from) throws IOException {
+    files.use(
+        file,
+        Access.WRITE,
+        channel -> {
+          ByteBuffer chunk = ByteBuffer.allocate(64 * 1024);
+          for (long at = from; at < allocated; at += chunk.limit()) {
+            chunk.clear().limit((int) Math.min(chunk.capacity(), allocated - at));
+            DurableFiles.readFully(channel, chunk, at);
+            int keep = (int) Math.max(0, Math.min(chunk.limit(), end - at));
+            if (keep > 0 || !isZero(chunk, keep)) {
+              Arrays.fill(chunk.array(), keep, chunk.limit(), (byte) 0);
+              DurableFiles.writeFully(channel, chunk.rewind(), at);
+            }
+          }
+          channel.force(true);
+          return null;
+        });
+  }
+
+  /**
+   * Sets the end of the segment, as found by recovery.
+   *
+   * @return whether the index had points after the position, which belong to truncated entries
+   */
+  public boolean endsAt(long position) {
+    end = position;
+    return index.dropFrom(position);
+  }
+
+  /** Returns whether there are bytes other than zero after the position. */
+  public boolean hasBytesBehind(long position) throws IOException {
+    ByteBuffer chunk = ByteBuffer.allocate(64 * 1024);
+    for (long at = position; at < allocated; at += chunk.limit()) {
+      chunk.clear().limit((int) Math.min(chunk.capacity(), allocated - at));
+      read(chunk, at);
+      if (!isZero(chunk, 0)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static boolean isZero(ByteBuffer chunk, int from) {
+    for (int i = from; i < chunk.limit(); i++) {
+      if (chunk.get(i) != 0) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Deletes the file. The caller flushes the folder. */
+  public void remove() throws IOException {
+    Files.deleteIfExists(file);
+    files.forget(file);
+    Files.deleteIfExists(SegmentFiles.indexOf(file));
+  }
+}

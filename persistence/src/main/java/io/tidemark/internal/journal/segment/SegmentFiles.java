@@ -1,0 +1,61 @@
+package io.tidemark.internal.journal.segment;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.util.Locale;
+
+/** The names of segment files, and the zeros that fill them. */
+public final class SegmentFiles {
+  public static final String SUFFIX = ".seg";
+  static final String INDEX_SUFFIX = ".idx";
+  private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(256 * 1024).asReadOnlyBuffer();
+
+  private SegmentFiles() {}
+
+  /**
+   * The file's name. Names sort like their sequence numbers. The salt makes every name unique. So a
+   * thread that still flushes or removes an old file cannot hit a new one with the same first
+   * entry.
+   */
+  static String fileName(long firstSequenceNr, int salt) {
+    return String.format(Locale.ROOT, "%019d-%08x%s", firstSequenceNr, salt, SUFFIX);
+  }
+
+  /** The first sequence number from the file's name; 0 for a foreign file. */
+  public static long firstSequenceNrIn(Path file) {
+    try {
+      return Long.parseLong(file.getFileName().toString().substring(0, 19));
+    } catch (IndexOutOfBoundsException | NumberFormatException e) {
+      return 0;
+    }
+  }
+
+  /** The file with the segment's index. */
+  public static Path indexOf(Path segment) {
+    String name = segment.getFileName().toString();
+    return segment.resolveSibling(
+        name.substring(0, name.length() - SUFFIX.length()) + INDEX_SUFFIX);
+  }
+
+  /**
+   * Fills the file of a future segment with zeros, without a flush.
+   *
+   * @return the number of zeros
+   */
+  static long zero(FileChannel channel, long capacity) throws IOException {
+    long allocated = Math.min(capacity, SegmentSizes.step(capacity));
+    channel.truncate(0);
+    writeZeros(channel, 0, allocated);
+    return allocated;
+  }
+
+  public static void writeZeros(FileChannel channel, long from, long to) throws IOException {
+    for (long at = from; at < to; ) {
+      ByteBuffer zeros = ZEROS.duplicate();
+      zeros.limit((int) Math.min(zeros.capacity(), to - at));
+      at += channel.write(zeros, at);
+    }
+  }
+}

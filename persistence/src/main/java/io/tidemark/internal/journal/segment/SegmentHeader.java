@@ -1,0 +1,129 @@
+package io.tidemark.internal.journal.segment;
+
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.files.UnreadableFileException;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.zip.CRC32C;
+
+/**
+ * The header of a segment file.
+ *
+ * @param firstSequenceNr one above the last entry before this segment; also part of the file's
+ *     name. The first entry can be higher, because rejected events use sequence numbers too
+ * @param durableSequenceNr everything up to here was flushed when the segment was created
+ * @param capacity maximum size of the file
+ * @param salt random number, part of each entry's checksum, so that bytes of another file are never
+ *     a valid entry
+ */
+public record SegmentHeader(long firstSequenceNr, long durableSequenceNr, long capacity, int salt) {
+  public static final int SIZE = 64;
+  private static final int MAGIC = 0x544d5347;
+  private static final int VERSION = 1;
+  private static final int CRC_AT = 60;
+  private static final Pattern NAME = Pattern.compile("(\\d{19})-([0-9a-f]{8})\\.seg");
+
+  /** The header of a new segment. */
+  public static SegmentHeader create(long firstSequenceNr, long durableSequenceNr, long capacity) {
+    int salt = ThreadLocalRandom.current().nextInt();
+    return new SegmentHeader(firstSequenceNr, durableSequenceNr, capacity, salt);
+  }
+
+  public String fileName() {
+    return SegmentFiles.fileName(firstSequenceNr, salt);
+  }
+
+  /** The last entry before this segment; 0 if there is none. */
+  public long previousSequenceNr() {
+    return firstSequenceNr - 1;
+  }
+
+  public ByteBuffer encode() {
+    ByteBuffer bytes = ByteBuffer.allocate(SIZE);
+    bytes.putInt(MAGIC).putInt(VERSION);
+    bytes.putLong(firstSequenceNr).putLong(durableSequenceNr).putLong(capacity).putInt(salt);
+    bytes.putInt(CRC_AT, crc(bytes));
+    return bytes.clear();
+  }
+
+  /** Returns empty when the bytes are not a header in a supported version. */
+  static Optional<SegmentHeader> decode(ByteBuffer bytes) {
+    if (bytes.remaining() < SIZE
+        || bytes.getInt(CRC_AT) != crc(bytes)
+        || bytes.getInt() != MAGIC
+        || bytes.getInt() != VERSION) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new SegmentHeader(bytes.getLong(), bytes.getLong(), bytes.getLong(), bytes.getInt()));
+  }
+
+  /**
+   * Reads the header of a segment file. Restores a damaged header from the file's name and the
+   * entries. So a new segment need not be flushed before its first entry is.
+   *
+   * @param bytes the first bytes of the file
+   * @return empty when the file is not a segment, or a newer version wrote it
+   */
+  public static Optional<SegmentHeader> of(Path file, ByteBuffer bytes, long size) {
+    Optional<SegmentHeader> header = decode(bytes.duplicate());
+    if (isNewer(bytes) || header.isPresent() && file.endsWith(header.get().fileName())) {
+      return header;
+    }
+    Matcher name = NAME.matcher(file.getFileName().toString());
+    return name.matches()
+        ? Optional.of(
+            new SegmentHeader(
+                Long.parseLong(name.group(1)),
+                0,
+                Math.max(size, SIZE),
+                Integer.parseUnsignedInt(name.group(2), 16)))
+        : Optional.empty();
+  }
+
+  /** Reads the first bytes of a segment file. */
+  public static ByteBuffer bytesIn(Path file) throws IOException {
+    return UnreadableFileException.reading(
+        file,
+        0,
+        () -> {
+          try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+            ByteBuffer bytes = ByteBuffer.allocate(SIZE);
+            DurableFiles.readFully(channel, bytes, 0);
+            return bytes.flip();
+          }
+        });
+  }
+
+  /** Returns whether a newer version wrote this header, which {@link #decode} cannot read. */
+  public static boolean isNewer(ByteBuffer bytes) {
+    return bytes.remaining() >= SIZE
+        && bytes.getInt(bytes.position()) == MAGIC
+        && bytes.getInt(bytes.position() + 4) > VERSION
+        && bytes.getInt(CRC_AT) == crc(bytes);
+  }
+
+  /**
+   * @param bytes the first bytes of the file
+   * @throws NewerFormatException when only a later release can read the file
+   */
+  public static void check(Path file, ByteBuffer bytes) {
+    if (isNewer(bytes)) {
+      NewerFormatException.check("segment " + file, bytes.getInt(4), VERSION);
+    }
+  }
+
+  private static int crc(ByteBuffer bytes) {
+    CRC32C crc = new CRC32C();
+    crc.update(bytes.slice(0, CRC_AT));
+    return (int) crc.getValue();
+  }
+}

@@ -1,0 +1,44 @@
+package io.tidemark.internal.journal.segment;
+
+/**
+ * Sizes of segment files.
+ *
+ * @param initial size of a log's first segment in bytes; each following segment is twice as large
+ * @param max size of the largest segment, unless a single write is larger
+ */
+public record SegmentSizes(long initial, long max) {
+  private static final long SMALLEST_STEP = 64 * 1024;
+
+  /** Writing many zeros to the disk at once would delay other writes. */
+  private static final long LARGEST_STEP = 512 * 1024;
+
+  private static final int LEAST_WRITES_IN_STEP = 8;
+
+  public long next(long last) {
+    return last == 0 ? initial : Math.max(initial, Math.min(max, last * 2));
+  }
+
+  /**
+   * Returns whether a log with a last segment of this size should prepare the next one in advance.
+   */
+  public boolean isLarge(long capacity) {
+    return capacity >= max / 8;
+  }
+
+  /**
+   * Number of bytes to zero at once. It is large enough that most writes find zeroed space. It is
+   * small enough that most zeros are overwritten before the kernel writes them to the disk.
+   */
+  static long step(long capacity) {
+    return Math.max(SMALLEST_STEP, Math.min(LARGEST_STEP, capacity / 8));
+  }
+
+  /**
+   * Number of bytes to zero after a write that found no zeroed space. Returns 0 after a large
+   * write: the disk would write most bytes twice, and only a few flushes would become faster.
+   */
+  static long zerosBehind(int written, long capacity) {
+    long step = step(capacity);
+    return written > step / LEAST_WRITES_IN_STEP ? 0 : step;
+  }
+}

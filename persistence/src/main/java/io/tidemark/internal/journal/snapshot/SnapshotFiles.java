@@ -1,0 +1,200 @@
+package io.tidemark.internal.journal.snapshot;
+
+import io.tidemark.internal.journal.files.DiskOperation;
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.files.LogFolderNames;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.zip.CRC32C;
+
+/** Stores each snapshot in a file that is named by sequence number and timestamp. */
+public final class SnapshotFiles {
+  /** Identifies a snapshot; the timestamp is in milliseconds since the epoch. */
+  public record Key(long sequenceNr, long timestamp) {
+    String fileName() {
+      return String.format(Locale.ROOT, "%019d-%019d.snap", sequenceNr, timestamp);
+    }
+  }
+
+  /** A snapshot as serialized. */
+  public record Content(int serializerId, String manifest, byte[] payload) {}
+
+  private static final Pattern NAME = Pattern.compile("(\\d{19})-(\\d{19})\\.snap");
+  private static final int MAGIC = 0x544d534e;
+  private static final int VERSION = 1;
+  private static final int FIXED = 40;
+  private static final int CRC_AT = 36;
+
+  private final Path parent;
+
+  public SnapshotFiles(Path parent) {
+    this.parent = parent;
+  }
+
+  private Path folder(String persistenceId) {
+    return parent.resolve(LogFolderNames.encode(persistenceId));
+  }
+
+  /** All snapshots of the ID, newest first. */
+  public List<Key> list(String persistenceId) throws IOException {
+    List<Key> keys = new ArrayList<>();
+    for (Path file : DurableFiles.list(folder(persistenceId))) {
+      Matcher name = NAME.matcher(file.getFileName().toString());
+      if (name.matches()) {
+        keys.add(new Key(Long.parseLong(name.group(1)), Long.parseLong(name.group(2))));
+      }
+    }
+    keys.sort(
+        Comparator.comparingLong(Key::sequenceNr).thenComparingLong(Key::timestamp).reversed());
+    return keys;
+  }
+
+  /**
+   * Stores and flushes a snapshot.
+   *
+   * @param beforeVisible runs when the content is on disk but not visible yet
+   */
+  public void save(String persistenceId, Key key, Content content, DiskOperation beforeVisible)
+      throws IOException {
+    Path next = write(persistenceId, key, content, true);
+    try {
+      beforeVisible.run();
+      DurableFiles.moveIntoPlace(next, file(persistenceId, key));
+    } catch (IOException e) {
+      DurableFiles.discard(next, e);
+      throw e;
+    }
+  }
+
+  /** Like {@link #save}, but without a flush: a power loss can damage or remove the snapshot. */
+  public void saveUnforced(String persistenceId, Key key, Content content) throws IOException {
+    Path next = write(persistenceId, key, content, false);
+    Files.move(next, file(persistenceId, key), StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  private Path write(String persistenceId, Key key, Content content, boolean forced)
+      throws IOException {
+    Path folder = folder(persistenceId);
+    LogFolderNames.create(folder, persistenceId);
+    removeUnfinished(folder);
+    Path next = DurableFiles.next(folder.resolve(key.fileName()));
+    try (FileChannel channel = DurableFiles.openOrCreate(next)) {
+      channel.truncate(0);
+      DurableFiles.writeFully(channel, encode(key, content), 0);
+      if (forced) {
+        channel.force(true);
+      }
+    } catch (IOException e) {
+      DurableFiles.discard(next, e);
+      throw e;
+    }
+    return next;
+  }
+
+  /** Deletes files of snapshots that a crash interrupted. */
+  private static void removeUnfinished(Path folder) throws IOException {
+    for (Path file : DurableFiles.list(folder)) {
+      if (file.toString().endsWith(".snap.next")) {
+        Files.delete(file);
+      }
+    }
+  }
+
+  private static ByteBuffer encode(Key key, Content content) {
+    byte[] manifest = content.manifest().getBytes(StandardCharsets.UTF_8);
+    byte[] payload = content.payload();
+    ByteBuffer file = ByteBuffer.allocate(FIXED + manifest.length + payload.length);
+    file.putInt(MAGIC).putInt(VERSION).putLong(key.sequenceNr()).putLong(key.timestamp());
+    file.putInt(content.serializerId()).putInt(manifest.length).putInt(payload.length);
+    file.putInt(0).put(manifest).put(payload);
+    return file.putInt(CRC_AT, crc(file.array())).flip();
+  }
+
+  private static int crc(byte[] file) {
+    CRC32C crc = new CRC32C();
+    crc.update(file, 0, CRC_AT);
+    crc.update(file, FIXED, file.length - FIXED);
+    return (int) crc.getValue();
+  }
+
+  /** Like {@link #look}, but also flushes the folder, for callers that will act on the snapshot. */
+  public Optional<Content> load(String persistenceId, Key key) throws IOException {
+    Path file = file(persistenceId, key);
+    byte[] bytes = DurableFiles.read(file);
+    if (isWhole(bytes)) {
+      NewerFormatException.check("snapshot " + file, ByteBuffer.wrap(bytes).getInt(4), VERSION);
+    }
+    // The caller may delete the events before this snapshot.
+    DurableFiles.forceDirectory(folder(persistenceId));
+    return contentOf(bytes, key);
+  }
+
+  /** The content; empty when the file is damaged. */
+  public Optional<Content> look(String persistenceId, Key key) throws IOException {
+    return contentOf(DurableFiles.read(file(persistenceId, key)), key);
+  }
+
+  /** Returns whether the file is undamaged, in whatever version it was written. */
+  public boolean isWhole(String persistenceId, Key key) throws IOException {
+    return isWhole(DurableFiles.read(file(persistenceId, key)));
+  }
+
+  private static boolean isWhole(byte[] bytes) {
+    ByteBuffer file = ByteBuffer.wrap(bytes);
+    return bytes.length >= FIXED && file.getInt(CRC_AT) == crc(bytes) && file.getInt() == MAGIC;
+  }
+
+  private static Optional<Content> contentOf(byte[] bytes, Key key) {
+    ByteBuffer file = ByteBuffer.wrap(bytes);
+    if (!isWhole(bytes) || file.getInt() != MAGIC || file.getInt() != VERSION) {
+      return Optional.empty();
+    }
+    long sequenceNr = file.getLong();
+    long timestamp = file.getLong();
+    boolean sameKey = sequenceNr == key.sequenceNr() && timestamp == key.timestamp();
+    int serializerId = file.getInt();
+    int manifestLength = file.getInt();
+    int payloadLength = file.getInt();
+    if (!sameKey
+        || manifestLength < 0
+        || payloadLength < 0
+        || (long) FIXED + manifestLength + payloadLength != bytes.length) {
+      return Optional.empty();
+    }
+    byte[] manifest = new byte[manifestLength];
+    byte[] payload = new byte[payloadLength];
+    file.position(FIXED).get(manifest).get(payload);
+    return Optional.of(
+        new Content(serializerId, new String(manifest, StandardCharsets.UTF_8), payload));
+  }
+
+  public Path file(String persistenceId, Key key) {
+    return folder(persistenceId).resolve(key.fileName());
+  }
+
+  /**
+   * Deletes the snapshots permanently, including those that an earlier call removed without a
+   * successful flush.
+   */
+  public void delete(String persistenceId, List<Key> keys) throws IOException {
+    for (Key key : keys) {
+      Files.deleteIfExists(file(persistenceId, key));
+    }
+    if (DurableFiles.exists(folder(persistenceId))) {
+      DurableFiles.forceDirectory(folder(persistenceId));
+    }
+  }
+}

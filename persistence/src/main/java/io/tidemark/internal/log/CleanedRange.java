@@ -1,0 +1,65 @@
+package io.tidemark.internal.log;
+
+import java.nio.ByteBuffer;
+
+/**
+ * The result of a cleaning pass. Invariant: {@code firstDirty} ≤ {@code end} ≤ {@code
+ * highWatermark}.
+ *
+ * @param start the log's start offset when the pass read it
+ * @param end the cleaned batches cover all offsets from {@code start} to this one
+ * @param highWatermark the cleaned high watermark: the pass relied on all records below it
+ * @param firstDirty records from this offset on have not yet replaced older records
+ * @param tombstonesRemovedBelow no pass has removed an expired tombstone at or above this offset
+ * @param expiring the tombstones that expire next
+ */
+public record CleanedRange(
+    long start,
+    long end,
+    long highWatermark,
+    long firstDirty,
+    long tombstonesRemovedBelow,
+    Tombstones expiring) {
+  public static final CleanedRange NONE = new CleanedRange(0, 0, 0, 0, 0, Tombstones.NONE);
+
+  static final int BYTES = 7 * Long.BYTES;
+
+  /**
+   * The tombstones below an offset. The values that they delete are already removed.
+   *
+   * @param since time of that removal on this replica's clock, ms since the epoch
+   */
+  public record Tombstones(long below, long since) {
+    public static final Tombstones NONE = new Tombstones(0, 0);
+
+    public boolean isEmpty() {
+      return below == 0;
+    }
+  }
+
+  /** The range of a log that has taken some batches from another replica's pass. */
+  public CleanedRange including(long otherHighWatermark, long otherTombstonesRemovedBelow) {
+    return new CleanedRange(
+        start,
+        end,
+        Math.max(highWatermark, otherHighWatermark),
+        firstDirty,
+        Math.max(tombstonesRemovedBelow, otherTombstonesRemovedBelow),
+        expiring);
+  }
+
+  void put(ByteBuffer out) {
+    out.putLong(start).putLong(end).putLong(highWatermark).putLong(firstDirty);
+    out.putLong(tombstonesRemovedBelow).putLong(expiring.below()).putLong(expiring.since());
+  }
+
+  static CleanedRange get(ByteBuffer in) {
+    return new CleanedRange(
+        in.getLong(),
+        in.getLong(),
+        in.getLong(),
+        in.getLong(),
+        in.getLong(),
+        new Tombstones(in.getLong(), in.getLong()));
+  }
+}

@@ -1,0 +1,156 @@
+package io.tidemark.internal.log;
+
+import io.tidemark.internal.log.LogEvent.BatchesCleaned;
+import io.tidemark.internal.log.LogEvent.LogRestarted;
+import io.tidemark.internal.log.index.LogLayout;
+import io.tidemark.internal.log.index.MaxTimestamp;
+import io.tidemark.internal.record.RecordBatch;
+import java.util.List;
+import java.util.stream.LongStream;
+
+/**
+ * The cleaned part of a log, and the pass that writes its successor. Immutable.
+ *
+ * <p>Invariant: reads see the result of one whole pass, never a part of it.
+ *
+ * @param layout the cleaned batches, with one span for each event
+ * @param began sequence number of the event that began the pass of this part; 0 for none
+ * @param pass sequence number of the event that completed that pass or began a copy; 0 for none
+ * @param running null while no pass runs
+ * @param lastEvent sequence number of the cleaner's last event. The next append begins a new span,
+ *     so that no read steps over the events of a pass
+ * @param deadBytes size of the cleaned batches that no read needs any more
+ */
+public record CompactionState(
+    LogLayout layout,
+    CleanedRange range,
+    long began,
+    long pass,
+    Running running,
+    long lastEvent,
+    long deadBytes) {
+  public static final CompactionState NONE =
+      new CompactionState(LogLayout.EMPTY, CleanedRange.NONE, 0, 0, null, 0, 0);
+
+  /**
+   * A pass that has begun.
+   *
+   * @param began sequence number of its first event
+   * @param pinned the first event that the pass reads; it is not deleted meanwhile
+   * @param deadBefore the log's dead bytes before that event
+   * @param written its batches so far
+   */
+  public record Running(long began, long pinned, long deadBefore, LogLayout written) {}
+
+  /** Offsets below it are read from the cleaned part. */
+  public long end() {
+    return range.end();
+  }
+
+  /** The cleaned high watermark. Below it, the batches of two replicas may differ. */
+  public long highWatermark() {
+    return range.highWatermark();
+  }
+
+  /** Size of the cleaned batches. */
+  public long bytes() {
+    return layout.bytes();
+  }
+
+  /** {@link Long#MAX_VALUE} when neither reads nor a pass need an event. */
+  long firstLiveSequenceNr() {
+    long first = layout.index().isEmpty() ? Long.MAX_VALUE : layout.index().point(0).sequenceNr();
+    return running == null ? first : Math.min(first, running.pinned());
+  }
+
+  /** Returns whether the cleaned part or the running pass has an event in this inclusive range. */
+  public boolean needsEventIn(long first, long last) {
+    return LongStream.of(began, pass, running == null ? 0 : running.began())
+            .anyMatch(it -> first <= it && it <= last)
+        || layout.index().beginsSpanIn(first, last)
+        || running != null && running.written().index().beginsSpanIn(first, last);
+  }
+
+  /**
+   * The first event of the cleaned part from this one on, which {@code LostCleanedEvent} can
+   * replace; {@link Long#MAX_VALUE} when there is none.
+   */
+  public long firstEventFrom(long sequenceNr) {
+    if (began == 0 || sequenceNr > pass) {
+      return Long.MAX_VALUE;
+    }
+    int span = layout.index().firstAfterEvent(sequenceNr - 1);
+    long next = span < layout.index().size() ? layout.index().point(span).sequenceNr() : pass;
+    return sequenceNr <= began ? began : next;
+  }
+
+  /** The sequence number of the event with this offset; −1 when the offset is not cleaned. */
+  public long eventAt(long offset) {
+    return offset < end() ? layout.placeOf(offset).from() : -1;
+  }
+
+  /** A running pass ends, because it has relied on the old range. */
+  public CompactionState with(CleanedRange other) {
+    return new CompactionState(layout, other, began, pass, null, lastEvent, stopped().deadBytes);
+  }
+
+  CompactionState started(Running next) {
+    return new CompactionState(layout, range, began, pass, next, next.began(), stopped().deadBytes);
+  }
+
+  CompactionState stopped() {
+    return running == null
+        ? this
+        : new CompactionState(
+            layout, range, began, pass, null, lastEvent, deadBytes + running.written().bytes());
+  }
+
+  CompactionState cleaned(BatchesCleaned event, long sequenceNr) {
+    int size = event.content().buffer().remaining();
+    if (running == null) {
+      return new CompactionState(layout, range, began, pass, null, sequenceNr, deadBytes + size);
+    }
+    List<RecordBatch> batches = event.content().list();
+    LogLayout written = running.written();
+    if (!batches.isEmpty()) {
+      MaxTimestamp maxTimestamp = MaxTimestamp.of(batches, event.writtenAt());
+      written = written.append(batches.get(0).baseOffset(), sequenceNr, size, maxTimestamp, true);
+    }
+    if (event.completed() == null) {
+      Running next = new Running(running.began(), running.pinned(), running.deadBefore(), written);
+      return new CompactionState(layout, range, began, pass, next, sequenceNr, deadBytes);
+    }
+    return new CompactionState(
+        written,
+        event.completed(),
+        running.began(),
+        sequenceNr,
+        null,
+        sequenceNr,
+        deadBytes + bytes());
+  }
+
+  CompactionState restarted(LogRestarted event, long sequenceNr) {
+    long copied = event.cleanedHighWatermark();
+    CleanedRange empty =
+        new CleanedRange(
+            0, 0, copied, 0, event.tombstonesRemovedBelow(), CleanedRange.Tombstones.NONE);
+    return new CompactionState(
+        LogLayout.EMPTY,
+        empty,
+        0,
+        copied == 0 ? 0 : sequenceNr,
+        null,
+        0,
+        stopped().deadBytes + bytes());
+  }
+
+  CompactionState truncateFromStart(long startOffset) {
+    if (layout.index().isEmpty()) {
+      return this;
+    }
+    LogLayout kept = layout.dropBefore(startOffset, end());
+    return new CompactionState(
+        kept, range, began, pass, running, lastEvent, deadBytes + bytes() - kept.bytes());
+  }
+}

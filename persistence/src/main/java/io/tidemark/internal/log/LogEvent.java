@@ -1,0 +1,169 @@
+package io.tidemark.internal.log;
+
+import io.tidemark.internal.log.index.LeaderEpochs;
+import io.tidemark.internal.log.producer.EarlierProducers;
+import io.tidemark.internal.log.producer.ProducerStates;
+import io.tidemark.internal.record.ParsedBatches;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+
+/** An event in a log's history. {@link LogState} is the result of applying all events. */
+public sealed interface LogEvent {
+
+  /**
+   * Returns the event with the time of its write, if this kind of event stores a time.
+   *
+   * @param wallClockMs ms since the epoch
+   */
+  default LogEvent at(long wallClockMs) {
+    return this;
+  }
+
+  /**
+   * Whole v2 record batches that were appended, with their offsets and epochs set. A batch and its
+   * epoch entry are in the same event, so no crash can separate them.
+   *
+   * @param highWatermark the high watermark that this replica knew at the write; this checkpoint
+   *     needs no extra write
+   * @param appendedAt time on this replica's clock, ms since the epoch; {@link #UNKNOWN} when it
+   *     was not recorded
+   */
+  record BatchesAppended(ParsedBatches content, long highWatermark, long appendedAt)
+      implements LogEvent {
+    public static final long UNKNOWN = -1;
+
+    public BatchesAppended(ByteBuffer batches, long highWatermark) {
+      this(new ParsedBatches(batches), highWatermark);
+    }
+
+    public BatchesAppended(ParsedBatches content, long highWatermark) {
+      this(content, highWatermark, UNKNOWN);
+    }
+
+    /** The bytes of all batches; read them through {@link ByteBuffer#duplicate()}. */
+    public ByteBuffer batches() {
+      return content.buffer();
+    }
+
+    @Override
+    public BatchesAppended at(long wallClockMs) {
+      return new BatchesAppended(content, highWatermark, wallClockMs);
+    }
+  }
+
+  /** This replica became leader in {@code epoch}; {@code startOffset} was its log end offset. */
+  record LeaderEpochStarted(int epoch, long startOffset) implements LogEvent {}
+
+  /** All records from {@code endOffset} on were truncated. */
+  record LogTruncated(long endOffset) implements LogEvent {}
+
+  /**
+   * All records were removed. The log is empty and starts again at {@code startOffset}.
+   *
+   * @param cleanedHighWatermark that of the cleaned log which this log now copies; 0 for none
+   * @param tombstonesRemovedBelow the same log's {@link CleanedRange#tombstonesRemovedBelow}
+   */
+  record LogRestarted(long startOffset, long cleanedHighWatermark, long tombstonesRemovedBelow)
+      implements LogEvent {
+    public LogRestarted(long startOffset) {
+      this(startOffset, 0, 0);
+    }
+  }
+
+  /**
+   * An event of the cleaner. It changes which records a replica stores, but none of its offsets.
+   */
+  sealed interface CleanerEvent extends LogEvent {}
+
+  /**
+   * A cleaning pass over the records before this event begins, and any earlier pass ends. The event
+   * begins a new file, so that the pass can free all earlier files.
+   *
+   * @param erases whether the write-ahead files with copies of earlier events are deleted, too
+   */
+  record CleaningStarted(boolean erases) implements CleanerEvent {}
+
+  /** The running pass ends without a result. */
+  record CleaningStopped() implements CleanerEvent {}
+
+  /**
+   * The next surviving batches of the running pass. Reads use none of them before the last event.
+   * The log ignores the event if a truncation has ended the pass meanwhile.
+   *
+   * @param writtenAt time on this replica's clock, ms since the epoch
+   * @param completed the result of the pass in its last event; null in all others
+   */
+  record BatchesCleaned(ParsedBatches content, long writtenAt, CleanedRange completed)
+      implements CleanerEvent {}
+
+  /** The high watermark, recorded while no records are appended. */
+  record HighWatermarkCheckpointed(long highWatermark) implements LogEvent {}
+
+  /** The leader has named the producers of the batches that this replica never had. */
+  record ProducersLearned(EarlierProducers earlier) implements LogEvent {}
+
+  /**
+   * The replica has run for another hour. Counted hours survive restarts and wrong clocks.
+   *
+   * @param forgets whether the producers go that have been silent for a day
+   */
+  record ProducersAged(long highWatermark, boolean forgets) implements LogEvent {}
+
+  /** Records below {@code startOffset} are no longer served and may be deleted. */
+  record LogStartAdvanced(long startOffset) implements LogEvent {}
+
+  /**
+   * Records below this offset are read from the object store, and may be deleted here (KIP-405).
+   *
+   * @param localStartOffset the end of an object
+   */
+  record LocalStartAdvanced(long localStartOffset) implements LogEvent {}
+
+  /**
+   * All local records were removed. The log now has the offsets [{@code startOffset}, {@code
+   * endOffset}), all in the object store.
+   *
+   * @param producers the state at {@code endOffset}
+   */
+  record RemotePartInstalled(
+      long startOffset, long endOffset, LeaderEpochs epochs, ProducerStates producers)
+      implements LogEvent {}
+
+  /**
+   * A snapshot of a quorum's log, together with the log's new start. They are one event, so that
+   * records are never deleted before the snapshot that replaces them is durable.
+   *
+   * @param startOffset not above the snapshot's end offset
+   */
+  record SnapshotTaken(LogSnapshot snapshot, long startOffset) implements LogEvent {}
+
+  /**
+   * All records were removed. The log starts again at the end of a snapshot from another member.
+   */
+  record SnapshotInstalled(LogSnapshot snapshot) implements LogEvent {}
+
+  /** A quorum member's vote; see {@link QuorumVote}. */
+  record VoteRecorded(QuorumVote vote) implements LogEvent {}
+
+  /** The voters of a quorum, as set at its formation or as learned from its members. */
+  record VotersRecorded(List<Voter> voters) implements LogEvent {
+    public VotersRecorded {
+      voters = List.copyOf(voters);
+    }
+  }
+
+  /**
+   * The vote of a quorum member. It must be durable before the member answers any request (Raft
+   * §5.2, KIP-595).
+   *
+   * @param epoch the highest epoch that this member has seen
+   * @param leaderId the leader of that epoch; −1 when unknown
+   * @param votedFor the candidate that got this member's vote in that epoch; −1 when it has not
+   *     voted
+   * @param votedDirectory the candidate's directory ID (KIP-853); null when it has not voted
+   */
+  record QuorumVote(int epoch, int leaderId, int votedFor, UUID votedDirectory) {
+    public static final QuorumVote NONE = new QuorumVote(0, -1, -1, null);
+  }
+}

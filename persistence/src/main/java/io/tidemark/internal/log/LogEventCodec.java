@@ -1,0 +1,259 @@
+package io.tidemark.internal.log;
+
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogEvent.BatchesCleaned;
+import io.tidemark.internal.log.LogEvent.HighWatermarkCheckpointed;
+import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
+import io.tidemark.internal.log.LogEvent.LogRestarted;
+import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
+import io.tidemark.internal.log.LogEvent.LogTruncated;
+import io.tidemark.internal.log.LogEvent.QuorumVote;
+import io.tidemark.internal.log.LogEvent.RemotePartInstalled;
+import io.tidemark.internal.log.LogEvent.SnapshotInstalled;
+import io.tidemark.internal.log.LogEvent.SnapshotTaken;
+import io.tidemark.internal.log.LogEvent.VoteRecorded;
+import io.tidemark.internal.log.LogEvent.VotersRecorded;
+import io.tidemark.internal.log.producer.EarlierProducers;
+import io.tidemark.internal.log.producer.EpochsAndProducersCodec;
+import io.tidemark.internal.log.producer.LogTransactionsCodec;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.encoding.Crc32cCombiner;
+import io.tidemark.internal.record.encoding.ExtensibleFields;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.function.BiConsumer;
+
+/**
+ * Encodes a {@link LogEvent} for the journal: a version byte, a kind byte, then its {@link
+ * ExtensibleFields}, big-endian. Record batches follow the fields and end with the entry.
+ */
+public final class LogEventCodec {
+  static final byte VERSION = 1;
+
+  private static final byte APPENDED = 1;
+  private static final byte EPOCH_STARTED = 2;
+  private static final byte TRUNCATED = 3;
+  private static final byte RESTARTED = 4;
+  private static final byte HW_CHECKPOINTED = 5;
+  private static final byte START_ADVANCED = 6;
+  private static final byte VOTED = 7;
+  private static final byte VOTERS = 8;
+  private static final byte SNAPSHOT_TAKEN = 9;
+  private static final byte SNAPSHOT_INSTALLED = 10;
+  private static final byte CLEANING_STARTED = 11;
+  private static final byte CLEANED = 12;
+  private static final byte CLEANING_STOPPED = 13;
+
+  /** A kind of its own, because an older release must not take a half copy for a whole log. */
+  private static final byte COPY_STARTED = 14;
+
+  private static final byte LOCAL_START_ADVANCED = 15;
+  private static final byte REMOTE_PART_INSTALLED = 16;
+  private static final byte PRODUCERS_LEARNED = 17;
+  private static final byte PRODUCERS_AGED = 18;
+
+  private static final ParsedBatches NO_BATCHES = new ParsedBatches(ByteBuffer.allocate(0));
+
+  /** Version, kind and the length of the fields. */
+  private static final int HEAD = 2 + 4;
+
+  private LogEventCodec() {}
+
+  /** Maximum size of the output of {@link #encode}. */
+  public static int sizeOf(LogEvent event) {
+    if (event instanceof BatchesAppended appended) {
+      return HEAD + 16 + appended.batches().remaining();
+    }
+    if (event instanceof BatchesCleaned cleaned) {
+      return HEAD + 9 + CleanedRange.BYTES + cleaned.content().buffer().remaining();
+    }
+    if (event instanceof VotersRecorded recorded) {
+      return HEAD + VoterCodec.sizeOf(recorded.voters());
+    }
+    if (event instanceof SnapshotTaken taken) {
+      return HEAD + 8 + taken.snapshot().sizeInBytes();
+    }
+    if (event instanceof SnapshotInstalled installed) {
+      return HEAD + installed.snapshot().sizeInBytes();
+    }
+    if (event instanceof RemotePartInstalled installed) {
+      return HEAD + 16 + EpochsAndProducersCodec.sizeOf(installed.epochs(), installed.producers());
+    }
+    if (event instanceof LogEvent.ProducersLearned learned) {
+      return HEAD + learned.earlier().sizeInBytes();
+    }
+    return HEAD + 40;
+  }
+
+  public static void encode(LogEvent event, ByteBuffer out) {
+    out.put(VERSION);
+    if (event instanceof BatchesAppended e) {
+      put(out, APPENDED, e, (f, it) -> f.putLong(it.highWatermark()).putLong(it.appendedAt()));
+      out.put(e.batches().duplicate());
+    } else if (event instanceof LeaderEpochStarted e) {
+      put(out, EPOCH_STARTED, e, (f, it) -> f.putInt(it.epoch()).putLong(it.startOffset()));
+    } else if (event instanceof LogTruncated e) {
+      put(out, TRUNCATED, e, (f, it) -> f.putLong(it.endOffset()));
+    } else if (event instanceof LogEvent.CleaningStarted e) {
+      put(out, CLEANING_STARTED, e, (f, it) -> f.put((byte) (it.erases() ? 1 : 0)));
+    } else if (event instanceof LogEvent.CleaningStopped e) {
+      put(out, CLEANING_STOPPED, e, (f, it) -> {});
+    } else if (event instanceof BatchesCleaned e) {
+      put(out, CLEANED, e, LogEventCodec::putCleaned);
+      out.put(e.content().buffer().duplicate());
+    } else if (event instanceof LogRestarted e && e.cleanedHighWatermark() > 0) {
+      put(out, COPY_STARTED, e, LogEventCodec::putCopy);
+    } else if (event instanceof LogRestarted e) {
+      put(out, RESTARTED, e, (f, it) -> f.putLong(it.startOffset()));
+    } else if (event instanceof HighWatermarkCheckpointed e) {
+      put(out, HW_CHECKPOINTED, e, (f, it) -> f.putLong(it.highWatermark()));
+    } else if (event instanceof LogStartAdvanced e) {
+      put(out, START_ADVANCED, e, (f, it) -> f.putLong(it.startOffset()));
+    } else if (event instanceof LogEvent.LocalStartAdvanced e) {
+      put(out, LOCAL_START_ADVANCED, e, (f, it) -> f.putLong(it.localStartOffset()));
+    } else if (event instanceof RemotePartInstalled e) {
+      put(out, REMOTE_PART_INSTALLED, e, LogEventCodec::putInstalled);
+    } else if (event instanceof LogEvent.ProducersLearned e) {
+      put(out, PRODUCERS_LEARNED, e, (f, it) -> f.put(it.earlier().bytes()));
+    } else if (event instanceof LogEvent.ProducersAged e) {
+      put(
+          out,
+          PRODUCERS_AGED,
+          e,
+          (f, it) -> f.putLong(it.highWatermark()).put((byte) (it.forgets() ? 1 : 0)));
+    } else if (event instanceof VoteRecorded e) {
+      put(out, VOTED, e, (f, it) -> putVote(f, it.vote()));
+    } else if (event instanceof VotersRecorded e) {
+      put(out, VOTERS, e, (f, it) -> VoterCodec.putVoters(f, it.voters()));
+    } else if (event instanceof SnapshotTaken e) {
+      put(out, SNAPSHOT_TAKEN, e, (f, it) -> it.snapshot().put(f.putLong(it.startOffset())));
+    } else if (event instanceof SnapshotInstalled e) {
+      put(out, SNAPSHOT_INSTALLED, e, (f, it) -> it.snapshot().put(f));
+    } else {
+      throw new IllegalArgumentException("no format for " + event);
+    }
+  }
+
+  private static void putCleaned(ByteBuffer out, BatchesCleaned event) {
+    out.putLong(event.writtenAt()).put((byte) (event.completed() == null ? 0 : 1));
+    if (event.completed() != null) {
+      event.completed().put(out);
+    }
+  }
+
+  private static void putInstalled(ByteBuffer out, RemotePartInstalled event) {
+    out.putLong(event.startOffset()).putLong(event.endOffset());
+    EpochsAndProducersCodec.put(out, event.epochs(), event.producers());
+    LogTransactionsCodec.put(out, event.producers().transactions());
+  }
+
+  private static void putCopy(ByteBuffer out, LogRestarted event) {
+    out.putLong(event.startOffset()).putLong(event.cleanedHighWatermark());
+    out.putLong(event.tombstonesRemovedBelow());
+  }
+
+  private static <T> void put(
+      ByteBuffer out, byte kind, T event, BiConsumer<ByteBuffer, T> fields) {
+    ExtensibleFields.write(out.put(kind), event, fields);
+  }
+
+  /**
+   * The checksum of the bytes that {@link #encode} wrote between the two positions. It combines the
+   * checksums of the batches, which were verified before the append.
+   */
+  public static int checksum(BatchesAppended event, ByteBuffer encoded, int from, int to) {
+    int crc = 0;
+    int summedTo = from;
+    int at = to - event.batches().remaining();
+    for (RecordBatch batch : event.content().list()) {
+      if (batch.sizeInBytes() >= Crc32cCombiner.WORTH_JOINING) {
+        int covered = batch.coveredBytes();
+        int body = at + batch.sizeInBytes() - covered;
+        crc = Crc32cCombiner.join(crc, Crc32cCombiner.of(encoded, summedTo, body), body - summedTo);
+        crc = Crc32cCombiner.join(crc, batch.crc(), covered);
+        summedTo = body + covered;
+      }
+      at += batch.sizeInBytes();
+    }
+    return Crc32cCombiner.join(crc, Crc32cCombiner.of(encoded, summedTo, to), to - summedTo);
+  }
+
+  /**
+   * @param in read from its position to its limit; batches in the event share its bytes
+   * @throws NewerFormatException when only a later release can read it
+   * @throws IllegalArgumentException when the bytes are not a log event
+   */
+  public static LogEvent decode(ByteBuffer in) {
+    try {
+      NewerFormatException.check("log event", in.get(), VERSION);
+      byte kind = in.get();
+      LogEvent event = ExtensibleFields.read(in, fields -> read(kind, fields));
+      if (event instanceof BatchesCleaned cleaned) {
+        return new BatchesCleaned(
+            new ParsedBatches(in.slice()), cleaned.writtenAt(), cleaned.completed());
+      }
+      return event instanceof BatchesAppended head
+          ? new BatchesAppended(
+              new ParsedBatches(in.slice()), head.highWatermark(), head.appendedAt())
+          : event;
+    } catch (BufferUnderflowException e) {
+      throw new IllegalArgumentException("log event ends too early", e);
+    }
+  }
+
+  private static LogEvent read(byte kind, ByteBuffer in) {
+    return switch (kind) {
+      case APPENDED -> new BatchesAppended(NO_BATCHES, in.getLong(), in.getLong());
+      case EPOCH_STARTED -> new LeaderEpochStarted(in.getInt(), in.getLong());
+      case TRUNCATED -> new LogTruncated(in.getLong());
+      case RESTARTED -> new LogRestarted(in.getLong());
+      case COPY_STARTED -> new LogRestarted(in.getLong(), in.getLong(), in.getLong());
+      case CLEANING_STARTED -> new LogEvent.CleaningStarted(in.get() != 0);
+      case CLEANING_STOPPED -> new LogEvent.CleaningStopped();
+      case CLEANED ->
+          new BatchesCleaned(NO_BATCHES, in.getLong(), in.get() == 0 ? null : CleanedRange.get(in));
+      case HW_CHECKPOINTED -> new HighWatermarkCheckpointed(in.getLong());
+      case START_ADVANCED -> new LogStartAdvanced(in.getLong());
+      case LOCAL_START_ADVANCED -> new LogEvent.LocalStartAdvanced(in.getLong());
+      case REMOTE_PART_INSTALLED ->
+          new RemotePartInstalled(
+              in.getLong(),
+              in.getLong(),
+              EpochsAndProducersCodec.epochs(in),
+              EpochsAndProducersCodec.producers(in).with(LogTransactionsCodec.get(in)));
+      case PRODUCERS_LEARNED -> new LogEvent.ProducersLearned(EarlierProducers.get(in));
+      case PRODUCERS_AGED -> new LogEvent.ProducersAged(in.getLong(), in.get() != 0);
+      case VOTED -> new VoteRecorded(getVote(in));
+      case VOTERS -> new VotersRecorded(VoterCodec.getVoters(in));
+      case SNAPSHOT_TAKEN -> {
+        long start = in.getLong();
+        yield new SnapshotTaken(LogSnapshot.get(in), start);
+      }
+      case SNAPSHOT_INSTALLED -> new SnapshotInstalled(LogSnapshot.get(in));
+      default -> throw NewerFormatException.ofKind("log event", kind);
+    };
+  }
+
+  static void putVote(ByteBuffer out, QuorumVote vote) {
+    ExtensibleFields.write(
+        out,
+        vote,
+        (f, it) -> {
+          f.putInt(it.epoch()).putInt(it.leaderId()).putInt(it.votedFor());
+          f.put((byte) (it.votedDirectory() == null ? 0 : 1));
+          if (it.votedDirectory() != null) {
+            VoterCodec.putUuid(f, it.votedDirectory());
+          }
+        });
+  }
+
+  static QuorumVote getVote(ByteBuffer in) {
+    return ExtensibleFields.read(
+        in,
+        f ->
+            new QuorumVote(
+                f.getInt(), f.getInt(), f.getInt(), f.get() == 0 ? null : VoterCodec.getUuid(f)));
+  }
+}

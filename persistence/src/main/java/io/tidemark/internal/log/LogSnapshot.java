@@ -1,0 +1,59 @@
+package io.tidemark.internal.log;
+
+import io.tidemark.internal.record.encoding.ExtensibleFields;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * The state of a quorum's log at an offset, which replaces all records before it (KIP-630).
+ *
+ * @param endOffset the content covers all records below this offset
+ * @param epoch the leader epoch of the last record that it covers
+ * @param voters the voters according to these records
+ * @param content the state that the application built from the records, as record batches; must
+ *     never be written to
+ */
+public record LogSnapshot(long endOffset, int epoch, List<Voter> voters, ByteBuffer content) {
+  public static final LogSnapshot NONE = new LogSnapshot(0, -1, List.of(), ByteBuffer.allocate(0));
+
+  public LogSnapshot {
+    voters = List.copyOf(voters);
+  }
+
+  int sizeInBytes() {
+    return 4 + 8 + 4 + VoterCodec.sizeOf(voters) + 4 + content.remaining();
+  }
+
+  void put(ByteBuffer out) {
+    ExtensibleFields.write(
+        out,
+        this,
+        (f, it) -> {
+          f.putLong(it.endOffset).putInt(it.epoch);
+          VoterCodec.putVoters(f, it.voters);
+          f.putInt(it.content.remaining()).put(it.content.duplicate());
+        });
+  }
+
+  /** The result shares the buffer's bytes. */
+  static LogSnapshot get(ByteBuffer in) {
+    return ExtensibleFields.read(
+        in, f -> new LogSnapshot(f.getLong(), f.getInt(), VoterCodec.getVoters(f), contentIn(f)));
+  }
+
+  private static ByteBuffer contentIn(ByteBuffer in) {
+    int size = in.getInt();
+    if (size < 0 || size > in.remaining()) {
+      throw new IllegalArgumentException("log snapshot: content of " + size + " bytes");
+    }
+    ByteBuffer content = in.slice(in.position(), size);
+    in.position(in.position() + size);
+    return content;
+  }
+
+  @Override
+  public String toString() {
+    return "snapshot up to offset %s of epoch %s, %s bytes"
+        .formatted(endOffset, epoch, content.remaining());
+  }
+}

@@ -1,0 +1,529 @@
+package io.tidemark.internal.log;
+
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogEvent.HighWatermarkCheckpointed;
+import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
+import io.tidemark.internal.log.LogEvent.LogRestarted;
+import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
+import io.tidemark.internal.log.LogEvent.LogTruncated;
+import io.tidemark.internal.log.LogEvent.QuorumVote;
+import io.tidemark.internal.log.LogEvent.SnapshotInstalled;
+import io.tidemark.internal.log.LogEvent.SnapshotTaken;
+import io.tidemark.internal.log.LogEvent.VoteRecorded;
+import io.tidemark.internal.log.LogEvent.VotersRecorded;
+import io.tidemark.internal.log.index.LeaderEpochs;
+import io.tidemark.internal.log.index.LogLayout;
+import io.tidemark.internal.log.index.MaxTimestamp;
+import io.tidemark.internal.log.index.OffsetIndex;
+import io.tidemark.internal.log.producer.EarlierProducers;
+import io.tidemark.internal.log.producer.LogTransactions;
+import io.tidemark.internal.log.producer.ProducerStates;
+import io.tidemark.internal.record.RecordBatch;
+import java.util.List;
+
+/**
+ * All facts about a log that are known without reading its records. It is the result of applying
+ * its {@link LogEvent}s.
+ *
+ * <p>Immutable, and cheap to append to. Invariants: start ≤ local start ≤ high watermark ≤ end;
+ * epochs and index points lie within [start, end].
+ *
+ * @param sequenceNr the number of events so far, which is the last sequence number in the journal
+ * @param startOffset the first offset that readers can fetch
+ * @param endOffset the log end offset (LEO): the offset of the next record
+ * @param highWatermark the last high watermark checkpoint, which may be older than the newest known
+ *     high watermark
+ * @param bytes total size of all batches that were ever appended
+ * @param layout the appended batches that no cleaning pass has replaced
+ * @param localStartOffset records below it are only in the object store; at least the start
+ */
+public record LogState(
+    long sequenceNr,
+    long startOffset,
+    long endOffset,
+    long highWatermark,
+    long bytes,
+    LeaderEpochs epochs,
+    ProducerStates producers,
+    QuorumLogState quorum,
+    LogLayout layout,
+    CompactionState cleaning,
+    long localStartOffset) {
+
+  public LogState {
+    localStartOffset = Math.max(startOffset, localStartOffset);
+  }
+
+  /** A log that has all its records on the local disk. */
+  public LogState(
+      long sequenceNr,
+      long startOffset,
+      long endOffset,
+      long highWatermark,
+      long bytes,
+      LeaderEpochs epochs,
+      ProducerStates producers,
+      QuorumLogState quorum,
+      LogLayout layout,
+      CompactionState cleaning) {
+    this(
+        sequenceNr,
+        startOffset,
+        endOffset,
+        highWatermark,
+        bytes,
+        epochs,
+        producers,
+        quorum,
+        layout,
+        cleaning,
+        startOffset);
+  }
+
+  public static final LogState EMPTY =
+      new LogState(
+          0,
+          0,
+          0,
+          0,
+          0,
+          LeaderEpochs.EMPTY,
+          ProducerStates.EMPTY,
+          QuorumLogState.NONE,
+          LogLayout.EMPTY,
+          CompactionState.NONE);
+
+  /** The vote of a quorum member. */
+  public QuorumVote vote() {
+    return quorum.vote();
+  }
+
+  /** The voters of a quorum at this log's end; empty when unknown. */
+  public List<Voter> voters() {
+    return quorum.voterSets().latest();
+  }
+
+  /** The snapshot that replaces the records before the log's start. */
+  public LogSnapshot snapshot() {
+    return quorum.snapshot();
+  }
+
+  public LogTransactions transactions() {
+    return producers.transactions();
+  }
+
+  /**
+   * All transactions that began below the returned offset have a marker below the high watermark
+   * (KIP-98).
+   */
+  public long lastStableOffset(long currentHighWatermark) {
+    return Math.min(
+        currentHighWatermark,
+        Math.max(startOffset, transactions().firstUnstable(currentHighWatermark)));
+  }
+
+  public LogState with(LogTransactions others) {
+    return new LogState(
+        sequenceNr,
+        startOffset,
+        endOffset,
+        highWatermark,
+        bytes,
+        epochs,
+        producers.with(others),
+        quorum,
+        layout,
+        cleaning,
+        localStartOffset);
+  }
+
+  public LogState with(CompactionState other) {
+    return with(sequenceNr, producers, layout, other);
+  }
+
+  /**
+   * Returns whether this log has copied only a part of a cleaned log. It then lacks records whose
+   * replacements it has not received, so its content never existed as a whole.
+   */
+  public boolean isHalfCopied() {
+    return endOffset < cleaning.highWatermark();
+  }
+
+  /** Returns whether files may contain removed records that only another sweep can erase. */
+  public boolean hasResidue() {
+    return startOffset > cleaning.range().start() || layout.hasDeadBatchesAround(cleaning.began());
+  }
+
+  public boolean isEmpty() {
+    return startOffset == endOffset;
+  }
+
+  /**
+   * The epoch of the last record; for an empty log the latest epoch; −1 when unknown. A follower
+   * sends it as lastFetchedEpoch. Directly after a snapshot, the last record may be one that the
+   * snapshot replaces.
+   */
+  public int lastEpoch() {
+    return epochs.isEmpty() ? quorum.startEpoch() : epochs.latest();
+  }
+
+  public LeaderEpochs.OffsetsForLeaderEpoch endOffsetFor(int epoch) {
+    return epochs.endOffsetFor(epoch, endOffset);
+  }
+
+  /**
+   * The start offset after retention has removed records that are too many or too old. It moves in
+   * steps of 1 to 64 MiB, depending on the log's size, like Kafka's retention moves in segments. If
+   * all records are too old, it moves to the limit.
+   *
+   * @param retentionBytes size of the records to keep; −1 keeps all
+   * @param oldestTimestamp records with this timestamp or a later one are kept, in ms since the
+   *     epoch; {@link Long#MIN_VALUE} keeps all
+   * @param limit the maximum for the result
+   */
+  public long startAfterRetention(long retentionBytes, long oldestTimestamp, long limit) {
+    LogLayout cleaned = cleaning.layout();
+    long ofCleaned = retentionBytes < 0 ? -1 : Math.max(0, retentionBytes - layout.bytes());
+    long next = cleaned.offsetOf(cleaned.expiredSpans(ofCleaned, oldestTimestamp), cleaning.end());
+    int expired = layout.expiredSpans(retentionBytes, oldestTimestamp);
+    if (next == cleaning.end() && expired > 0) {
+      next = Math.max(next, layout.offsetOf(expired, endOffset));
+    }
+    return Math.max(startOffset, Math.min(next, limit));
+  }
+
+  /** The lowest sequence number of an event that reads or a running pass need. */
+  public long firstLiveSequenceNr() {
+    long first = layout.index().isEmpty() ? sequenceNr + 1 : layout.index().point(0).sequenceNr();
+    return Math.min(first, cleaning.firstLiveSequenceNr());
+  }
+
+  /**
+   * How many bytes must be appended or deleted before a new snapshot is worth its cost. Snapshots
+   * then take less than 1% of the log's size.
+   */
+  public long bytesWorthASnapshot() {
+    long spans = (long) layout.index().size() + cleaning.layout().index().size();
+    long index = OffsetIndex.POINT_BYTES * spans;
+    long aborted = transactions().aborted().estimatedBytes();
+    return Math.max(LogLayout.SMALLEST_SPAN, 100 * (index + aborted));
+  }
+
+  /**
+   * Size of the batches in events before {@link #firstLiveSequenceNr}, including deleted events.
+   */
+  public long deadBytes() {
+    CompactionState.Running pass = cleaning.running();
+    return pass == null ? layout.firstPosition() + cleaning.deadBytes() : pass.deadBefore();
+  }
+
+  /** Size of the batches that reads can return, exact to one span. */
+  public long liveBytes() {
+    return layout.bytes() + cleaning.bytes();
+  }
+
+  /**
+   * @throws IllegalStateException when the event cannot follow this state. That is a bug in the
+   *     code that wrote it, and continuing would hide a gap in the log
+   */
+  public LogState apply(LogEvent event) {
+    long seq = sequenceNr + 1;
+    if (event instanceof BatchesAppended appended) {
+      return append(appended, seq);
+    } else if (event instanceof LeaderEpochStarted started) {
+      require(started.startOffset() == endOffset, event);
+      return with(
+          seq, startOffset, endOffset, highWatermark, epochs.assign(started.epoch(), endOffset));
+    } else if (event instanceof LogTruncated truncated) {
+      return truncate(truncated, seq);
+    } else if (event instanceof LogRestarted restarted) {
+      return restart(restarted, seq);
+    } else if (event instanceof LogEvent.CleaningStarted) {
+      CompactionState.Running pass =
+          new CompactionState.Running(seq, firstLiveSequenceNr(), deadBytes(), LogLayout.EMPTY);
+      return with(seq, producers, layout, cleaning.started(pass));
+    } else if (event instanceof LogEvent.CleaningStopped) {
+      return with(seq, producers, layout, cleaning.stopped());
+    } else if (event instanceof LogEvent.BatchesCleaned cleaned) {
+      return cleaned(cleaned, seq);
+    } else if (event instanceof SnapshotTaken taken) {
+      return snapshotTaken(taken, seq);
+    } else if (event instanceof SnapshotInstalled installed) {
+      LogSnapshot snapshot = installed.snapshot();
+      long start = snapshot.endOffset();
+      QuorumLogState part =
+          quorum.with(VoterSets.of(snapshot.voters())).with(snapshot, snapshot.epoch());
+      return restart(start, LeaderEpochs.EMPTY.assign(snapshot.epoch(), start), part, seq);
+    } else if (event instanceof HighWatermarkCheckpointed checkpoint) {
+      return with(seq, startOffset, endOffset, clampHw(checkpoint.highWatermark()), epochs);
+    } else if (event instanceof LogStartAdvanced advanced) {
+      return advanceStart(advanced, seq);
+    } else if (event instanceof LogEvent.LocalStartAdvanced advanced) {
+      long local = Math.max(localStartOffset, advanced.localStartOffset());
+      require(local <= endOffset, event);
+      return with(
+              seq,
+              producers.truncateFromStart(local),
+              layout.dropBefore(local, endOffset),
+              cleaning.truncateFromStart(local))
+          .withLocalStart(local);
+    } else if (event instanceof LogEvent.RemotePartInstalled installed) {
+      long start = installed.startOffset();
+      long end = installed.endOffset();
+      require(start <= end, event);
+      LogState empty = restart(new LogRestarted(start), seq);
+      return empty
+          .with(seq, start, end, end, installed.epochs())
+          .with(
+              seq,
+              installed.producers().with(EarlierProducers.UNKNOWN),
+              empty.layout,
+              empty.cleaning)
+          .withLocalStart(end);
+    } else if (event instanceof LogEvent.ProducersLearned learned) {
+      return with(seq, producers.with(learned.earlier()), layout, cleaning);
+    } else if (event instanceof LogEvent.ProducersAged aged) {
+      return with(
+          seq,
+          producers.aged(Math.min(aged.highWatermark(), endOffset), aged.forgets()),
+          layout,
+          cleaning);
+    } else if (event instanceof VoteRecorded recorded) {
+      return with(seq, quorum.with(recorded.vote()));
+    } else if (event instanceof VotersRecorded recorded) {
+      return with(seq, quorum.with(VoterSets.of(recorded.voters())));
+    }
+    throw new IllegalStateException("unknown event " + event);
+  }
+
+  LogState with(EarlierProducers earlier) {
+    return with(sequenceNr, producers.with(earlier), layout, cleaning);
+  }
+
+  LogState withLocalStart(long offset) {
+    return new LogState(
+        sequenceNr,
+        startOffset,
+        endOffset,
+        Math.max(highWatermark, offset),
+        bytes,
+        epochs,
+        producers,
+        quorum,
+        layout,
+        cleaning,
+        offset);
+  }
+
+  /** Returns whether some records are only in the object store. */
+  public boolean hasRemotePart() {
+    return startOffset < localStartOffset;
+  }
+
+  private LogState cleaned(LogEvent.BatchesCleaned event, long seq) {
+    CompactionState next = cleaning.cleaned(event, seq);
+    if (next.pass() != seq) {
+      return with(seq, producers, layout, next);
+    }
+    long end = next.end();
+    require(cleaning.end() <= end && end <= next.highWatermark(), event);
+    require(
+        cleaning.highWatermark() <= next.highWatermark() && next.highWatermark() <= endOffset,
+        event);
+    return with(
+        seq,
+        producers.truncateFromStart(end),
+        layout.dropBefore(end, endOffset),
+        next.truncateFromStart(startOffset));
+  }
+
+  private LogState restart(LogRestarted event, long seq) {
+    boolean skipsBatches = event.startOffset() > 0 || event.cleanedHighWatermark() > 0;
+    return restart(event.startOffset(), LeaderEpochs.EMPTY, quorum, seq)
+        .with(cleaning.restarted(event, seq))
+        .with(skipsBatches ? EarlierProducers.UNKNOWN : EarlierProducers.NONE);
+  }
+
+  private LogState restart(long start, LeaderEpochs newEpochs, QuorumLogState part, long seq) {
+    return new LogState(
+        seq,
+        start,
+        start,
+        start,
+        bytes,
+        newEpochs,
+        ProducerStates.EMPTY,
+        part,
+        layout.restart(seq),
+        cleaning);
+  }
+
+  private LogState snapshotTaken(SnapshotTaken event, long seq) {
+    LogSnapshot snapshot = event.snapshot();
+    long start = event.startOffset();
+    boolean holds =
+        startOffset <= start && start <= snapshot.endOffset() && snapshot.endOffset() <= endOffset;
+    require(holds, event);
+    int before = start > startOffset ? epochs.epochAt(start - 1) : quorum.startEpoch();
+    return new LogState(
+        seq,
+        start,
+        endOffset,
+        Math.max(highWatermark, snapshot.endOffset()),
+        bytes,
+        epochs.truncateFromStart(start),
+        producers,
+        quorum.with(snapshot, before),
+        layout.truncateFromStart(start),
+        cleaning,
+        localStartOffset);
+  }
+
+  private LogState append(BatchesAppended event, long seq) {
+    long start = startOffset;
+    long end = endOffset;
+    LeaderEpochs newEpochs = epochs;
+    ProducerStates newProducers = producers;
+    VoterSets newVoters = quorum.voterSets();
+    List<RecordBatch> batches = event.content().list();
+    require(!batches.isEmpty(), event);
+    for (RecordBatch batch : batches) {
+      boolean firstOfEmptyLog =
+          start == end && batch.baseOffset() <= start && start <= batch.lastOffset();
+      require(batch.baseOffset() == end || firstOfEmptyLog, event);
+      newEpochs = newEpochs.assign(batch.leaderEpoch(), Math.max(start, batch.baseOffset()));
+      newProducers = newProducers.append(batch, batch.baseOffset(), event.highWatermark());
+      newVoters = newVoters.append(batch);
+      end = batch.nextOffset();
+    }
+    int size = event.batches().remaining();
+    MaxTimestamp maxTimestamp = MaxTimestamp.of(batches, event.appendedAt());
+    boolean behindPass = layout.lastSpanPrecedes(cleaning.lastEvent());
+    LogLayout newLayout =
+        layout.append(batches.get(0).baseOffset(), seq, size, maxTimestamp, behindPass);
+    long hw = Math.max(localStartOffset, Math.min(event.highWatermark(), end));
+    QuorumLogState newQuorum = quorum.with(newVoters.committed(hw));
+    return new LogState(
+        seq,
+        start,
+        end,
+        hw,
+        bytes + size,
+        newEpochs,
+        newProducers,
+        newQuorum,
+        newLayout,
+        cleaning,
+        localStartOffset);
+  }
+
+  private LogState truncate(LogTruncated event, long seq) {
+    long end = event.endOffset();
+    require(localStartOffset <= end && end <= endOffset, event);
+    if (end < cleaning.highWatermark()) {
+      // The cleaner has removed records because of others that are now lost.
+      return restart(new LogRestarted(startOffset), seq);
+    }
+    if (end == endOffset) {
+      // Only truncates the epochs: an epoch that started without a record has an entry at the
+      // log's end.
+      return with(seq, startOffset, end, highWatermark, epochs.truncateFromEnd(end));
+    }
+    return new LogState(
+        seq,
+        startOffset,
+        end,
+        Math.min(highWatermark, end),
+        bytes,
+        epochs.truncateFromEnd(end),
+        producers.truncateFromEnd(end),
+        quorum.with(quorum.voterSets().truncateFromEnd(end)),
+        layout.truncateFromEnd(end, seq),
+        cleaning.stopped(),
+        localStartOffset);
+  }
+
+  private LogState advanceStart(LogStartAdvanced event, long seq) {
+    long start = event.startOffset();
+    require(startOffset <= start && start <= endOffset, event);
+    return new LogState(
+        seq,
+        start,
+        endOffset,
+        Math.max(highWatermark, start),
+        bytes,
+        epochs.truncateFromStart(start),
+        producers.truncateFromStart(start),
+        quorum,
+        layout.truncateFromStart(start),
+        cleaning.truncateFromStart(start),
+        localStartOffset);
+  }
+
+  private LogState with(long seq, long start, long end, long hw, LeaderEpochs newEpochs) {
+    return new LogState(
+        seq,
+        start,
+        end,
+        hw,
+        bytes,
+        newEpochs,
+        producers,
+        quorum,
+        layout,
+        cleaning,
+        localStartOffset);
+  }
+
+  private LogState with(
+      long seq, ProducerStates newProducers, LogLayout appended, CompactionState cleaned) {
+    return new LogState(
+        seq,
+        startOffset,
+        endOffset,
+        highWatermark,
+        bytes,
+        epochs,
+        newProducers,
+        quorum,
+        appended,
+        cleaned,
+        localStartOffset);
+  }
+
+  private LogState with(long seq, QuorumLogState newQuorum) {
+    return new LogState(
+        seq,
+        startOffset,
+        endOffset,
+        highWatermark,
+        bytes,
+        epochs,
+        producers,
+        newQuorum,
+        layout,
+        cleaning,
+        localStartOffset);
+  }
+
+  private long clampHw(long hw) {
+    return Math.max(localStartOffset, Math.min(hw, endOffset));
+  }
+
+  private void require(boolean holds, LogEvent event) {
+    if (!holds) {
+      throw new IllegalStateException(
+          "event does not fit the log: "
+              + event
+              + " on a log with offsets ["
+              + startOffset
+              + ", "
+              + endOffset
+              + ")");
+    }
+  }
+
+  LogState withProducerHours(List<Long> hours) {
+    return with(sequenceNr, producers.withHours(hours), layout, cleaning);
+  }
+}

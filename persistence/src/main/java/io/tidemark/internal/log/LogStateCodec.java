@@ -1,0 +1,225 @@
+package io.tidemark.internal.log;
+
+import io.tidemark.internal.log.LogEvent.QuorumVote;
+import io.tidemark.internal.log.index.LogLayout;
+import io.tidemark.internal.log.index.MaxTimestamp;
+import io.tidemark.internal.log.index.OffsetIndex;
+import io.tidemark.internal.log.index.TruncationHistory;
+import io.tidemark.internal.log.index.TruncationHistory.Truncation;
+import io.tidemark.internal.log.producer.EarlierProducers;
+import io.tidemark.internal.log.producer.EpochsAndProducersCodec;
+import io.tidemark.internal.log.producer.LogTransactions;
+import io.tidemark.internal.log.producer.LogTransactionsCodec;
+import io.tidemark.internal.record.encoding.ExtensibleFields;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Encodes a {@link LogState} for a snapshot: a version byte, then its {@link ExtensibleFields},
+ * big-endian.
+ */
+public final class LogStateCodec {
+  /** For a log with a remote part. An older release would look for it on the disk. */
+  private static final byte VERSION = 3;
+
+  /** For a log that has had a cleaning pass. An older release would skip its cleaned part. */
+  private static final byte CLEANED = 2;
+
+  private static final byte NEVER_CLEANED = 1;
+
+  private LogStateCodec() {}
+
+  private static byte versionOf(LogState state) {
+    return state.hasRemotePart()
+        ? VERSION
+        : state.cleaning().equals(CompactionState.NONE) ? NEVER_CLEANED : CLEANED;
+  }
+
+  public static int sizeOf(LogState state) {
+    return 1
+        + 4
+        + 5 * 8
+        + EpochsAndProducersCodec.sizeOf(state.epochs(), state.producers())
+        + 33
+        + sizeOf(state.quorum())
+        + sizeOf(state.layout())
+        + (versionOf(state) >= CLEANED ? sizeOf(state.cleaning()) : 0)
+        + (state.hasRemotePart() ? 8 : 0)
+        + (hasEarlierProducers(state) ? state.producers().earlier().sizeInBytes() : 0)
+        + 8 * state.producers().hours().size()
+        + (hasHours(state) ? 4 : 0);
+  }
+
+  private static boolean hasEarlierProducers(LogState state) {
+    return hasHours(state) || !state.producers().earlier().equals(EarlierProducers.NONE);
+  }
+
+  private static boolean hasHours(LogState state) {
+    return !state.producers().hours().isEmpty();
+  }
+
+  private static int sizeOf(LogLayout layout) {
+    return (4 + layout.index().size() * OffsetIndex.POINT_BYTES)
+        + (4 + layout.truncations().list().size() * 16)
+        + 3 * 8;
+  }
+
+  private static int sizeOf(CompactionState cleaning) {
+
+    int running = cleaning.running() == null ? 0 : 3 * 8 + sizeOf(cleaning.running().written());
+    return sizeOf(cleaning.layout()) + CleanedRange.BYTES + 4 * 8 + 1 + running;
+  }
+
+  private static int sizeOf(QuorumLogState quorum) {
+    int sets = 4;
+    for (VoterSets.Entry set : quorum.voterSets().entries()) {
+      sets += 8 + VoterCodec.sizeOf(set.voters());
+    }
+    return sets + quorum.snapshot().sizeInBytes() + 4;
+  }
+
+  public static void encode(LogState state, ByteBuffer out) {
+    ExtensibleFields.write(out.put(versionOf(state)), state, LogStateCodec::put);
+  }
+
+  private static void put(ByteBuffer out, LogState state) {
+    out.putLong(state.sequenceNr()).putLong(state.startOffset()).putLong(state.endOffset());
+    out.putLong(state.highWatermark()).putLong(state.bytes());
+    EpochsAndProducersCodec.put(out, state.epochs(), state.producers());
+    LogEventCodec.putVote(out, state.vote());
+    List<VoterSets.Entry> sets = state.quorum().voterSets().entries();
+    out.putInt(sets.size());
+    for (VoterSets.Entry set : sets) {
+      VoterCodec.putVoters(out.putLong(set.offset()), set.voters());
+    }
+    state.snapshot().put(out);
+    out.putInt(state.quorum().startEpoch());
+    put(out, state.layout());
+    LogTransactionsCodec.put(out, state.transactions());
+    if (versionOf(state) >= CLEANED) {
+      put(out, state.cleaning());
+    }
+    if (state.hasRemotePart()) {
+      out.putLong(state.localStartOffset());
+    }
+    if (hasEarlierProducers(state)) {
+      out.put(state.producers().earlier().bytes());
+    }
+    if (hasHours(state)) {
+      out.putInt(state.producers().hours().size());
+      state.producers().hours().forEach(out::putLong);
+    }
+  }
+
+  private static void put(ByteBuffer out, CompactionState cleaning) {
+    put(out, cleaning.layout());
+    cleaning.range().put(out);
+    CompactionState.Running running = cleaning.running();
+    out.putLong(cleaning.began()).putLong(cleaning.pass()).put((byte) (running == null ? 0 : 1));
+    if (running != null) {
+      out.putLong(running.began()).putLong(running.pinned()).putLong(running.deadBefore());
+      put(out, running.written());
+    }
+    out.putLong(cleaning.lastEvent()).putLong(cleaning.deadBytes());
+  }
+
+  private static CompactionState cleaning(ByteBuffer in) {
+    return new CompactionState(
+        layout(in),
+        CleanedRange.get(in),
+        in.getLong(),
+        in.getLong(),
+        in.get() == 0
+            ? null
+            : new CompactionState.Running(in.getLong(), in.getLong(), in.getLong(), layout(in)),
+        in.getLong(),
+        in.getLong());
+  }
+
+  private static void put(ByteBuffer out, LogLayout layout) {
+    OffsetIndex index = layout.index();
+    out.putInt(index.size());
+    for (int i = 0; i < index.size(); i++) {
+      OffsetIndex.Point point = index.point(i);
+      out.putLong(point.offset()).putLong(point.sequenceNr());
+      put(out.putLong(point.position()), point.maxTimestamp());
+    }
+    List<Truncation> truncations = layout.truncations().list();
+    out.putInt(truncations.size());
+    truncations.forEach(cut -> out.putLong(cut.offset()).putLong(cut.firstLiveSequenceNr()));
+    put(out.putLong(layout.endPosition()), layout.maxTimestamp());
+  }
+
+  private static void put(ByteBuffer out, MaxTimestamp maxTimestamp) {
+    out.putLong(maxTimestamp.timestamp()).putLong(maxTimestamp.agesFrom());
+  }
+
+  private static MaxTimestamp maxTimestamp(ByteBuffer in) {
+    return new MaxTimestamp(in.getLong(), in.getLong());
+  }
+
+  /**
+   * @throws NewerFormatException when only a later release can read it
+   * @throws IllegalArgumentException when the bytes are not a log state
+   */
+  public static LogState decode(ByteBuffer in) {
+    try {
+      byte version = in.get();
+      NewerFormatException.check("log snapshot", version, VERSION);
+      return ExtensibleFields.read(
+          in,
+          f ->
+              new LogState(
+                      f.getLong(),
+                      f.getLong(),
+                      f.getLong(),
+                      f.getLong(),
+                      f.getLong(),
+                      EpochsAndProducersCodec.epochs(f),
+                      EpochsAndProducersCodec.producers(f),
+                      quorum(f),
+                      layout(f),
+                      CompactionState.NONE)
+                  .with(f.hasRemaining() ? LogTransactionsCodec.get(f) : LogTransactions.NONE)
+                  .with(version >= CLEANED ? cleaning(f) : CompactionState.NONE)
+                  .withLocalStart(version == VERSION ? f.getLong() : 0)
+                  .with(f.hasRemaining() ? EarlierProducers.get(f) : EarlierProducers.NONE)
+                  .withProducerHours(hours(f)));
+    } catch (BufferUnderflowException e) {
+      throw new IllegalArgumentException("log snapshot ends too early", e);
+    }
+  }
+
+  private static List<Long> hours(ByteBuffer in) {
+    List<Long> hours = new ArrayList<>();
+    for (int left = in.hasRemaining() ? in.getInt() : 0; left > 0; left--) {
+      hours.add(in.getLong());
+    }
+    return hours;
+  }
+
+  private static QuorumLogState quorum(ByteBuffer in) {
+    QuorumVote vote = LogEventCodec.getVote(in);
+    List<VoterSets.Entry> sets = new ArrayList<>();
+    for (int left = in.getInt(); left > 0; left--) {
+      long offset = in.getLong();
+      sets.add(new VoterSets.Entry(offset, VoterCodec.getVoters(in)));
+    }
+    return new QuorumLogState(vote, new VoterSets(sets), LogSnapshot.get(in), in.getInt());
+  }
+
+  private static LogLayout layout(ByteBuffer in) {
+    OffsetIndex index = OffsetIndex.EMPTY;
+    for (int left = in.getInt(); left > 0; left--) {
+      index = index.plus(in.getLong(), in.getLong(), in.getLong(), maxTimestamp(in));
+    }
+    List<Truncation> truncations = new ArrayList<>();
+    for (int left = in.getInt(); left > 0; left--) {
+      truncations.add(new Truncation(in.getLong(), in.getLong()));
+    }
+    return new LogLayout(index, new TruncationHistory(truncations), in.getLong(), maxTimestamp(in));
+  }
+}

@@ -1,0 +1,27 @@
+package io.tidemark.internal.log;
+
+import io.tidemark.internal.log.LogEvent.QuorumVote;
+
+/**
+ * Facts about a quorum member's log that its records do not contain.
+ *
+ * @param vote never changes when records are truncated or deleted
+ * @param startEpoch the leader epoch of the record before the log's start; −1 when there is none
+ */
+public record QuorumLogState(
+    QuorumVote vote, VoterSets voterSets, LogSnapshot snapshot, int startEpoch) {
+  public static final QuorumLogState NONE =
+      new QuorumLogState(QuorumVote.NONE, VoterSets.NONE, LogSnapshot.NONE, -1);
+
+  QuorumLogState with(QuorumVote newVote) {
+    return new QuorumLogState(newVote, voterSets, snapshot, startEpoch);
+  }
+
+  QuorumLogState with(VoterSets sets) {
+    return sets == voterSets ? this : new QuorumLogState(vote, sets, snapshot, startEpoch);
+  }
+
+  QuorumLogState with(LogSnapshot newSnapshot, int newStartEpoch) {
+    return new QuorumLogState(vote, voterSets, newSnapshot, newStartEpoch);
+  }
+}

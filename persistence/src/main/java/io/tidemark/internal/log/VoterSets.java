@@ -1,0 +1,80 @@
+package io.tidemark.internal.log;
+
+import io.tidemark.internal.record.RecordBatch;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The voters of a quorum, as its log changes them (KIP-853). A voter set is valid as soon as its
+ * record is in the log, even before it is committed. If that record is truncated, the previous set
+ * is valid again.
+ *
+ * @param entries voter sets by rising offset; of the sets that are certainly committed, only the
+ *     last one is kept
+ */
+public record VoterSets(List<Entry> entries) {
+  static final VoterSets NONE = new VoterSets(List.of());
+
+  /**
+   * Offset of a voter set that does not come from the log, but from the formation, a snapshot or
+   * another member.
+   */
+  static final long BEFORE_THE_LOG = -1;
+
+  /**
+   * @param offset offset of the record with this voter set
+   */
+  record Entry(long offset, List<Voter> voters) {
+    Entry {
+      voters = List.copyOf(voters);
+    }
+  }
+
+  public VoterSets {
+    entries = List.copyOf(entries);
+  }
+
+  /** The current voter set; empty when unknown. */
+  public List<Voter> latest() {
+    return entries.isEmpty() ? List.of() : entries.get(entries.size() - 1).voters();
+  }
+
+  /** The offset of the latest set's record; −1 when it does not come from a record. */
+  public long latestOffset() {
+    return entries.isEmpty() ? BEFORE_THE_LOG : entries.get(entries.size() - 1).offset();
+  }
+
+  /** The voter set according to the records below an offset. */
+  public List<Voter> below(long offset) {
+    return truncateFromEnd(offset).latest();
+  }
+
+  static VoterSets of(List<Voter> voters) {
+    return new VoterSets(List.of(new Entry(BEFORE_THE_LOG, voters)));
+  }
+
+  VoterSets append(RecordBatch batch) {
+    List<Voter> voters = batch.isControl() ? VotersRecord.read(batch) : List.of();
+    if (voters.isEmpty()) {
+      return this;
+    }
+    List<Entry> more = new ArrayList<>(entries);
+    more.add(new Entry(batch.baseOffset(), voters));
+    return new VoterSets(more);
+  }
+
+  VoterSets truncateFromEnd(long endOffset) {
+    return latestOffset() < endOffset
+        ? this
+        : new VoterSets(entries.stream().filter(entry -> entry.offset() < endOffset).toList());
+  }
+
+  /** Drops older sets that a truncation cannot restore anymore. */
+  VoterSets committed(long highWatermark) {
+    int first = 0;
+    while (first + 1 < entries.size() && entries.get(first + 1).offset() < highWatermark) {
+      first++;
+    }
+    return first == 0 ? this : new VoterSets(entries.subList(first, entries.size()));
+  }
+}

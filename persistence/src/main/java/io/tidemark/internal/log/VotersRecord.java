@@ -1,0 +1,39 @@
+package io.tidemark.internal.log;
+
+import io.tidemark.common.Compression;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/** The control record that changes a quorum's voters (KIP-853). */
+public final class VotersRecord {
+  /** Kafka's control record type of a voter set. */
+  private static final short TYPE = 6;
+
+  private static final short VERSION = 0;
+
+  private VotersRecord() {}
+
+  /** Creates a batch with base offset 0 and without a leader epoch. The leader sets both. */
+  public static ByteBuffer batch(List<Voter> voters) {
+    ByteBuffer key = ByteBuffer.allocate(4).putShort(VERSION).putShort(TYPE).flip();
+    ByteBuffer value = ByteBuffer.allocate(VoterCodec.sizeOf(voters));
+    VoterCodec.putVoters(value, voters);
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 128 + value.position());
+    builder.append(0, key, value.flip(), List.of());
+    return builder.buildControl(0, 0);
+  }
+
+  /** The voters in a control batch; empty when the batch has another type. */
+  public static List<Voter> read(RecordBatch batch) {
+    for (Record record : batch.records()) {
+      ByteBuffer key = record.key();
+      if (key != null && key.remaining() == 4 && key.getShort(key.position() + 2) == TYPE) {
+        return VoterCodec.getVoters(record.value().duplicate());
+      }
+    }
+    return List.of();
+  }
+}

@@ -1,0 +1,106 @@
+package io.tidemark.internal.log.actor;
+
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Adapter;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.persistence.DeleteMessagesFailure;
+import akka.persistence.JournalProtocol.DeleteMessagesTo;
+import akka.persistence.Persistence;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
+import io.tidemark.internal.supervision.BackgroundFailures;
+
+/**
+ * Frees disk space of a log's journal. Akka's typed API deletes only events that a snapshot
+ * replaces, but a log's records are stored in its events. So this class sends the delete messages
+ * of the journal's own protocol.
+ *
+ * <p>Invariant: it never deletes an event that reads need, or that recovery from the older of the
+ * two newest snapshots needs.
+ */
+final class JournalSpaceReclaimer {
+  /**
+   * @param deadBytes size of the batches that no read needed when the snapshot was taken
+   */
+  private record Snapshot(long sequenceNr, long deadBytes) {
+    private static final Snapshot NONE = new Snapshot(-1, 0);
+  }
+
+  private final ActorContext<?> context;
+  private final String persistenceId;
+  private final String journal;
+  private Snapshot older = Snapshot.NONE;
+  private Snapshot newer = Snapshot.NONE;
+  private long deleted;
+
+  JournalSpaceReclaimer(ActorContext<?> context, String persistenceId, String journal) {
+    this.context = context;
+    this.persistenceId = persistenceId;
+    this.journal = journal;
+  }
+
+  /** Returns whether the journal has enough dead bytes that a snapshot should free them. */
+  boolean isWorthFreeing(LogState state) {
+    return hasMoreDeadThan(newer, state);
+  }
+
+  /** Returns whether one more snapshot is needed before the dead bytes can be deleted. */
+  boolean awaitsSecond(LogState state) {
+    return hasMoreDeadThan(older, state);
+  }
+
+  /** A cleaning pass frees any amount, because it may have to erase a value in time. */
+  private static boolean hasMoreDeadThan(Snapshot snapshot, LogState state) {
+    return state.cleaning().pass() > Math.max(0, snapshot.sequenceNr())
+        || state.deadBytes() - snapshot.deadBytes() >= state.bytesWorthASnapshot();
+  }
+
+  /**
+   * Counts only snapshots of this actor's lifetime, because it is unknown which older ones still
+   * exist.
+   */
+  void snapshotTaken(long sequenceNr, LogState state) {
+    older = newer;
+    newer = new Snapshot(sequenceNr, state.deadBytes());
+    long to = Math.min(state.firstLiveSequenceNr() - 1, older.sequenceNr());
+    if (to > deleted) {
+      deleted = to;
+      delete(to);
+    }
+  }
+
+  private void delete(long toSequenceNr) {
+    Persistence persistence = Persistence.get(context.getSystem().classicSystem());
+    persistence
+        .journalFor(journal, ConfigFactory.empty())
+        .tell(
+            new DeleteMessagesTo(persistenceId, toSequenceNr, answers()),
+            akka.actor.ActorRef.noSender());
+  }
+
+  /** Only reports a failure; the next deletion also deletes what this one left. */
+  private akka.actor.ActorRef answers() {
+    return Adapter.toClassic(
+        context.spawnAnonymous(
+            ActorFailurePolicy.OWNER_DECIDES.supervise(
+                Behaviors.receive(
+                    (answering, answer) -> {
+                      if (answer instanceof DeleteMessagesFailure failure) {
+                        BackgroundFailures.get(answering.getSystem())
+                            .reportBriefly("Freeing the space of a log", failure.cause());
+                        answering.setLoggerName(JournalSpaceReclaimer.class);
+                        answering
+                            .getLog()
+                            .warn(
+                                "Cannot delete events of [{}] up to {}, so their disk space stays in use; the next deletion tries again",
+                                persistenceId,
+                                failure.toSequenceNr(),
+                                failure.cause());
+                      }
+                      return Behaviors.stopped();
+                    })),
+            DispatcherSelector.sameAsParent()));
+  }
+}

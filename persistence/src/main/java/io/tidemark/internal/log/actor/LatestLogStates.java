@@ -1,0 +1,54 @@
+package io.tidemark.internal.log.actor;
+
+import akka.actor.AbstractExtensionId;
+import akka.actor.ClassicActorSystemProvider;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Extension;
+import io.tidemark.internal.log.LogState;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+
+/**
+ * The latest state of each log, also after its actor has stopped. The storage saves the states as
+ * snapshots when it closes, so that the next start has no events to replay. A repair learns from
+ * them which records a damaged file had.
+ */
+public final class LatestLogStates implements Extension {
+  private static final class Id extends AbstractExtensionId<LatestLogStates> {
+    private static final Id INSTANCE = new Id();
+
+    @Override
+    public LatestLogStates createExtension(ExtendedActorSystem system) {
+      return new LatestLogStates();
+    }
+  }
+
+  private final ConcurrentMap<String, LogState> states = new ConcurrentHashMap<>();
+
+  private LatestLogStates() {}
+
+  public static LatestLogStates get(ClassicActorSystemProvider system) {
+    return Id.INSTANCE.get(system);
+  }
+
+  /** The states by persistence ID. */
+  public Map<String, LogState> all() {
+    return Map.copyOf(states);
+  }
+
+  /** The state no longer describes the log. */
+  public void forget(String persistenceId) {
+    states.remove(persistenceId);
+  }
+
+  /** {@link LogState#EMPTY} when the log has not been recovered since the start. */
+  public LogState of(String persistenceId) {
+    return states.getOrDefault(persistenceId, LogState.EMPTY);
+  }
+
+  /** Ignores an older state, such as that of an actor whose recovery has failed. */
+  public void reached(String persistenceId, LogState state) {
+    states.merge(persistenceId, state, (a, b) -> a.sequenceNr() > b.sequenceNr() ? a : b);
+  }
+}

@@ -1,0 +1,101 @@
+package io.tidemark.internal.log.actor;
+
+import akka.actor.ExtendedActorSystem;
+import akka.serialization.ByteBufferSerializer;
+import akka.serialization.SerializerWithStringManifest;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogEventCodec;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.LogStateCodec;
+import io.tidemark.internal.log.PayloadChecksum;
+import io.tidemark.internal.record.encoding.Crc32cCombiner;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+
+/** Connects Akka's serialization to the codecs of log events and log snapshots. */
+public final class LogSerializer extends SerializerWithStringManifest
+    implements ByteBufferSerializer, PayloadChecksum {
+  /** Akka stores this ID with all data that the serializer wrote. Never change it. */
+  public static final int IDENTIFIER = 7_216_001;
+
+  private static final String EVENT = "E";
+  private static final String STATE = "S";
+
+  public LogSerializer(ExtendedActorSystem system) {}
+
+  @Override
+  public int identifier() {
+    return IDENTIFIER;
+  }
+
+  @Override
+  public String manifest(Object o) {
+    if (o instanceof LogEvent) {
+      return EVENT;
+    } else if (o instanceof LogState) {
+      return STATE;
+    }
+    throw new IllegalArgumentException("neither a log event nor a log state: " + o.getClass());
+  }
+
+  /** Akka's buffer may have another byte order, which is restored at the end. */
+  @Override
+  public void toBinary(Object o, ByteBuffer buf) {
+    ByteOrder order = buf.order();
+    buf.order(ByteOrder.BIG_ENDIAN);
+    if (o instanceof LogEvent event) {
+      LogEventCodec.encode(event, buf);
+    } else {
+      LogStateCodec.encode((LogState) o, buf);
+    }
+    buf.order(order);
+  }
+
+  @Override
+  public int checksum(Object event, ByteBuffer bytes, int from, int to) {
+    return event instanceof BatchesAppended appended
+        ? LogEventCodec.checksum(appended, bytes, from, to)
+        : Crc32cCombiner.of(bytes, from, to);
+  }
+
+  @Override
+  public byte[] toBinary(Object o) {
+    int size =
+        o instanceof LogEvent event
+            ? LogEventCodec.sizeOf(event)
+            : LogStateCodec.sizeOf((LogState) o);
+    ByteBuffer buffer = ByteBuffer.allocate(size);
+    toBinary(o, buffer);
+    byte[] bytes = new byte[buffer.position()];
+    buffer.flip().get(bytes);
+    return bytes;
+  }
+
+  /** Copies the bytes, because the journal uses its buffer again. */
+  @Override
+  public Object fromBinary(ByteBuffer buf, String manifest) {
+    byte[] own = new byte[buf.remaining()];
+    buf.get(own);
+    return fromBinary(own, manifest);
+  }
+
+  @Override
+  public Object fromBinary(byte[] bytes, String manifest) {
+    return read(ByteBuffer.wrap(bytes), manifest);
+  }
+
+  /**
+   * Reads a {@link LogEvent} or a {@link LogState} without an actor system.
+   *
+   * @param in read from its position to its limit; batches in the event share its bytes
+   * @throws IllegalArgumentException when a newer version wrote it, or it is neither of the two
+   */
+  public static Object read(ByteBuffer in, String manifest) {
+    return switch (manifest) {
+      case EVENT -> LogEventCodec.decode(in);
+      case STATE -> LogStateCodec.decode(in);
+      default -> throw new IllegalArgumentException("unknown manifest " + manifest);
+    };
+  }
+}

@@ -1,0 +1,32 @@
+package io.tidemark.internal.log.compaction;
+
+import io.tidemark.internal.log.LogEvent;
+
+/** The result of one step of a {@code LogCleaner}. */
+public sealed interface CleanerProgress {
+  /** The step has only read. */
+  record Reading() implements CleanerProgress {}
+
+  /**
+   * The mark phase is complete. Further steps sweep. Sizes are those of uncompressed records.
+   *
+   * @param firstDirty records from this offset on have replaced nothing in this pass
+   * @param youngTimestamp that record's timestamp if it is too young; otherwise {@link
+   *     Long#MIN_VALUE}
+   * @param partial whether the memory for marks was used up, so that another pass must follow
+   */
+  record Marked(long firstDirty, long youngTimestamp, boolean partial, Bytes bytes)
+      implements CleanerProgress {}
+
+  /**
+   * Sizes of a pass's records.
+   *
+   * @param dead those that a sweep removes
+   * @param tombstones the tombstones that would stay, and could then begin to expire
+   * @param dirty those from {@link Marked#firstDirty} on
+   */
+  record Bytes(long all, long dead, long tombstones, long dirty) {}
+
+  /** The event must be written before the next step. */
+  record Swept(LogEvent.BatchesCleaned event) implements CleanerProgress {}
+}

@@ -1,0 +1,30 @@
+package io.tidemark.internal.log.compaction;
+
+/**
+ * The sizes with which a pass works, in bytes. Simulations use tiny ones.
+ *
+ * @param map memory for keys. If they do not fit, the pass reads the log several times
+ * @param marks memory for one bit for each record. If it is used up, the next pass continues
+ * @param read size of one read, which is one step of the pass. From 512 KiB on, each buffer can
+ *     start a cycle of the G1 collector
+ * @param event size of one write; producers may wait for it
+ * @param batch size of a merged batch before compression
+ */
+public record CleanerSizes(int map, int marks, int read, int event, int batch) {
+  public static final CleanerSizes DEFAULT =
+      new CleanerSizes(32 << 20, 32 << 20, 448 << 10, 256 << 10, 16 << 10);
+
+  private static final int LEAST_EVENT = 32 << 10;
+  private static final int EVENTS = 512;
+
+  /** These sizes, or a smaller map and fewer marks. */
+  public CleanerSizes within(long memory) {
+    return new CleanerSizes(
+        (int) Math.min(map, memory / 3 * 2), (int) Math.min(marks, memory / 6), read, event, batch);
+  }
+
+  /** A read of one record costs its whole event, which should be a small share of the log. */
+  int eventFor(long logBytes) {
+    return (int) Math.min(event, Math.max(LEAST_EVENT, logBytes / EVENTS));
+  }
+}

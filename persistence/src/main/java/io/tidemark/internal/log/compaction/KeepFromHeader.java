@@ -1,0 +1,73 @@
+package io.tidemark.internal.log.compaction;
+
+import io.tidemark.common.Header;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordReader;
+import java.nio.ByteBuffer;
+
+/**
+ * The header with which a record replaces only some of the older records of its key: those below an
+ * offset. A key can so hold a history, such as the events of an entity after its last deletion.
+ *
+ * <p>A record with this header is never a tombstone, even without a value.
+ */
+public final class KeepFromHeader {
+  public static final String NAME = "tidemark.keep-from";
+
+  /**
+   * In an internal topic, a record with a value and this header replaces nothing. Each event has
+   * it, so its name is short, and its value is the event's link. In other topics it has no meaning.
+   */
+  public static final String KEEP_ALL = "+";
+
+  private static final String NO_LAG_NAME = "tidemark.no-lag";
+
+  /** With this header, a record replaces older ones before the topic's minimum lag has passed. */
+  public static final Header NO_LAG = new Header(NO_LAG_NAME, null);
+
+  private KeepFromHeader() {}
+
+  /**
+   * @param offset the first offset that the record does not replace; with 0 it replaces nothing
+   */
+  public static Header header(long offset) {
+    return new Header(
+        NAME, offset == 0 ? null : ByteBuffer.allocate(Long.BYTES).putLong(0, offset));
+  }
+
+  /**
+   * The record replaces those of its key below the result. A value of another size than 8 bytes
+   * counts as 0.
+   */
+  static long of(RecordReader record, boolean isInternal) {
+    return isInternal && record.hasHeader(KEEP_ALL) ? 0 : of(record.header(NAME), record.offset());
+  }
+
+  /** The same for a record of an internal topic. */
+  public static long of(Record record) {
+    ByteBuffer value = null;
+    for (Header header : record.headers()) {
+      if (header.key().equals(KEEP_ALL)) {
+        return 0;
+      } else if (header.key().equals(NAME)) {
+        value = header.value() == null ? ByteBuffer.allocate(0) : header.value().slice();
+      }
+    }
+    return of(value, record.offset());
+  }
+
+  private static long of(ByteBuffer value, long offset) {
+    if (value == null) {
+      return offset;
+    }
+    return value.remaining() == Long.BYTES ? Math.min(value.getLong(0), offset) : 0;
+  }
+
+  static boolean isTombstone(RecordReader record) {
+    return !record.hasValue() && record.hasKey() && !record.hasHeader(NAME);
+  }
+
+  static boolean hasNoLag(RecordReader record) {
+    return record.hasHeader(NO_LAG_NAME);
+  }
+}

@@ -1,0 +1,82 @@
+package io.tidemark.internal.log.compaction;
+
+import java.nio.ByteBuffer;
+import java.util.UUID;
+
+/**
+ * SipHash-2-4 with 128 bits of output (Aumasson and Bernstein, 2012). Without the secret salt,
+ * nobody can choose two keys with the same hash. It allocates nothing, because a pass hashes every
+ * record twice.
+ */
+public final class KeyHash {
+  private final UUID salt;
+  private long v0;
+  private long v1;
+  private long v2;
+  private long v3;
+
+  /** The two halves of the last hash. */
+  long first;
+
+  long second;
+
+  public KeyHash(UUID salt) {
+    this.salt = salt;
+  }
+
+  /**
+   * @param key big-endian; its position does not change
+   */
+  public void hash(ByteBuffer key) {
+    v0 = salt.getMostSignificantBits() ^ 0x736f6d6570736575L;
+    v1 = salt.getLeastSignificantBits() ^ 0x646f72616e646f6dL ^ 0xee;
+    v2 = salt.getMostSignificantBits() ^ 0x6c7967656e657261L;
+    v3 = salt.getLeastSignificantBits() ^ 0x7465646279746573L;
+    int at = key.position();
+    for (; at <= key.limit() - Long.BYTES; at += Long.BYTES) {
+      absorb(Long.reverseBytes(key.getLong(at)));
+    }
+    long last = (long) key.remaining() << 56;
+    for (int shift = 0; at < key.limit(); at++, shift += Byte.SIZE) {
+      last |= (key.get(at) & 0xffL) << shift;
+    }
+    absorb(last);
+    v2 ^= 0xee;
+    first = squeeze();
+    v1 ^= 0xdd;
+    second = squeeze();
+  }
+
+  public long first() {
+    return first;
+  }
+
+  public long second() {
+    return second;
+  }
+
+  private void absorb(long word) {
+    v3 ^= word;
+    mix(2);
+    v0 ^= word;
+  }
+
+  private long squeeze() {
+    mix(4);
+    return v0 ^ v1 ^ v2 ^ v3;
+  }
+
+  private void mix(int rounds) {
+    for (int i = 0; i < rounds; i++) {
+      v0 += v1;
+      v2 += v3;
+      v1 = Long.rotateLeft(v1, 13) ^ v0;
+      v3 = Long.rotateLeft(v3, 16) ^ v2;
+      v0 = Long.rotateLeft(v0, 32) + v3;
+      v2 += v1;
+      v1 = Long.rotateLeft(v1, 17) ^ v2;
+      v3 = Long.rotateLeft(v3, 21) ^ v0;
+      v2 = Long.rotateLeft(v2, 32);
+    }
+  }
+}

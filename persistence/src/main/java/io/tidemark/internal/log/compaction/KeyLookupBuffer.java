@@ -1,0 +1,62 @@
+package io.tidemark.internal.log.compaction;
+
+import io.tidemark.internal.record.RecordReader;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * Records that wait for their look-up in the {@link KeyOffsetMap}. The map is larger than the
+ * processor's caches, and the processor waits for several of its slots nearly as long as for one.
+ */
+final class KeyLookupBuffer {
+  private static final int CAPACITY = 32;
+
+  /** Is used again for later records. */
+  static final class Entry {
+    long first;
+    long second;
+    long offset;
+    long replacesBelow;
+    long number;
+    int bytes;
+    boolean isTombstone;
+  }
+
+  private final List<Entry> entries = Stream.generate(Entry::new).limit(CAPACITY).toList();
+  private final KeyHash hash;
+  private int size;
+
+  KeyLookupBuffer(UUID salt) {
+    this.hash = new KeyHash(salt);
+  }
+
+  /**
+   * @param record has a key
+   * @param number its place in {@link ReplacedRecords}
+   * @param replacesBelow only for filling the map
+   * @return whether there is no room for another one
+   */
+  boolean add(RecordReader record, long number, long replacesBelow) {
+    hash.hash(record.key());
+    Entry entry = entries.get(size++);
+    entry.first = hash.first;
+    entry.second = hash.second;
+    entry.offset = record.offset();
+    entry.replacesBelow = replacesBelow;
+    entry.number = number;
+    entry.bytes = record.bodyBytes();
+    entry.isTombstone = KeepFromHeader.isTombstone(record);
+    return size == CAPACITY;
+  }
+
+  /** Removes all entries, and loads their slots. They are valid until the next {@link #add}. */
+  List<Entry> take(KeyOffsetMap keys) {
+    for (int i = 0; i < size; i++) {
+      keys.prefetch(entries.get(i).first);
+    }
+    List<Entry> taken = entries.subList(0, size);
+    size = 0;
+    return taken;
+  }
+}

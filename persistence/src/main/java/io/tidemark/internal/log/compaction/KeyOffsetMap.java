@@ -1,0 +1,101 @@
+package io.tidemark.internal.log.compaction;
+
+import java.util.Arrays;
+
+/**
+ * For each key, the offset below which its records are replaced. A key is the two halves of its
+ * {@link KeyHash}. It grows up to a fixed size, because many records often have few keys.
+ */
+final class KeyOffsetMap {
+  /** Two for the hash of the key, and one for the offset. An offset of 0 marks a free slot. */
+  private static final int LONGS = 3;
+
+  private static final int CACHE_LINE_LONGS = 8;
+
+  private static final int FIRST_CAPACITY = 1 << 14;
+
+  /** Large, so that the old slots add little to the new ones while it grows. */
+  private static final int GROWTH = 10;
+
+  private final int maxCapacity;
+  private long[] slots;
+  private int capacity;
+  private int size;
+
+  /** Keeps the compiler from removing the reads of {@link #prefetch}. */
+  @SuppressWarnings("UnusedVariable")
+  private long prefetched;
+
+  /**
+   * @param records the map is no larger than this number of keys needs
+   */
+  KeyOffsetMap(int maxBytes, long records) {
+    this.maxCapacity =
+        (int)
+            Math.max(2, Math.min(maxBytes / (LONGS * Long.BYTES), 2 * Math.min(records, maxBytes)));
+    this.capacity = Math.min(FIRST_CAPACITY, maxCapacity);
+    this.slots = new long[LONGS * capacity];
+  }
+
+  void clear() {
+    Arrays.fill(slots, 0);
+    size = 0;
+  }
+
+  /** Raises the offset of a key. Returns false when the key is new and the map is full. */
+  boolean raise(long first, long second, long offset) {
+    if (offset <= 0) {
+      return true;
+    }
+    int at = find(first, second);
+    if (slots[at + 2] == 0) {
+      // Searches become long in a map that is nearly full.
+      if (size >= capacity * 4L / 5) {
+        return grow() && raise(first, second, offset);
+      }
+      size++;
+      slots[at] = first;
+      slots[at + 1] = second;
+    }
+    slots[at + 2] = Math.max(slots[at + 2], offset);
+    return true;
+  }
+
+  private boolean grow() {
+    if (capacity == maxCapacity) {
+      return false;
+    }
+    long[] old = slots;
+    capacity = (int) Math.min((long) GROWTH * capacity, maxCapacity);
+    slots = new long[LONGS * capacity];
+    for (int at = 0; at < old.length; at += LONGS) {
+      if (old[at + 2] != 0) {
+        System.arraycopy(old, at, slots, find(old[at], old[at + 1]), LONGS);
+      }
+    }
+    return true;
+  }
+
+  /** 0 for an unknown key. */
+  long get(long first, long second) {
+    return slots[find(first, second) + 2];
+  }
+
+  /** Reads the memory where the search for this key begins, without waiting for it. */
+  void prefetch(long first) {
+    int at = home(first);
+    prefetched += slots[at] + slots[Math.min(at + CACHE_LINE_LONGS, slots.length - 1)];
+  }
+
+  private int home(long first) {
+    return LONGS * (int) (((first >>> Integer.SIZE) * capacity) >>> Integer.SIZE);
+  }
+
+  private int find(long first, long second) {
+    int at = home(first);
+    while (slots[at + 2] != 0 && (slots[at] != first || slots[at + 1] != second)) {
+      at = at + LONGS == slots.length ? 0 : at + LONGS;
+    }
+    return at;
+  }
+}

@@ -1,0 +1,203 @@
+package io.tidemark.internal.log.compaction;
+
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordReader;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.LongPredicate;
+
+/**
+ * The first phase of a pass: it finds the replaced records, and writes nothing. Each round fills
+ * the map with the keys of new records, and then marks the older records of these keys.
+ */
+final class MarkPhase {
+  private final CompactionPassPlan plan;
+  private final CleanerSizes sizes;
+  private final Set<Long> remembered;
+  private final ReplacedRecords replaced;
+  private final KeyOffsetMap keys;
+
+  /** Empty between steps. */
+  private final KeyLookupBuffer waiting;
+
+  /** By producer, for a pass that lags. The log may only remember later ones. */
+  private final Map<Long, Long> lastBatches = new HashMap<>();
+
+  private final Map<Long, Long> lastMarkers = new HashMap<>();
+
+  private OffsetRangeScanner scan;
+  private boolean filling;
+
+  /** The offsets whose keys are in the map; the end is known when the filling ends. */
+  private long roundStart;
+
+  private long roundEnd;
+  private boolean lastRound;
+  private boolean partial;
+  private long youngTimestamp = Long.MIN_VALUE;
+
+  /** From the first young record on, only those without a lag fill the map; −1 before it. */
+  private long firstYoung = -1;
+
+  /** Counted again in each round; only the last round reads all records. */
+  private long number;
+
+  private long allBytes;
+  private long deadBytes;
+  private long tombstoneBytes;
+  private long dirtyBytes;
+
+  MarkPhase(CompactionPassPlan plan, CleanerSizes sizes, ReplacedRecords replaced) {
+    this.plan = plan;
+    this.sizes = sizes;
+    this.replaced = replaced;
+    this.remembered = plan.rememberedBatches();
+    this.keys = new KeyOffsetMap(sizes.map(), plan.end() - plan.firstDirty());
+    this.waiting = new KeyLookupBuffer(plan.salt());
+    beginFilling(plan.firstDirty());
+  }
+
+  CleanerProgress step(BatchSource source) {
+    if (filling) {
+      fill(scan.next(source));
+      return new CleanerProgress.Reading();
+    }
+    scan.next(source).forEach(this::mark);
+    markWaiting();
+    if (scan.hasEnded() && (lastRound || partial)) {
+      return new CleanerProgress.Marked(
+          partial ? roundStart : roundEnd,
+          youngTimestamp,
+          partial,
+          new CleanerProgress.Bytes(allBytes, deadBytes, tombstoneBytes, dirtyBytes));
+    }
+    if (scan.hasEnded()) {
+      keys.clear();
+      beginFilling(roundEnd);
+    }
+    return new CleanerProgress.Reading();
+  }
+
+  private void beginFilling(long from) {
+    filling = true;
+    roundStart = from;
+    scan = new OffsetRangeScanner(from, plan.end(), sizes.read());
+  }
+
+  private void fill(List<RecordBatch> batches) {
+    for (RecordBatch batch : batches) {
+      if (!plan.isHidden(batch) && !fill(batch)) {
+        return;
+      }
+    }
+    if (fillWaiting() && scan.hasEnded()) {
+      beginMarking(plan.end(), true);
+    }
+  }
+
+  /** Returns false if the filling ends within the batch. */
+  private boolean fill(RecordBatch batch) {
+    for (RecordReader record = batch.reader(); record.next(); ) {
+      if (record.offset() < roundStart) {
+        continue;
+      }
+      if (firstYoung < 0 && record.timestamp() > plan.retained().afterTimestamp()) {
+        if (!fillWaiting()) {
+          return false;
+        }
+        youngTimestamp = record.timestamp();
+        firstYoung = record.offset();
+      }
+      if (record.offset() >= plan.retained().fromOffset()) {
+        if (fillWaiting()) {
+          beginMarking(record.offset(), true);
+        }
+        return false;
+      }
+      boolean replaces = record.hasKey() && (firstYoung < 0 || KeepFromHeader.hasNoLag(record));
+      long below = replaces ? KeepFromHeader.of(record, plan.retained().isInternal()) : 0;
+      if (below > 0 && waiting.add(record, -1, below) && !fillWaiting()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Returns false if the map is full, which ends the filling. */
+  private boolean fillWaiting() {
+    for (KeyLookupBuffer.Entry record : waiting.take(keys)) {
+      // A young record that finds no room waits for a later pass.
+      if (!keys.raise(record.first, record.second, record.replacesBelow) && firstYoung < 0) {
+        beginMarking(record.offset, false);
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private void beginMarking(long end, boolean last) {
+    filling = false;
+    roundEnd = firstYoung < 0 ? end : firstYoung;
+    lastRound = last;
+    scan = new OffsetRangeScanner(plan.log().startOffset(), last ? plan.end() : end, sizes.read());
+    number = 0;
+    allBytes = 0;
+    deadBytes = 0;
+    tombstoneBytes = 0;
+    dirtyBytes = 0;
+  }
+
+  /**
+   * Whether the sweep keeps the producer of the batch at a base offset. A copy or a backup that
+   * ends at the pass's high watermark must know the producers as they were there.
+   */
+  LongPredicate keepsProducer() {
+    Set<Long> kept = new HashSet<>(remembered);
+    kept.addAll(lastBatches.values());
+    kept.addAll(lastMarkers.values());
+    long unread = plan.lags() && !lastRound ? roundEnd : Long.MAX_VALUE;
+    return offset -> offset >= unread || kept.contains(offset);
+  }
+
+  private void mark(RecordBatch batch) {
+    if (plan.lags()
+        && batch.hasProducerId()
+        && plan.log().producers().epochOf(batch.producerId()) >= 0) {
+      (batch.isControl() ? lastMarkers : lastBatches).put(batch.producerId(), batch.baseOffset());
+    }
+    boolean hidden = plan.isHidden(batch);
+    boolean keptMarker = batch.isControl() && remembered.contains(batch.baseOffset());
+    for (RecordReader record = batch.reader(); record.next(); number++) {
+      int bytes = record.bodyBytes();
+      allBytes += bytes;
+      if (hidden) {
+        deadBytes += keptMarker ? 0 : bytes;
+      } else if (record.offset() >= roundEnd) {
+        dirtyBytes += bytes;
+        if (firstYoung >= 0 && record.hasKey() && waiting.add(record, number, 0)) {
+          markWaiting();
+        }
+      } else if (replaced.contains(number) || plan.isExpired(record)) {
+        deadBytes += bytes;
+      } else if (record.hasKey() && waiting.add(record, number, 0)) {
+        markWaiting();
+      }
+    }
+  }
+
+  private void markWaiting() {
+    for (KeyLookupBuffer.Entry record : waiting.take(keys)) {
+      boolean isReplaced = record.offset < keys.get(record.first, record.second);
+      if (isReplaced && replaced.add(record.number)) {
+        deadBytes += record.bytes;
+        dirtyBytes -= record.offset >= roundEnd ? record.bytes : 0;
+      } else {
+        partial |= isReplaced;
+        tombstoneBytes += record.isTombstone && record.offset < roundEnd ? record.bytes : 0;
+      }
+    }
+  }
+}

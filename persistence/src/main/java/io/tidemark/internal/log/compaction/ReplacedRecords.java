@@ -1,0 +1,45 @@
+package io.tidemark.internal.log.compaction;
+
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+
+/**
+ * One bit for each record of a pass, in the order of the log. Only pages with a set bit take
+ * memory.
+ */
+final class ReplacedRecords {
+  private static final int PAGES = 4_096;
+
+  private final List<BitSet> pages = new ArrayList<>();
+  private final int pageBits;
+  private int pagesLeft;
+
+  ReplacedRecords(int maxBytes) {
+    this.pageBits = Byte.SIZE * Math.max(1, maxBytes / PAGES);
+    this.pagesLeft = Math.min(maxBytes, PAGES);
+  }
+
+  /** Returns false when there is no memory left for this bit. */
+  boolean add(long number) {
+    int page = Math.toIntExact(number / pageBits);
+    while (pages.size() <= page) {
+      pages.add(null);
+    }
+    if (pages.get(page) == null) {
+      if (pagesLeft == 0) {
+        return false;
+      }
+      pagesLeft--;
+      pages.set(page, new BitSet(pageBits));
+    }
+    pages.get(page).set((int) (number % pageBits));
+    return true;
+  }
+
+  boolean contains(long number) {
+    long page = number / pageBits;
+    BitSet bits = page < pages.size() ? pages.get((int) page) : null;
+    return bits != null && bits.get((int) (number % pageBits));
+  }
+}

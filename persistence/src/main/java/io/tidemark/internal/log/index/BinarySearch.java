@@ -1,0 +1,27 @@
+package io.tidemark.internal.log.index;
+
+import java.util.List;
+import java.util.function.Predicate;
+
+/** Binary search. */
+public final class BinarySearch {
+  private BinarySearch() {}
+
+  /**
+   * The index of the first element that fulfils the condition; the list's size when there is none.
+   * All elements after that one must fulfil it too.
+   */
+  public static <T> int first(List<T> list, Predicate<T> condition) {
+    int low = 0;
+    int high = list.size();
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (condition.test(list.get(middle))) {
+        high = middle;
+      } else {
+        low = middle + 1;
+      }
+    }
+    return low;
+  }
+}

@@ -1,0 +1,142 @@
+package io.tidemark.internal.log.index;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The first offset of each leader epoch in a log: the leader epoch checkpoint (KIP-101, KIP-279).
+ *
+ * <p>Immutable. Invariant: entries are strictly increasing in both epoch and start offset.
+ */
+public final class LeaderEpochs {
+
+  /** The first offset that was written in an epoch. */
+  public record Entry(int epoch, long startOffset) {}
+
+  /** The end offset of an epoch; {@link #UNDEFINED} when it is unknown. */
+  public record OffsetsForLeaderEpoch(int epoch, long endOffset) {
+    public static final OffsetsForLeaderEpoch UNDEFINED = new OffsetsForLeaderEpoch(-1, -1);
+
+    public boolean isDefined() {
+      return endOffset >= 0;
+    }
+  }
+
+  public static final LeaderEpochs EMPTY = new LeaderEpochs(List.of());
+
+  private final List<Entry> entries;
+
+  private LeaderEpochs(List<Entry> entries) {
+    this.entries = entries;
+  }
+
+  /**
+   * @throws IllegalArgumentException when the entries are not strictly increasing
+   */
+  public static LeaderEpochs of(List<Entry> entries) {
+    for (int i = 1; i < entries.size(); i++) {
+      Entry before = entries.get(i - 1);
+      Entry entry = entries.get(i);
+      if (entry.epoch() <= before.epoch() || entry.startOffset() <= before.startOffset()) {
+        throw new IllegalArgumentException("leader epochs not increasing: " + entries);
+      }
+    }
+    return new LeaderEpochs(List.copyOf(entries));
+  }
+
+  public List<Entry> entries() {
+    return entries;
+  }
+
+  public boolean isEmpty() {
+    return entries.isEmpty();
+  }
+
+  /** The latest known epoch, or −1 when none is known. */
+  public int latest() {
+    return entries.isEmpty() ? -1 : entries.get(entries.size() - 1).epoch();
+  }
+
+  /**
+   * Records that {@code epoch} starts at {@code startOffset}. Removes entries that contradict it,
+   * so those with a higher epoch or with a start at or after it. They belong to a part of the log
+   * that was truncated or left empty.
+   */
+  public LeaderEpochs assign(int epoch, long startOffset) {
+    if (!entries.isEmpty()) {
+      Entry last = entries.get(entries.size() - 1);
+      if (last.epoch() == epoch && startOffset >= last.startOffset()) {
+        return this;
+      }
+    }
+    List<Entry> kept = new ArrayList<>(entries.size() + 1);
+    for (Entry entry : entries) {
+      if (entry.epoch() < epoch && entry.startOffset() < startOffset) {
+        kept.add(entry);
+      }
+    }
+    kept.add(new Entry(epoch, startOffset));
+    return new LeaderEpochs(List.copyOf(kept));
+  }
+
+  /** Removes the epochs that start at or after the log's new end. */
+  public LeaderEpochs truncateFromEnd(long endOffset) {
+    if (entries.isEmpty() || entries.get(entries.size() - 1).startOffset() < endOffset) {
+      return this;
+    }
+    return new LeaderEpochs(
+        entries.stream().filter(entry -> entry.startOffset() < endOffset).toList());
+  }
+
+  /**
+   * Moves the start of the epoch that contains the log's new start offset to that offset, and
+   * removes earlier epochs.
+   */
+  public LeaderEpochs truncateFromStart(long startOffset) {
+    int before = BinarySearch.first(entries, entry -> entry.startOffset() > startOffset);
+    if (before == 0) {
+      return this;
+    }
+    List<Entry> kept = new ArrayList<>(entries.subList(before - 1, entries.size()));
+    kept.set(0, new Entry(kept.get(0).epoch(), startOffset));
+    return new LeaderEpochs(List.copyOf(kept));
+  }
+
+  /**
+   * The end of {@code epoch} in this log: the start of the next higher epoch, or the log's end for
+   * the latest epoch. The epoch in the answer is the highest known one that is not above the
+   * requested one. It tells the follower where to continue its search (KIP-279).
+   */
+  public OffsetsForLeaderEpoch endOffsetFor(int epoch, long logEndOffset) {
+    if (entries.isEmpty() || epoch < 0 || epoch > latest()) {
+      return OffsetsForLeaderEpoch.UNDEFINED;
+    }
+    if (epoch == latest()) {
+      return new OffsetsForLeaderEpoch(epoch, logEndOffset);
+    }
+    int next = BinarySearch.first(entries, entry -> entry.epoch() > epoch);
+    int known = next == 0 ? epoch : entries.get(next - 1).epoch();
+    return new OffsetsForLeaderEpoch(known, entries.get(next).startOffset());
+  }
+
+  /** The epoch of the record at {@code offset}, or −1 when it is unknown. */
+  public int epochAt(long offset) {
+    int behind = BinarySearch.first(entries, entry -> entry.startOffset() > offset);
+    return behind == 0 ? -1 : entries.get(behind - 1).epoch();
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof LeaderEpochs that && entries.equals(that.entries);
+  }
+
+  @Override
+  public int hashCode() {
+    return entries.hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return entries.toString();
+  }
+}

@@ -1,0 +1,197 @@
+package io.tidemark.internal.log.index;
+
+/**
+ * Position, size and age of a log's batches in the journal. Immutable.
+ *
+ * @param endPosition total size of live batches from the log's first one ever to its end. After a
+ *     truncation, it may still count some truncated batches of the last span
+ * @param maxTimestamp age of the records after the index's last point
+ */
+public record LogLayout(
+    OffsetIndex index, TruncationHistory truncations, long endPosition, MaxTimestamp maxTimestamp) {
+  public static final LogLayout EMPTY =
+      new LogLayout(OffsetIndex.EMPTY, TruncationHistory.NONE, 0, MaxTimestamp.OF_NONE);
+
+  public static final long SMALLEST_SPAN = 1 << 20;
+
+  /** As large as the journal's largest files. Smaller spans would not free more disk space. */
+  static final long LARGEST_SPAN = 64 << 20;
+
+  /** Target number of spans in a log, as long as they are not larger than the limit. */
+  private static final int SPANS = 256;
+
+  /**
+   * Size of a span before the next one begins. It limits the precision of retention and reads,
+   * whatever the log's size.
+   */
+  private long spanBytes() {
+    long share = bytes() / SPANS;
+    return Math.max(SMALLEST_SPAN, Math.min(share, LARGEST_SPAN));
+  }
+
+  LogLayout append(long baseOffset, long sequenceNr, int bytes, MaxTimestamp records) {
+    return append(baseOffset, sequenceNr, bytes, records, false);
+  }
+
+  public LogLayout append(
+      long baseOffset, long sequenceNr, int bytes, MaxTimestamp records, boolean newSpan) {
+    boolean due =
+        newSpan
+            || index.isEmpty()
+            || endPosition - index.last().position() >= spanBytes()
+            // A read must find the first event after a truncation without reading dead ones.
+            || isFirstAfterTruncation(sequenceNr);
+    return due
+        ? new LogLayout(
+            index.add(baseOffset, sequenceNr, endPosition, maxTimestamp),
+            truncations,
+            endPosition + bytes,
+            records)
+        : new LogLayout(index, truncations, endPosition + bytes, maxTimestamp.and(records));
+  }
+
+  private boolean isFirstAfterTruncation(long sequenceNr) {
+    if (truncations.list().isEmpty()) {
+      return false;
+    }
+    long lastCut = truncations.list().get(truncations.list().size() - 1).firstLiveSequenceNr();
+    return index.last().sequenceNr() < lastCut && lastCut <= sequenceNr;
+  }
+
+  public LogLayout truncateFromEnd(long endOffset, long sequenceNr) {
+    OffsetIndex kept = index.truncateFromEnd(endOffset);
+    TruncationHistory cut = truncations.add(endOffset, sequenceNr);
+    if (kept.size() == index.size()) {
+      return new LogLayout(kept, cut, endPosition, maxTimestamp);
+    }
+    return new LogLayout(
+        kept,
+        cut,
+        index.point(kept.size()).position(),
+        kept.isEmpty() ? MaxTimestamp.OF_NONE : kept.last().maxTimestamp());
+  }
+
+  public LogLayout truncateFromStart(long startOffset) {
+    return new LogLayout(
+        index.truncateFromStart(startOffset),
+        truncations.truncateFromStart(startOffset),
+        endPosition,
+        maxTimestamp);
+  }
+
+  /** Like {@link #truncateFromStart}, but also drops the last span if it ends at the offset. */
+  public LogLayout dropBefore(long offset, long endOffset) {
+    return offset < endOffset
+        ? truncateFromStart(offset)
+        : new LogLayout(
+            OffsetIndex.EMPTY,
+            truncations.truncateFromStart(offset),
+            endPosition,
+            MaxTimestamp.OF_NONE);
+  }
+
+  /** Returns whether the last span begins before this event. */
+  public boolean lastSpanPrecedes(long sequenceNr) {
+    return sequenceNr > 0 && !index.isEmpty() && index.last().sequenceNr() < sequenceNr;
+  }
+
+  /** Returns whether a span begins before this event, or the log was truncated after it. */
+  public boolean hasDeadBatchesAround(long sequenceNr) {
+    return !index.isEmpty() && index.point(0).sequenceNr() < sequenceNr
+        || truncations.list().stream().anyMatch(cut -> cut.firstLiveSequenceNr() > sequenceNr);
+  }
+
+  /** Size of all spans. */
+  public long bytes() {
+    return endPosition - firstPosition();
+  }
+
+  /** The offset at which a span begins; {@code endOffset} after the last one. */
+  public long offsetOf(int span, long endOffset) {
+    return span == index.size() ? endOffset : index.point(span).offset();
+  }
+
+  /** Drops all batches; positions continue from the old end. */
+  public LogLayout restart(long sequenceNr) {
+    return new LogLayout(
+        OffsetIndex.EMPTY,
+        TruncationHistory.NONE.add(Long.MIN_VALUE, sequenceNr),
+        endPosition,
+        MaxTimestamp.OF_NONE);
+  }
+
+  /** Total size of the batches before the first one that is still needed. */
+  public long firstPosition() {
+    return index.isEmpty() ? endPosition : index.point(0).position();
+  }
+
+  private boolean isLast(int span) {
+    return span + 1 == index.size();
+  }
+
+  /**
+   * How many spans at the start can be deleted.
+   *
+   * @param retentionBytes size of the batches to keep; −1 keeps all
+   * @param oldestTimestamp records with this timestamp or a later one are kept too
+   */
+  public int expiredSpans(long retentionBytes, long oldestTimestamp) {
+    int expired = 0;
+    while (expired < index.size()) {
+      boolean isLast = isLast(expired);
+      long behind = isLast ? endPosition : index.point(expired + 1).position();
+      boolean tooMuch = retentionBytes >= 0 && endPosition - behind >= retentionBytes;
+      MaxTimestamp records = isLast ? maxTimestamp : index.point(expired).maxTimestamp();
+      if (!tooMuch && records.agesFrom() >= oldestTimestamp) {
+        break;
+      }
+      expired++;
+    }
+    return expired;
+  }
+
+  /**
+   * A part of the journal that may contain the requested record.
+   *
+   * @param from the first event; −1 when there is none
+   * @param until the first event after the part
+   * @param bytes approximate size of its batches
+   */
+  public record EventRange(long from, long until, long bytes) {
+    private static final EventRange NONE = new EventRange(-1, -1, 0);
+  }
+
+  /** The place of an offset; an offset before the log's start gives the place of the start. */
+  public EventRange placeOf(long offset) {
+    return index.isEmpty() ? EventRange.NONE : placeOf(spanOf(offset));
+  }
+
+  /** The number of the span that has an offset. */
+  public int spanOf(long offset) {
+    return Math.max(0, index.indexOf(offset));
+  }
+
+  private EventRange placeOf(int span) {
+    OffsetIndex.Point begin = index.point(span);
+    return isLast(span)
+        ? new EventRange(begin.sequenceNr(), Long.MAX_VALUE, endPosition - begin.position())
+        : new EventRange(
+            begin.sequenceNr(),
+            index.point(span + 1).sequenceNr(),
+            index.point(span + 1).position() - begin.position());
+  }
+
+  /**
+   * The offset from which to search for the first record with this timestamp or a later one; {@link
+   * Long#MAX_VALUE} if there is none.
+   */
+  public long offsetForTimestamp(long timestamp) {
+    int span = index.firstAtOrAfter(timestamp);
+    if (span < index.size()) {
+      return index.point(span).offset();
+    }
+    return maxTimestamp.timestamp() >= timestamp && !index.isEmpty()
+        ? index.last().offset()
+        : Long.MAX_VALUE;
+  }
+}

@@ -1,0 +1,36 @@
+package io.tidemark.internal.log.index;
+
+import io.tidemark.internal.record.RecordBatch;
+import java.util.List;
+
+/**
+ * The age of the newest record in a group, in ms since the epoch.
+ *
+ * @param timestamp the latest timestamp from a producer; searches by time use it
+ * @param agesFrom the time from which retention counts the age of the last record. It is the
+ *     record's timestamp, but not later than its append. So a timestamp in the future does not
+ *     delay retention
+ */
+public record MaxTimestamp(long timestamp, long agesFrom) {
+  static final MaxTimestamp OF_NONE = new MaxTimestamp(Long.MIN_VALUE, Long.MIN_VALUE);
+
+  public static MaxTimestamp of(List<RecordBatch> batches, long appendedAt) {
+    MaxTimestamp maxTimestamp = OF_NONE;
+    for (RecordBatch batch : batches) {
+      maxTimestamp = maxTimestamp.and(of(batch.maxTimestamp(), appendedAt));
+    }
+    return maxTimestamp;
+  }
+
+  /** Records without either time never expire. */
+  private static MaxTimestamp of(long timestamp, long appendedAt) {
+    long given = timestamp < 0 ? Long.MAX_VALUE : timestamp;
+    long latest = appendedAt < 0 ? Long.MAX_VALUE : appendedAt;
+    return new MaxTimestamp(timestamp, Math.min(given, latest));
+  }
+
+  MaxTimestamp and(MaxTimestamp other) {
+    return new MaxTimestamp(
+        Math.max(timestamp, other.timestamp), Math.max(agesFrom, other.agesFrom));
+  }
+}

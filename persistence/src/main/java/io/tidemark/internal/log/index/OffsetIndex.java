@@ -1,0 +1,142 @@
+package io.tidemark.internal.log.index;
+
+import org.pcollections.PVector;
+import org.pcollections.TreePVector;
+
+/**
+ * A sparse index that divides a log into spans. For each span it has the place in the journal, the
+ * number of bytes before it, and the age of its records.
+ *
+ * <p>Immutable; an index with an added span shares the other spans. Invariant: points strictly
+ * increase in offset and in sequence number, and never decrease in position.
+ */
+public final class OffsetIndex {
+  /** Size of one encoded span. Spans are the largest part of a large log's snapshot. */
+  public static final int POINT_BYTES = 5 * 8;
+
+  /**
+   * The start of a span. The span ends at the next point.
+   *
+   * @param sequenceNr the event whose first record has {@code offset}
+   * @param position total size of the live batches before the span, from the log's first one ever
+   * @param maxTimestamp age of the span's records, as known when the next span began
+   * @param maxTimestampSoFar the latest timestamp in this span and all earlier ones. It never
+   *     decreases, which allows a binary search
+   */
+  public record Point(
+      long offset,
+      long sequenceNr,
+      long position,
+      MaxTimestamp maxTimestamp,
+      long maxTimestampSoFar) {}
+
+  public static final OffsetIndex EMPTY = new OffsetIndex(TreePVector.empty());
+
+  private final PVector<Point> points;
+
+  private OffsetIndex(PVector<Point> points) {
+    this.points = points;
+  }
+
+  public int size() {
+    return points.size();
+  }
+
+  public boolean isEmpty() {
+    return points.isEmpty();
+  }
+
+  public Point point(int i) {
+    return points.get(i);
+  }
+
+  Point last() {
+    return points.get(size() - 1);
+  }
+
+  /**
+   * Starts a new span.
+   *
+   * @param newestBefore age of the records in the previous span
+   */
+  OffsetIndex add(long offset, long sequenceNr, long position, MaxTimestamp newestBefore) {
+    PVector<Point> ended = isEmpty() ? points : with(points, size() - 1, newestBefore);
+    return new OffsetIndex(ended).plus(offset, sequenceNr, position, MaxTimestamp.OF_NONE);
+  }
+
+  /** Adds a point that was read from a snapshot. */
+  public OffsetIndex plus(long offset, long sequenceNr, long position, MaxTimestamp maxTimestamp) {
+    Point point = new Point(offset, sequenceNr, position, maxTimestamp, Long.MIN_VALUE);
+    return new OffsetIndex(with(points.plus(point), size(), maxTimestamp));
+  }
+
+  private static PVector<Point> with(PVector<Point> points, int i, MaxTimestamp maxTimestamp) {
+    Point point = points.get(i);
+    long before = i == 0 ? Long.MIN_VALUE : points.get(i - 1).maxTimestampSoFar();
+    long soFar = Math.max(before, maxTimestamp.timestamp());
+    return points.with(
+        i, new Point(point.offset(), point.sequenceNr(), point.position(), maxTimestamp, soFar));
+  }
+
+  OffsetIndex truncateFromEnd(long endOffset) {
+    PVector<Point> kept = points;
+    while (!kept.isEmpty() && kept.get(kept.size() - 1).offset() >= endOffset) {
+      kept = kept.minus(kept.size() - 1);
+    }
+    return kept == points ? this : new OffsetIndex(kept);
+  }
+
+  /** Removes points that are not needed to find {@code startOffset} or later offsets. */
+  OffsetIndex truncateFromStart(long startOffset) {
+    int dropped = indexOf(startOffset);
+    if (dropped <= 0) {
+      return this;
+    }
+    PVector<Point> kept = points;
+    for (int i = 0; i < dropped; i++) {
+      kept = kept.minus(0);
+    }
+    // The removed spans may have had the latest timestamp so far.
+    for (int i = 0; i < kept.size(); i++) {
+      PVector<Point> corrected = with(kept, i, kept.get(i).maxTimestamp());
+      if (corrected.get(i).maxTimestampSoFar() == kept.get(i).maxTimestampSoFar()) {
+        break;
+      }
+      kept = corrected;
+    }
+    return new OffsetIndex(kept);
+  }
+
+  /** The first span that begins after an event; the number of spans when there is none. */
+  public int firstAfterEvent(long sequenceNr) {
+    return BinarySearch.first(points, point -> point.sequenceNr() > sequenceNr);
+  }
+
+  /** Returns whether a span begins with an event in this inclusive range. */
+  public boolean beginsSpanIn(long firstSequenceNr, long lastSequenceNr) {
+    return firstAfterEvent(firstSequenceNr - 1) < firstAfterEvent(lastSequenceNr);
+  }
+
+  /** The span that contains an offset; −1 when the log begins after it. */
+  int indexOf(long offset) {
+    return BinarySearch.first(points, point -> point.offset() > offset) - 1;
+  }
+
+  /**
+   * The first span with a record of this timestamp or a later one; the number of spans when there
+   * is none.
+   */
+  int firstAtOrAfter(long timestamp) {
+    return BinarySearch.first(points, point -> point.maxTimestampSoFar() >= timestamp);
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof OffsetIndex that && points.equals(that.points);
+  }
+
+  @Override
+  public int hashCode() {
+    return points.hashCode();
+  }
+}

@@ -1,0 +1,72 @@
+package io.tidemark.internal.log.index;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Records where a log was truncated. The journal only grows, so truncated events stay in it as dead
+ * entries.
+ *
+ * <p>Immutable. Invariant: cuts strictly increase in offset and in sequence number. So the first
+ * cut after an event is the lowest one that affects it.
+ */
+public final class TruncationHistory {
+
+  /** Records at or above {@code offset} are dead in events before {@code firstLiveSequenceNr}. */
+  public record Truncation(long offset, long firstLiveSequenceNr) {}
+
+  public static final TruncationHistory NONE = new TruncationHistory(List.of());
+
+  private final List<Truncation> cuts;
+
+  public TruncationHistory(List<Truncation> cuts) {
+    this.cuts = List.copyOf(cuts);
+  }
+
+  public List<Truncation> list() {
+    return cuts;
+  }
+
+  TruncationHistory add(long offset, long firstLiveSequenceNr) {
+    List<Truncation> kept = new ArrayList<>(cuts);
+    kept.removeIf(cut -> cut.offset() >= offset);
+    kept.add(new Truncation(offset, firstLiveSequenceNr));
+    return new TruncationHistory(kept);
+  }
+
+  /**
+   * Removes cuts at or below the log's start, because they only affect events that are no longer
+   * served.
+   */
+  TruncationHistory truncateFromStart(long startOffset) {
+    if (cuts.isEmpty() || cuts.get(0).offset() > startOffset) {
+      return this;
+    }
+    List<Truncation> kept = new ArrayList<>(cuts);
+    int last = -1;
+    for (int i = 0; i < kept.size() && kept.get(i).offset() <= startOffset; i++) {
+      last = i;
+    }
+    // The last of them still marks dead records of older events above the start.
+    return new TruncationHistory(kept.subList(last, kept.size()));
+  }
+
+  /**
+   * Returns whether a batch that starts at {@code baseOffset} in event {@code sequenceNr} is still
+   * part of the log.
+   */
+  public boolean isLive(long baseOffset, long sequenceNr) {
+    int behind = BinarySearch.first(cuts, cut -> cut.firstLiveSequenceNr() > sequenceNr);
+    return behind == cuts.size() || baseOffset < cuts.get(behind).offset();
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof TruncationHistory that && cuts.equals(that.cuts);
+  }
+
+  @Override
+  public int hashCode() {
+    return cuts.hashCode();
+  }
+}

@@ -1,0 +1,197 @@
+package io.tidemark.internal.log.producer;
+
+import io.tidemark.internal.log.index.BinarySearch;
+import io.tidemark.internal.record.encoding.Varint;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.pcollections.PVector;
+import org.pcollections.TreePVector;
+
+/**
+ * The aborted transactions of a log, in the order of their markers. It follows from the log alone,
+ * so all replicas agree on it (KIP-98). Immutable.
+ *
+ * <p>It is in the heap as long as the markers are in the log. So its entries are packed, which
+ * takes about 5 bytes for each.
+ */
+public final class AbortedTransactionIndex {
+
+  /**
+   * @param openFrom no transaction with a later marker begins before this offset
+   */
+  public record Entry(long producerId, long firstOffset, long markerOffset, long openFrom) {}
+
+  public static final AbortedTransactionIndex EMPTY =
+      new AbortedTransactionIndex(TreePVector.empty());
+
+  private final PVector<Chunk> chunks;
+
+  AbortedTransactionIndex(PVector<Chunk> chunks) {
+    this.chunks = chunks;
+  }
+
+  /**
+   * @param entries in the order of their markers
+   */
+  public static AbortedTransactionIndex of(List<Entry> entries) {
+    AbortedTransactionIndex index = EMPTY;
+    for (Entry entry : entries) {
+      index = index.plus(entry);
+    }
+    return index;
+  }
+
+  List<Chunk> chunks() {
+    return chunks;
+  }
+
+  /** Unpacks all entries. */
+  public List<Entry> entries() {
+    return chunks.stream().flatMap(chunk -> chunk.entries().stream()).toList();
+  }
+
+  /** An estimate of the packed size that needs no pass over the chunks. */
+  public long estimatedBytes() {
+    return chunks.isEmpty()
+        ? 0
+        : (long) chunks.size() * chunks.get(chunks.size() / 2).bytes().length;
+  }
+
+  /** The aborted transactions that overlap the offsets [{@code from}, {@code until}). */
+  public List<Entry> overlapping(long from, long until) {
+    List<Entry> found = new ArrayList<>();
+    for (int i = chunkFrom(from); i < chunks.size(); i++) {
+      for (Entry entry : chunks.get(i).entries()) {
+        if (entry.markerOffset() >= from && entry.firstOffset() < until) {
+          found.add(entry);
+        }
+        if (entry.markerOffset() >= from && entry.openFrom() >= until) {
+          return found;
+        }
+      }
+    }
+    return found;
+  }
+
+  AbortedTransactionIndex plus(Entry entry) {
+    int last = chunks.size() - 1;
+    return new AbortedTransactionIndex(
+        last < 0 || chunks.get(last).isFull()
+            ? chunks.plus(Chunk.EMPTY.plus(entry))
+            : chunks.with(last, chunks.get(last).plus(entry)));
+  }
+
+  /** Keeps the entries whose markers are in [{@code from}, {@code until}). */
+  AbortedTransactionIndex keep(long from, long until) {
+    PVector<Chunk> kept =
+        chunks.subList(chunkFrom(from), Math.min(chunks.size(), chunkFrom(until) + 1));
+    kept = trimmed(kept, kept.size() - 1, from, until);
+    return new AbortedTransactionIndex(trimmed(kept, 0, from, until));
+  }
+
+  private static PVector<Chunk> trimmed(PVector<Chunk> chunks, int index, long from, long until) {
+    if (chunks.isEmpty()) {
+      return chunks;
+    }
+    Chunk rest = Chunk.EMPTY;
+    for (Entry entry : chunks.get(index).entries()) {
+      if (entry.markerOffset() >= from && entry.markerOffset() < until) {
+        rest = rest.plus(entry);
+      }
+    }
+    return rest == Chunk.EMPTY ? chunks.minus(index) : chunks.with(index, rest);
+  }
+
+  /** The first chunk with a marker at this offset or later. */
+  private int chunkFrom(long offset) {
+    return BinarySearch.first(chunks, chunk -> chunk.last().markerOffset() >= offset);
+  }
+
+  /** The borders of the chunks depend on a replica's history, and do not count. */
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof AbortedTransactionIndex that
+        && (chunks == that.chunks || entries().equals(that.entries()));
+  }
+
+  @Override
+  public int hashCode() {
+    return entries().hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return entries().toString();
+  }
+
+  /**
+   * Consecutive entries, packed. Each is four varints: the distances of its producer ID and its
+   * marker from the previous entry's, and those of its other offsets from its marker. Immutable.
+   */
+  static final class Chunk {
+    private static final int FULL_BYTES = 512;
+
+    static final Chunk EMPTY = new Chunk(new byte[0], new Entry(0, 0, 0, 0));
+
+    private final byte[] bytes;
+    private final Entry last;
+
+    private Chunk(byte[] bytes, Entry last) {
+      this.bytes = bytes;
+      this.last = last;
+    }
+
+    /**
+     * @param bytes of a chunk with at least one entry
+     */
+    static Chunk of(byte[] bytes) {
+      List<Entry> entries = unpack(bytes);
+      if (entries.isEmpty()) {
+        throw new IllegalArgumentException("an empty chunk of aborted transactions");
+      }
+      return new Chunk(bytes, entries.get(entries.size() - 1));
+    }
+
+    /** Nobody may change them. */
+    byte[] bytes() {
+      return bytes;
+    }
+
+    Entry last() {
+      return last;
+    }
+
+    boolean isFull() {
+      return bytes.length >= FULL_BYTES;
+    }
+
+    Chunk plus(Entry entry) {
+      ByteBuffer out = ByteBuffer.allocate(bytes.length + 4 * Varint.MAX_LONG_BYTES).put(bytes);
+      long marker = entry.markerOffset();
+      Varint.put(out, entry.producerId() - last.producerId());
+      Varint.put(out, marker - last.markerOffset());
+      Varint.put(out, marker - entry.firstOffset());
+      Varint.put(out, marker - entry.openFrom());
+      return new Chunk(Arrays.copyOf(out.array(), out.position()), entry);
+    }
+
+    List<Entry> entries() {
+      return unpack(bytes);
+    }
+
+    private static List<Entry> unpack(byte[] bytes) {
+      List<Entry> entries = new ArrayList<>();
+      long producerId = 0;
+      long marker = 0;
+      for (ByteBuffer in = ByteBuffer.wrap(bytes); in.hasRemaining(); ) {
+        producerId += Varint.get(in);
+        marker += Varint.get(in);
+        entries.add(
+            new Entry(producerId, marker - Varint.get(in), marker, marker - Varint.get(in)));
+      }
+      return entries;
+    }
+  }
+}

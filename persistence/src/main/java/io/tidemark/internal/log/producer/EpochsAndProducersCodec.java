@@ -1,0 +1,70 @@
+package io.tidemark.internal.log.producer;
+
+import io.tidemark.internal.log.index.LeaderEpochs;
+import io.tidemark.internal.log.producer.ProducerStates.Batch;
+import io.tidemark.internal.record.encoding.ExtensibleFields;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Encodes a log's epochs and producers, for its snapshot and for the event of a remote part. */
+public final class EpochsAndProducersCodec {
+  private EpochsAndProducersCodec() {}
+
+  /** With the transactions. */
+  public static int sizeOf(LeaderEpochs epochs, ProducerStates producers) {
+    int bytes = 4 + epochs.entries().size() * 12 + 4;
+    for (List<Batch> batches : producers.asMap().values()) {
+      bytes += 16 + batches.size() * 26;
+    }
+    return bytes + LogTransactionsCodec.sizeOf(producers.transactions());
+  }
+
+  /** Without the transactions. */
+  public static void put(ByteBuffer out, LeaderEpochs epochs, ProducerStates producers) {
+    out.putInt(epochs.entries().size());
+    epochs.entries().forEach(e -> out.putInt(e.epoch()).putLong(e.startOffset()));
+    out.putInt(producers.asMap().size());
+    producers
+        .asMap()
+        .forEach(
+            (producerId, batches) ->
+                ExtensibleFields.write(
+                    out.putLong(producerId), batches, EpochsAndProducersCodec::putBatches));
+  }
+
+  private static void putBatches(ByteBuffer out, List<Batch> batches) {
+    out.putInt(batches.size());
+    for (Batch batch : batches) {
+      out.putShort(batch.producerEpoch());
+      out.putInt(batch.firstSequence()).putInt(batch.lastSequence());
+      out.putLong(batch.baseOffset()).putLong(batch.lastOffset());
+    }
+  }
+
+  public static LeaderEpochs epochs(ByteBuffer in) {
+    List<LeaderEpochs.Entry> entries = new ArrayList<>();
+    for (int left = in.getInt(); left > 0; left--) {
+      entries.add(new LeaderEpochs.Entry(in.getInt(), in.getLong()));
+    }
+    return LeaderEpochs.of(entries);
+  }
+
+  public static ProducerStates producers(ByteBuffer in) {
+    Map<Long, List<Batch>> producers = new HashMap<>();
+    for (int left = in.getInt(); left > 0; left--) {
+      producers.put(in.getLong(), ExtensibleFields.read(in, EpochsAndProducersCodec::batches));
+    }
+    return ProducerStates.of(producers);
+  }
+
+  private static List<Batch> batches(ByteBuffer in) {
+    List<Batch> batches = new ArrayList<>();
+    for (int left = in.getInt(); left > 0; left--) {
+      batches.add(new Batch(in.getShort(), in.getInt(), in.getInt(), in.getLong(), in.getLong()));
+    }
+    return List.copyOf(batches);
+  }
+}

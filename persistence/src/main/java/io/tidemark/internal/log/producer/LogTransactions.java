@@ -1,0 +1,177 @@
+package io.tidemark.internal.log.producer;
+
+import io.tidemark.internal.log.index.BinarySearch;
+import io.tidemark.internal.record.ProducerIds;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.TransactionMarker;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.pcollections.HashTreePMap;
+import org.pcollections.PMap;
+
+/**
+ * The open and the ended transactions of one log. Immutable.
+ *
+ * @param open by producer ID
+ * @param markers the last marker of each producer
+ * @param recent markers that may not be committed yet, oldest first. Their transactions still hold
+ *     back readers, and a truncation opens them again
+ * @param undoableFrom all markers from this offset on are in {@code recent}. A truncation below it
+ *     cannot restore this state
+ */
+public record LogTransactions(
+    PMap<Long, Open> open,
+    PMap<Long, Marker> markers,
+    List<Ended> recent,
+    long undoableFrom,
+    AbortedTransactionIndex aborted) {
+  /** A transaction without a marker. */
+  public record Open(short producerEpoch, long firstOffset) {
+    public static final Open NONE = new Open((short) -1, Long.MAX_VALUE);
+  }
+
+  /** A {@link TransactionMarker} in the log. */
+  public record Marker(short producerEpoch, int coordinatorEpoch, long offset, long transaction) {
+    public static final Marker NONE = new Marker((short) -1, -1, -1, TransactionMarker.UNNUMBERED);
+  }
+
+  /** The offset of a marker, with its producer's state before it. */
+  public record Ended(long producerId, long offset, Open open, Marker previous) {}
+
+  public static final LogTransactions NONE =
+      new LogTransactions(
+          HashTreePMap.empty(), HashTreePMap.empty(), List.of(), 0, AbortedTransactionIndex.EMPTY);
+
+  public boolean isOpen(long producerId) {
+    return !open.isEmpty() && open.containsKey(producerId);
+  }
+
+  public Open openOf(long producerId) {
+    return open.getOrDefault(producerId, Open.NONE);
+  }
+
+  public Marker markerOf(long producerId) {
+    return markers.isEmpty() ? Marker.NONE : markers.getOrDefault(producerId, Marker.NONE);
+  }
+
+  /**
+   * The first offset of the transactions that are open at the high watermark; without any, the high
+   * watermark.
+   */
+  public long firstUnstable(long highWatermark) {
+    long first = firstOf(open, highWatermark);
+    for (int i = recent.size() - 1; i >= 0 && recent.get(i).offset() >= highWatermark; i--) {
+      first = Math.min(first, recent.get(i).open().firstOffset());
+    }
+    return first;
+  }
+
+  /** {@link Long#MAX_VALUE} when no transaction is open. */
+  public long firstOpenOffset() {
+    return firstOf(open, Long.MAX_VALUE);
+  }
+
+  private static long firstOf(PMap<Long, Open> open, long limit) {
+    long first = limit;
+    if (!open.isEmpty()) {
+      for (Open each : open.values()) {
+        first = Math.min(first, each.firstOffset());
+      }
+    }
+    return first;
+  }
+
+  /** Returns whether the log must not forget this producer. */
+  boolean needs(long producerId) {
+    return isOpen(producerId) || markerOf(producerId).offset() >= undoableFrom;
+  }
+
+  /**
+   * Adds a transactional batch or a marker.
+   *
+   * @param maxProducers maximum number of producers whose last marker is remembered
+   */
+  LogTransactions append(RecordBatch batch, long offset, long highWatermark, int maxProducers) {
+    if (batch.isControl()) {
+      return end(TransactionMarker.of(batch), offset, highWatermark, maxProducers);
+    }
+    if (isOpen(batch.producerId())) {
+      return this;
+    }
+    return new LogTransactions(
+        open.plus(batch.producerId(), new Open(batch.producerEpoch(), offset)),
+        markers,
+        recent,
+        undoableFrom,
+        aborted);
+  }
+
+  private LogTransactions end(
+      TransactionMarker marker, long offset, long highWatermark, int maxProducers) {
+    long id = marker.producerId();
+    int committed = BinarySearch.first(recent, each -> each.offset() >= highWatermark);
+    List<Ended> kept = new ArrayList<>(recent.subList(committed, recent.size()));
+    kept.add(new Ended(id, offset, openOf(id), markerOf(id)));
+    PMap<Long, Open> stillOpen = open.minus(id);
+    return new LogTransactions(
+        stillOpen,
+        withRoomFor(id, maxProducers)
+            .plus(
+                id,
+                new Marker(
+                    marker.producerEpoch(),
+                    marker.coordinatorEpoch(),
+                    offset,
+                    marker.transaction())),
+        List.copyOf(kept),
+        committed == 0 ? undoableFrom : recent.get(committed - 1).offset() + 1,
+        marker.commit() || !isOpen(id)
+            ? aborted
+            : aborted.plus(
+                new AbortedTransactionIndex.Entry(
+                    id, openOf(id).firstOffset(), offset, firstOf(stillOpen, offset + 1))));
+  }
+
+  private PMap<Long, Marker> withRoomFor(long producerId, int maxProducers) {
+    if (markers.size() < maxProducers || markers.containsKey(producerId)) {
+      return markers;
+    }
+    return markers.minusAll(
+        ProducerIds.toForget(
+            markers.keySet().stream().filter(id -> !needs(id)), id -> markerOf(id).offset()));
+  }
+
+  LogTransactions truncateFromEnd(long endOffset) {
+    PMap<Long, Open> reopened = open;
+    PMap<Long, Marker> last = markers;
+    int kept = BinarySearch.first(recent, each -> each.offset() >= endOffset);
+    for (int i = recent.size() - 1; i >= kept; i--) {
+      Ended undone = recent.get(i);
+      long id = undone.producerId();
+      reopened = reopened.plus(id, undone.open());
+      last =
+          undone.previous().equals(Marker.NONE) ? last.minus(id) : last.plus(id, undone.previous());
+    }
+    for (Map.Entry<Long, Open> each : reopened.entrySet()) {
+      if (each.getValue().firstOffset() >= endOffset) {
+        reopened = reopened.minus(each.getKey());
+      }
+    }
+    return new LogTransactions(
+        reopened,
+        last,
+        List.copyOf(recent.subList(0, kept)),
+        undoableFrom,
+        aborted.keep(0, endOffset));
+  }
+
+  LogTransactions truncateFromStart(long startOffset) {
+    return new LogTransactions(
+        open, markers, recent, undoableFrom, aborted.keep(startOffset, Long.MAX_VALUE));
+  }
+
+  LogTransactions withoutMarkersOf(List<Long> producerIds) {
+    return new LogTransactions(open, markers.minusAll(producerIds), recent, undoableFrom, aborted);
+  }
+}

@@ -1,0 +1,275 @@
+package io.tidemark.internal.log.producer;
+
+import io.tidemark.internal.record.ProducerIds;
+import io.tidemark.internal.record.RecordBatch;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.pcollections.HashTreePMap;
+import org.pcollections.PMap;
+
+/**
+ * The latest batches of idempotent producers. They are rebuilt from the log, so that a leader
+ * recognises retries after any fail-over (KIP-98).
+ *
+ * <p>Immutable. Keeps all batches at or above the high watermark, because a truncation may remove
+ * later ones. Below the high watermark, keeps the last {@link #REMEMBERED} batches per producer.
+ */
+public final class ProducerStates {
+  /**
+   * Maximum number of batches that a producer has in flight. Older batches are never sent again.
+   */
+  public static final int REMEMBERED = 5;
+
+  /**
+   * Maximum number of producers. Beyond it, {@link ProducerIds#toForget} chooses among those that
+   * no transaction needs. That forgets a hundredth, so at least 10,000 stay.
+   */
+  static final int MAX_PRODUCERS = EarlierProducers.MAX_IDS;
+
+  /** The longest delivery time-out, and Kafka's {@code producer.id.expiration.ms}. */
+  private static final int SILENT_HOURS = 24;
+
+  /** One batch of a producer. Sequences wrap at 2³¹−1. */
+  public record Batch(
+      short producerEpoch, int firstSequence, int lastSequence, long baseOffset, long lastOffset) {}
+
+  /** How the leader must handle a batch. */
+  public sealed interface Verdict {
+    /** The batch has the expected sequence: append it. */
+    record Accept() implements Verdict {}
+
+    /** The batch is already in the log. */
+    record Duplicate(long baseOffset, long lastOffset) implements Verdict {}
+
+    /** The batch skips or repeats sequences. */
+    record OutOfOrder(int expected) implements Verdict {}
+
+    /** The producer has been replaced by one with a newer epoch. */
+    record Fenced(short currentEpoch) implements Verdict {}
+  }
+
+  public static final ProducerStates EMPTY =
+      new ProducerStates(
+          HashTreePMap.empty(), LogTransactions.NONE, EarlierProducers.NONE, List.of());
+  private static final Verdict ACCEPT = new Verdict.Accept();
+
+  private final PMap<Long, List<Batch>> producers;
+
+  private final LogTransactions transactions;
+
+  private final EarlierProducers earlier;
+
+  /** The high watermark at each of the last hours, oldest first. Each replica has its own. */
+  private final List<Long> hours;
+
+  private ProducerStates(
+      PMap<Long, List<Batch>> producers,
+      LogTransactions transactions,
+      EarlierProducers earlier,
+      List<Long> hours) {
+    this.hours = hours;
+    this.earlier = earlier;
+    this.transactions = transactions;
+    this.producers = producers;
+  }
+
+  static ProducerStates of(Map<Long, List<Batch>> producers) {
+    return new ProducerStates(
+        HashTreePMap.from(producers), LogTransactions.NONE, EarlierProducers.NONE, List.of());
+  }
+
+  public LogTransactions transactions() {
+    return transactions;
+  }
+
+  public ProducerStates with(LogTransactions others) {
+    return new ProducerStates(producers, others, earlier, hours);
+  }
+
+  /** Replicas can differ in this, so {@link #equals} ignores it. */
+  public EarlierProducers earlier() {
+    return earlier;
+  }
+
+  public ProducerStates with(EarlierProducers others) {
+    return new ProducerStates(producers, transactions, others, hours);
+  }
+
+  public List<Long> hours() {
+    return hours;
+  }
+
+  public ProducerStates withHours(List<Long> others) {
+    return new ProducerStates(producers, transactions, earlier, List.copyOf(others));
+  }
+
+  /**
+   * Counts an hour.
+   *
+   * @param forgets whether to drop the producers without a batch or a marker for a day
+   */
+  public ProducerStates aged(long highWatermark, boolean forgets) {
+    List<Long> later = new ArrayList<>(hours);
+    later.add(highWatermark);
+    long dayAgo = later.size() > SILENT_HOURS ? later.remove(0) : 0;
+    return (forgets ? withoutSilentSince(dayAgo) : this).withHours(later);
+  }
+
+  private ProducerStates withoutSilentSince(long offset) {
+    List<Long> silent =
+        Stream.concat(producers.keySet().stream(), transactions.markers().keySet().stream())
+            .filter(id -> !transactions.needs(id))
+            .filter(id -> Math.max(lastOffsetOf(id), transactions.markerOf(id).offset()) < offset)
+            .toList();
+    return silent.isEmpty()
+        ? this
+        : new ProducerStates(
+            producers.minusAll(silent),
+            transactions.withoutMarkersOf(silent),
+            EarlierProducers.UNKNOWN,
+            hours);
+  }
+
+  private long lastOffsetOf(long producerId) {
+    List<Batch> known = producers.get(producerId);
+    return known == null ? -1 : known.get(known.size() - 1).lastOffset();
+  }
+
+  /** All producers that have written below the high watermark, for a replica that lacks batches. */
+  public EarlierProducers committed(long highWatermark) {
+    Set<Long> ids = new HashSet<>(earlier.ids());
+    producers.forEach(
+        (id, batches) -> {
+          if (batches.get(0).baseOffset() < highWatermark) {
+            ids.add(id);
+          }
+        });
+    return earlier.areKnown() ? EarlierProducers.of(ids) : earlier;
+  }
+
+  /** The producer's highest epoch in a batch or a marker; −1 for an unknown producer. */
+  public short epochOf(long producerId) {
+    List<Batch> known = producers.get(producerId);
+    short written = known == null ? -1 : known.get(known.size() - 1).producerEpoch();
+    return (short) Math.max(written, transactions.markerOf(producerId).producerEpoch());
+  }
+
+  /** The latest batches by producer ID, oldest first. */
+  public Map<Long, List<Batch>> asMap() {
+    return producers;
+  }
+
+  /** Applies the rules of idempotence to the producer's next batch. */
+  public Verdict check(RecordBatch batch) {
+    List<Batch> known = batch.hasProducerId() ? producers.get(batch.producerId()) : null;
+    short ended = transactions.markerOf(batch.producerId()).producerEpoch();
+    if (batch.hasProducerId() && batch.producerEpoch() < ended) {
+      return new Verdict.Fenced(ended);
+    }
+    if (known == null) {
+      return ACCEPT;
+    }
+    Batch last = known.get(known.size() - 1);
+    if (batch.producerEpoch() < last.producerEpoch()) {
+      return new Verdict.Fenced(last.producerEpoch());
+    }
+    if (batch.producerEpoch() > last.producerEpoch()) {
+      return batch.baseSequence() == 0 ? ACCEPT : new Verdict.OutOfOrder(0);
+    }
+    for (Batch earlier : known) {
+      if (earlier.producerEpoch() == batch.producerEpoch()
+          && earlier.firstSequence() == batch.baseSequence()
+          && earlier.lastSequence() == batch.lastSequence()) {
+        return new Verdict.Duplicate(earlier.baseOffset(), earlier.lastOffset());
+      }
+    }
+    int expected = last.lastSequence() == Integer.MAX_VALUE ? 0 : last.lastSequence() + 1;
+    return batch.baseSequence() == expected ? ACCEPT : new Verdict.OutOfOrder(expected);
+  }
+
+  /**
+   * @param baseOffset offset of the batch in the log
+   * @param highWatermark records below it can never be truncated
+   */
+  public ProducerStates append(RecordBatch batch, long baseOffset, long highWatermark) {
+    if (!batch.hasProducerId()) {
+      return this;
+    }
+    LogTransactions after =
+        batch.isTransactional()
+            ? transactions.append(batch, baseOffset, highWatermark, MAX_PRODUCERS)
+            : transactions;
+    if (batch.isControl()) {
+      return with(after);
+    }
+    List<Batch> known = producers.getOrDefault(batch.producerId(), List.of());
+    int committed = 0;
+    while (committed < known.size() && known.get(committed).lastOffset() < highWatermark) {
+      committed++;
+    }
+    int forgotten = Math.max(0, committed - REMEMBERED);
+    Batch[] next = new Batch[known.size() - forgotten + 1];
+    for (int i = forgotten; i < known.size(); i++) {
+      next[i - forgotten] = known.get(i);
+    }
+    next[next.length - 1] =
+        new Batch(
+            batch.producerEpoch(),
+            batch.baseSequence(),
+            batch.lastSequence(),
+            baseOffset,
+            baseOffset + batch.lastOffsetDelta());
+    PMap<Long, List<Batch>> room = producers;
+    if (known.isEmpty() && producers.size() >= MAX_PRODUCERS) {
+      room = room.minusAll(longestSilent());
+    }
+    return new ProducerStates(
+        room.plus(batch.producerId(), List.of(next)),
+        after,
+        room.size() < producers.size() ? EarlierProducers.UNKNOWN : earlier,
+        hours);
+  }
+
+  public ProducerStates truncateFromEnd(long endOffset) {
+    PMap<Long, List<Batch>> kept = producers;
+    for (Map.Entry<Long, List<Batch>> producer : producers.entrySet()) {
+      List<Batch> below =
+          producer.getValue().stream().filter(batch -> batch.lastOffset() < endOffset).toList();
+      if (below.isEmpty()) {
+        kept = kept.minus(producer.getKey());
+      } else if (below.size() < producer.getValue().size()) {
+        kept = kept.plus(producer.getKey(), below);
+      }
+    }
+    return new ProducerStates(
+        kept,
+        transactions.truncateFromEnd(endOffset),
+        earlier,
+        hours.stream().map(it -> Math.min(it, endOffset)).toList());
+  }
+
+  public ProducerStates truncateFromStart(long startOffset) {
+    return with(transactions.truncateFromStart(startOffset));
+  }
+
+  private List<Long> longestSilent() {
+    return ProducerIds.toForget(
+        producers.keySet().stream().filter(id -> !transactions.needs(id)), this::lastOffsetOf);
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof ProducerStates that
+        && producers.equals(that.producers)
+        && transactions.equals(that.transactions);
+  }
+
+  @Override
+  public int hashCode() {
+    return producers.hashCode();
+  }
+}

@@ -1,0 +1,151 @@
+package io.tidemark.internal.log.repair;
+
+import io.tidemark.internal.log.CompactionState;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.index.LeaderEpochs;
+import io.tidemark.internal.log.index.OffsetIndex;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A run of events that a log has lost, and their replacements. Other replicas have the same
+ * batches, but in other events. So the batches are spread over the lost sequence numbers again, and
+ * the remaining numbers get an event without effect.
+ *
+ * <p>Invariant: each batch stays in its span of the index. The log's state then also describes the
+ * mended journal, because a truncation ends a span.
+ */
+public final class LostEvents {
+  /** An event of this size takes no more batches, unless it is the last one of its span. */
+  private static final int LARGE = 4 << 20;
+
+  private final OffsetIndex index;
+  private final LeaderEpochs epochs;
+  private final long last;
+  private final long until;
+  private final List<RecordBatch> fetched = new ArrayList<>();
+  private long next;
+
+  /** The offset after the batches in the replacements so far, and after the fetched ones. */
+  private long placedTo;
+
+  private long fetchedTo;
+
+  private LostEvents(
+      OffsetIndex index, LeaderEpochs epochs, long first, long last, long from, long until) {
+    this.index = index;
+    this.epochs = epochs;
+    this.next = first;
+    this.last = last;
+    this.placedTo = from;
+    this.fetchedTo = from;
+    this.until = until;
+  }
+
+  /**
+   * Events that the state includes.
+   *
+   * @param before the offset after the last live batch before them; 0 when there is none
+   * @param after the first readable live batch after them; null when there is none
+   * @return null when they belong to a pass, or may have batches that were copied from a cleaned
+   *     log
+   */
+  public static LostEvents within(
+      LogState log, long first, long last, long before, RecordBatch after) {
+    OffsetIndex index = log.layout().index();
+    long until = after == null ? log.endOffset() : after.baseOffset();
+    int span = index.firstAfterEvent(last);
+    if (span < index.size()) {
+      until = Math.min(until, index.point(span).offset());
+    }
+    CompactionState cleaning = log.cleaning();
+    long from = Math.max(before, Math.max(log.localStartOffset(), cleaning.end()));
+    // A pass of this log covers all that it has copied from a cleaned part.
+    boolean wereCopied = cleaning.began() == 0 && from < Math.min(until, cleaning.highWatermark());
+    return cleaning.needsEventIn(first, last) || wereCopied
+        ? null
+        : new LostEvents(index, log.epochs(), first, last, from, until);
+  }
+
+  /**
+   * Events that directly follow the state. Only their neighbours tell what they were.
+   *
+   * @param after the first readable batch after them; null when there is none
+   * @return null when they may have truncated or cleaned the log, or their offsets or epochs are
+   *     unknown
+   */
+  public static LostEvents following(LogState log, long last, RecordBatch after) {
+    boolean isCleaning = log.cleaning().running() != null || log.isHalfCopied();
+    if (after == null || after.baseOffset() < log.endOffset() || isCleaning) {
+      return null;
+    }
+    long first = log.sequenceNr() + 1;
+    boolean hadNoBatches = first == last && after.baseOffset() == log.endOffset();
+    if (!hadNoBatches && !log.isEmpty() && log.lastEpoch() != after.leaderEpoch()) {
+      return null;
+    }
+    LeaderEpochs epoch = LeaderEpochs.EMPTY.assign(after.leaderEpoch(), log.endOffset());
+    return new LostEvents(
+        OffsetIndex.EMPTY, epoch, first, last, log.endOffset(), after.baseOffset());
+  }
+
+  /** The batches of an event that the state does not know to be truncated. */
+  public static List<RecordBatch> liveBatches(LogState log, long sequenceNr, LogEvent event) {
+    return event instanceof LogEvent.BatchesAppended appended
+        ? appended.content().list().stream()
+            .filter(it -> log.layout().truncations().isLive(it.baseOffset(), sequenceNr))
+            .toList()
+        : List.of();
+  }
+
+  public boolean isReplaced() {
+    return next > last;
+  }
+
+  /** The batches to fetch next; they have one epoch. */
+  public MissingRange missing() {
+    int epoch = epochs.epochAt(fetchedTo);
+    long end = epochs.endOffsetFor(epoch, until).endOffset();
+    return new MissingRange(fetchedTo, Math.min(until, end), epoch);
+  }
+
+  /** Takes the first batches of {@link #missing}. */
+  public void add(List<RecordBatch> batches) {
+    fetched.addAll(batches);
+    fetchedTo = batches.get(batches.size() - 1).nextOffset();
+  }
+
+  /**
+   * The replacement of the next lost event; null when it needs more batches.
+   *
+   * @param highWatermark one that the log had before the lost events
+   */
+  public LogEvent next(long highWatermark) {
+    int span = index.firstAfterEvent(next);
+    boolean endsEarlier = span < index.size() && index.point(span).sequenceNr() <= last;
+    long events = (endsEarlier ? index.point(span).sequenceNr() : last + 1) - next;
+    long offsets = (endsEarlier ? Math.min(until, index.point(span).offset()) : until) - placedTo;
+    long share = placedTo + (Math.max(0, offsets) + events - 1) / events;
+    long reached = placedTo;
+    int count = 0;
+    for (long bytes = 0; reached < share && (bytes < LARGE || events == 1); count++) {
+      if (count == fetched.size()) {
+        return null;
+      }
+      bytes += fetched.get(count).sizeInBytes();
+      reached = fetched.get(count).nextOffset();
+    }
+    next++;
+    placedTo = reached;
+    if (count == 0) {
+      return new LogEvent.HighWatermarkCheckpointed(highWatermark);
+    }
+    ByteBuffer batches = RecordBatches.join(List.copyOf(fetched.subList(0, count)));
+    fetched.subList(0, count).clear();
+    return new LogEvent.BatchesAppended(batches, highWatermark);
+  }
+}

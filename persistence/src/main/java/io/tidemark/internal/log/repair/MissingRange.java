@@ -1,0 +1,61 @@
+package io.tidemark.internal.log.repair;
+
+import io.tidemark.internal.record.CorruptRecordException;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Records that a log has lost. Only one leader wrote in an epoch, so every replica's batch with one
+ * of these offsets and this epoch is the lost one (log matching, Raft §5.3).
+ *
+ * @param until the first offset after the range
+ * @param isCleaned whether the range is in the cleaned part. Each replica merges these records into
+ *     other batches, so the first and the last one may reach beyond the range
+ */
+public record MissingRange(long from, long until, int epoch, boolean isCleaned) {
+  public MissingRange(long from, long until, int epoch) {
+    this(from, until, epoch, false);
+  }
+
+  /** Returns whether this is the first batch of the range. */
+  public boolean beginsWith(RecordBatch batch) {
+    return batch.leaderEpoch() == epoch
+        && batch.baseOffset() <= from
+        && from < batch.nextOffset()
+        && (isCleaned ? from < until : batch.nextOffset() <= until && hasAllRecords(batch))
+        && batch.checksumMatches();
+  }
+
+  private static boolean hasAllRecords(RecordBatch batch) {
+    return batch.recordCount() == batch.lastOffsetDelta() + 1;
+  }
+
+  /** The rest of the range. */
+  public MissingRange after(RecordBatch first) {
+    return new MissingRange(first.nextOffset(), until, epoch, isCleaned);
+  }
+
+  /** The batches in another replica's answer, up to the first that is damaged or misplaced. */
+  public ReplacementBatches batchesIn(ByteBuffer answer) {
+    ByteBuffer in = answer.slice();
+    boolean hasPass = isCleaned && in.remaining() >= ReplacementBatches.Pass.BYTES;
+    ReplacementBatches.Pass pass = hasPass ? ReplacementBatches.Pass.get(in) : null;
+    List<RecordBatch> found = new ArrayList<>();
+    try {
+      MissingRange rest = this;
+      for (RecordBatch batch : RecordBatches.list(in.slice())) {
+        if (!rest.beginsWith(batch) || !found.isEmpty() && batch.baseOffset() != rest.from) {
+          break;
+        }
+        found.add(batch);
+        rest = rest.after(batch);
+      }
+    } catch (CorruptRecordException e) {
+      return ReplacementBatches.NONE;
+    }
+    return new ReplacementBatches(found, pass);
+  }
+}

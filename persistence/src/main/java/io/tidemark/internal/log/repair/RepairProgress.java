@@ -1,0 +1,29 @@
+package io.tidemark.internal.log.repair;
+
+/** The result of one step in mending a log. */
+public sealed interface RepairProgress {
+  default boolean endsAttempt() {
+    return !(this instanceof Advanced || this instanceof NeedsRecords || this instanceof Rejected);
+  }
+
+  /** A part of the log is done, and the next step can follow. */
+  record Advanced() implements RepairProgress {}
+
+  /** The next step needs batches of this range. Without any, it leaves their file as it is. */
+  record NeedsRecords(MissingRange range) implements RepairProgress {}
+
+  /** The supplied batches do not fit this log. The next step needs another replica's, or none. */
+  record Rejected() implements RepairProgress {}
+
+  /** The log's state must change, which is only possible while its replica is stopped. */
+  record NeedsStop() implements RepairProgress {}
+
+  /** All files are whole, except those whose batches were not supplied. */
+  record Finished() implements RepairProgress {}
+
+  /** It is unknown which records are lost, so only a new copy of the log helps. */
+  record Impossible(String reason) implements RepairProgress {}
+
+  /** The disk has failed, for example because it is full. A later attempt may succeed. */
+  record Failed(String reason) implements RepairProgress {}
+}

@@ -1,0 +1,49 @@
+package io.tidemark.internal.log.repair;
+
+import io.tidemark.internal.log.CleanedRange;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.record.RecordBatch;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * Another replica's batches for a {@link MissingRange}.
+ *
+ * @param pass the result of the pass that has cleaned them; null when the range is not cleaned
+ */
+public record ReplacementBatches(List<RecordBatch> batches, Pass pass) {
+  public static final ReplacementBatches NONE = new ReplacementBatches(List.of(), null);
+
+  /**
+   * The facts of the supplier's {@link CleanedRange} that the receiver needs.
+   *
+   * @param lastEpoch the leader epoch of the last record below the cleaned high watermark
+   */
+  public record Pass(
+      long firstDirty, long highWatermark, int lastEpoch, long tombstonesRemovedBelow) {
+    /** Size in an answer, where it precedes the batches. */
+    public static final int BYTES = 3 * Long.BYTES + Integer.BYTES;
+
+    public static Pass of(LogState log) {
+      CleanedRange range = log.cleaning().range();
+      return new Pass(
+          range.firstDirty(),
+          range.highWatermark(),
+          log.epochs().epochAt(range.highWatermark() - 1),
+          range.tombstonesRemovedBelow());
+    }
+
+    public byte[] bytes() {
+      ByteBuffer out = ByteBuffer.allocate(BYTES).putLong(firstDirty).putLong(highWatermark);
+      return out.putInt(lastEpoch).putLong(tombstonesRemovedBelow).array();
+    }
+
+    static Pass get(ByteBuffer in) {
+      return new Pass(in.getLong(), in.getLong(), in.getInt(), in.getLong());
+    }
+  }
+
+  public boolean isEmpty() {
+    return batches.isEmpty();
+  }
+}

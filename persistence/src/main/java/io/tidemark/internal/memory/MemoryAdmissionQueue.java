@@ -1,0 +1,64 @@
+package io.tidemark.internal.memory;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/**
+ * Starts work in its order, when there is memory for it. One piece may always run, so no queue
+ * waits for another one. Callers bound how many wait. Thread-safe.
+ */
+public final class MemoryAdmissionQueue {
+  private record Waiting(long bytes, CompletableFuture<Void> turn) {}
+
+  private final MemoryAccount memory;
+  private final Executor executor;
+  private final Queue<Waiting> waiting = new ArrayDeque<>();
+
+  /**
+   * @param memory for this queue alone
+   * @param executor starts the work that had to wait
+   */
+  public MemoryAdmissionQueue(MemoryAccount memory, Executor executor) {
+    this.memory = memory;
+    this.executor = executor;
+  }
+
+  /** Counts the bytes until the work's stage has completed. */
+  public <T> CompletionStage<T> run(long bytes, Supplier<CompletionStage<T>> work) {
+    return turn(bytes)
+        .thenCompose(it -> work.get())
+        .whenComplete(
+            (result, failure) ->
+                free(bytes).forEach(it -> executor.execute(() -> it.complete(null))));
+  }
+
+  private synchronized CompletionStage<Void> turn(long bytes) {
+    if (waiting.isEmpty() && take(bytes)) {
+      return CompletableFuture.completedFuture(null);
+    }
+    Waiting last = new Waiting(bytes, new CompletableFuture<>());
+    waiting.add(last);
+    return last.turn();
+  }
+
+  private synchronized List<CompletableFuture<Void>> free(long bytes) {
+    memory.add(-bytes);
+    List<CompletableFuture<Void>> due = new ArrayList<>();
+    while (!waiting.isEmpty() && take(waiting.element().bytes())) {
+      due.add(waiting.remove().turn());
+    }
+    return due;
+  }
+
+  private boolean take(long bytes) {
+    boolean fits = memory.bytes() == 0 || memory.hasRoom(bytes);
+    memory.add(fits ? bytes : 0);
+    return fits;
+  }
+}

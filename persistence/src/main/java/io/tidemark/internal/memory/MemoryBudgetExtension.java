@@ -1,0 +1,42 @@
+package io.tidemark.internal.memory;
+
+import akka.actor.AbstractExtensionId;
+import akka.actor.ClassicActorSystemProvider;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Extension;
+import com.typesafe.config.Config;
+import io.tidemark.internal.settings.SettingsReader;
+
+/** Holds the one {@link MemoryBudget} of an actor system. */
+public final class MemoryBudgetExtension implements Extension {
+  private static final String PATH = "tidemark.memory";
+  private static final long LEAST = 16 << 20;
+
+  private static final class Id extends AbstractExtensionId<MemoryBudgetExtension> {
+    private static final Id INSTANCE = new Id();
+
+    @Override
+    public MemoryBudgetExtension createExtension(ExtendedActorSystem system) {
+      return new MemoryBudgetExtension(new MemoryBudget(bytesIn(system.settings().config())));
+    }
+  }
+
+  private final MemoryBudget budget;
+
+  private MemoryBudgetExtension(MemoryBudget budget) {
+    this.budget = budget;
+  }
+
+  public static MemoryBudget of(ClassicActorSystemProvider system) {
+    return Id.INSTANCE.get(system).budget;
+  }
+
+  /**
+   * @throws IllegalArgumentException if the setting is out of its range
+   */
+  public static long bytesIn(Config config) {
+    SettingsReader reader = new SettingsReader(config);
+    long heap = Math.min(1L << 50, Runtime.getRuntime().maxMemory());
+    return reader.text(PATH).equals("auto") ? heap / 2 : reader.bytes(PATH, LEAST, heap);
+  }
+}

@@ -1,0 +1,97 @@
+package io.tidemark.internal.metrics;
+
+/**
+ * A histogram of durations with eight buckets for each doubling. So a percentile is at most one
+ * eighth above the true value.
+ */
+public final class LatencyHistogram {
+  private static final int STEPS_BITS = 3;
+  private static final int STEPS = 1 << STEPS_BITS;
+
+  /** The number of buckets. Values below 8 ns are exact. */
+  static final int BUCKETS = (Long.SIZE - STEPS_BITS) * STEPS;
+
+  private final long[] counts;
+  private final long sumNanos;
+  private final long maxNanos;
+  private final long count;
+
+  LatencyHistogram(long[] counts, long sumNanos, long maxNanos) {
+    this.counts = counts;
+    this.sumNanos = sumNanos;
+    this.maxNanos = maxNanos;
+    long all = 0;
+    for (long each : counts) {
+      all += each;
+    }
+    this.count = all;
+  }
+
+  static int bucketOf(long nanos) {
+    if (nanos < STEPS) {
+      return (int) Math.max(0, nanos);
+    }
+    int exponent = Long.SIZE - 1 - Long.numberOfLeadingZeros(nanos) - STEPS_BITS;
+    return (exponent << STEPS_BITS) + (int) (nanos >>> exponent);
+  }
+
+  /** The largest duration in the bucket. */
+  static long upperBound(int bucket) {
+    if (bucket < STEPS) {
+      return bucket;
+    }
+    int exponent = (bucket >>> STEPS_BITS) - 1;
+    long step = (long) (bucket & (STEPS - 1)) + STEPS;
+    return ((step + 1) << exponent) - 1;
+  }
+
+  /** Number of recorded durations. */
+  public long count() {
+    return count;
+  }
+
+  /** How many of them took at most so long. Exact when {@code nanos} is one below a power of 2. */
+  public long countUpTo(long nanos) {
+    long found = 0;
+    for (int bucket = 0; bucket < counts.length && upperBound(bucket) <= nanos; bucket++) {
+      found += counts[bucket];
+    }
+    return found;
+  }
+
+  /** All durations together. */
+  public long sumNanos() {
+    return sumNanos;
+  }
+
+  /** The mean in nanoseconds; 0 when nothing was recorded. */
+  public long meanNanos() {
+    return count == 0 ? 0 : sumNanos / count;
+  }
+
+  /** The maximum in nanoseconds; 0 when nothing was recorded. */
+  public long maxNanos() {
+    return maxNanos;
+  }
+
+  /**
+   * The duration that this percentage of all durations does not exceed; 0 when nothing was
+   * recorded.
+   *
+   * @param percentile above 0 and up to 100
+   */
+  public long percentileNanos(double percentile) {
+    if (!(percentile > 0 && percentile <= 100)) {
+      throw new IllegalArgumentException("percentile " + percentile + "; allowed: above 0 to 100");
+    }
+    long rank = (long) Math.ceil(count * percentile / 100);
+    long seen = 0;
+    for (int bucket = 0; bucket < counts.length; bucket++) {
+      seen += counts[bucket];
+      if (seen >= rank && seen > 0) {
+        return Math.min(upperBound(bucket), maxNanos);
+      }
+    }
+    return 0;
+  }
+}

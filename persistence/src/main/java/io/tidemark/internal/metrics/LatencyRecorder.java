@@ -1,0 +1,35 @@
+package io.tidemark.internal.metrics;
+
+import java.util.concurrent.atomic.LongAccumulator;
+import java.util.concurrent.atomic.LongAdder;
+
+/** Records durations. For any number of threads; allocates nothing. */
+public final class LatencyRecorder {
+  private final LongAdder[] counts = new LongAdder[LatencyHistogram.BUCKETS];
+  private final LongAdder sumNanos = new LongAdder();
+  private final LongAccumulator maxNanos = new LongAccumulator(Math::max, 0);
+
+  public LatencyRecorder() {
+    for (int i = 0; i < counts.length; i++) {
+      counts[i] = new LongAdder();
+    }
+  }
+
+  /**
+   * @param nanos from 0
+   */
+  public void record(long nanos) {
+    counts[LatencyHistogram.bucketOf(nanos)].increment();
+    sumNanos.add(nanos);
+    maxNanos.accumulate(nanos);
+  }
+
+  /** The durations up to now. */
+  public LatencyHistogram snapshot() {
+    long[] sums = new long[counts.length];
+    for (int i = 0; i < sums.length; i++) {
+      sums[i] = counts[i].sum();
+    }
+    return new LatencyHistogram(sums, sumNanos.sum(), maxNanos.get());
+  }
+}

@@ -1,0 +1,244 @@
+package io.tidemark.internal.record;
+
+import io.tidemark.internal.record.encoding.Varint;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * Packs the records that survive a cleaning into new batches. Their offsets, timestamps, codec and
+ * bytes do not change.
+ *
+ * <p>Invariants: the new batches cover every offset of the old ones, each with its old leader
+ * epoch. Only a marker is still transactional.
+ */
+public final class BatchRewriter {
+  /** The maximum number of offsets in one batch. */
+  private static final long WIDEST = Integer.MAX_VALUE;
+
+  private final int batchBytes;
+  private final GrowableByteArray records = new GrowableByteArray(1_024, RecordBatch.HEADER_BYTES);
+  private final Deque<RecordBatch> finished = new ArrayDeque<>();
+  private long finishedBytes;
+
+  /** The first offset that no finished batch covers. */
+  private long base;
+
+  /** The latest batch that was added. It gives the epoch, and the timestamp of an empty batch. */
+  private RecordBatch source;
+
+  private long lastOffset;
+  private int count;
+  private long baseTimestamp;
+  private long maxTimestamp;
+
+  /** The codec and the type of the timestamps. */
+  private int attributes;
+
+  /**
+   * @param start the first offset to cover
+   * @param batchBytes size of a merged batch before compression; a single record may exceed it
+   */
+  public BatchRewriter(long start, int batchBytes) {
+    this.base = start;
+    this.batchBytes = batchBytes;
+  }
+
+  /**
+   * Removes keys, values and headers from the records below an offset. The records themselves stay,
+   * because a log that is not compacted allows no gaps.
+   */
+  public static RecordBatch emptiedBelow(RecordBatch batch, long offset) {
+    if (batch.baseOffset() >= offset) {
+      return batch;
+    }
+    BatchRewriter rewriter = new BatchRewriter(batch.baseOffset(), 0);
+    rewriter.begin(batch);
+    for (RecordReader record = batch.reader(); record.next(); ) {
+      // An empty key, an empty value, and no headers.
+      rewriter.add(record, record.offset() < offset ? ByteBuffer.allocate(3) : record.body());
+    }
+    rewriter.attributes = batch.attributes();
+    rewriter.finish(batch.nextOffset(), true);
+    return rewriter.finished.remove();
+  }
+
+  /** Adds the survivors to batches without a producer. */
+  public void merge(RecordBatch batch, Predicate<RecordReader> survives) {
+    if (source != null && source.leaderEpoch() != batch.leaderEpoch()) {
+      coverTo(batch.baseOffset());
+    }
+    RecordReader record = batch.reader();
+    while (record.next()) {
+      if (!survives.test(record)) {
+        continue;
+      }
+      if (batch.recordCount() == 1 && record.bodyBytes() > batchBytes) {
+        // Compressing it again would take time, and could make it larger than the topic allows.
+        copy(batch, false);
+        return;
+      }
+      source = batch;
+      makeRoomFor(record);
+      add(record);
+    }
+    source = batch;
+  }
+
+  private void makeRoomFor(RecordReader record) {
+    boolean fits =
+        attributes == attributesOf(source)
+            && (!hasAppendTime() || record.timestamp() == maxTimestamp)
+            && records.size() + record.bodyBytes() <= batchBytes
+            && record.offset() - base < WIDEST;
+    if (count > 0 && !fits) {
+      finish(lastOffset + 1, false);
+    }
+    while (record.offset() - base >= WIDEST) {
+      finish(base + WIDEST, false);
+    }
+  }
+
+  private static int attributesOf(RecordBatch batch) {
+    return batch.attributes() & (BatchLayout.COMPRESSION_MASK | BatchLayout.LOG_APPEND_TIME_BIT);
+  }
+
+  /** All records of such a batch have the same timestamp. */
+  private boolean hasAppendTime() {
+    return (attributes & BatchLayout.LOG_APPEND_TIME_BIT) != 0;
+  }
+
+  /** Adds the survivors as one batch with the same offsets, producer and sequence. */
+  public void keepHeader(RecordBatch batch, Predicate<RecordReader> survives) {
+    begin(batch);
+    for (RecordReader record = batch.reader(); record.next(); ) {
+      if (survives.test(record)) {
+        add(record);
+      }
+    }
+    if (count == batch.recordCount()) {
+      records.clear();
+      count = 0;
+      copy(batch, true);
+    } else {
+      finish(batch.nextOffset(), true);
+    }
+  }
+
+  /** Adds a transaction marker as it is. */
+  public void keepMarker(RecordBatch marker) {
+    copy(marker, true);
+  }
+
+  /**
+   * Adds the offsets [{@code from}, {@code until}) of a cleaned batch. It stays as it is if it has
+   * no others.
+   */
+  public void keepPart(RecordBatch batch, long from, long until) {
+    if (batch.baseOffset() >= from && batch.nextOffset() <= until) {
+      copy(batch, true);
+      return;
+    }
+    source = batch;
+    for (RecordReader record = batch.reader(); record.next(); ) {
+      if (record.offset() >= from && record.offset() < until) {
+        add(record);
+      }
+    }
+    finish(Math.min(until, batch.nextOffset()), false);
+  }
+
+  private void begin(RecordBatch batch) {
+    if (source != null) {
+      coverTo(batch.baseOffset());
+    }
+    source = batch;
+    base = batch.baseOffset();
+  }
+
+  private void copy(RecordBatch batch, boolean withProducer) {
+    begin(batch);
+    ByteBuffer copy = ByteBuffer.allocate(batch.sizeInBytes()).put(batch.buffer()).flip();
+    int cleared = batch.isControl() ? 0 : BatchLayout.TRANSACTIONAL_BIT;
+    emit(new BatchHeaderWriter(copy), batch.attributes() & ~cleared, withProducer);
+  }
+
+  /** Finishes batches up to this offset. Removed offsets widen the last batch with records. */
+  public void coverTo(long end) {
+    while (base < end) {
+      finish(base + Math.min(end - base, WIDEST), false);
+    }
+  }
+
+  /** Size of the batches that {@link #take} has not returned yet. */
+  public long finishedBytes() {
+    return finishedBytes;
+  }
+
+  /** Removes finished batches until they have at least this size, or none is left. */
+  public ParsedBatches take(int bytes) {
+    List<RecordBatch> taken = new ArrayList<>();
+    long left = Math.max(0, finishedBytes - bytes);
+    while (finishedBytes > left) {
+      finishedBytes -= finished.peek().sizeInBytes();
+      taken.add(finished.poll());
+    }
+    return new ParsedBatches(RecordBatches.join(taken));
+  }
+
+  private void add(RecordReader record) {
+    add(record, record.body());
+  }
+
+  private void add(RecordReader record, ByteBuffer body) {
+    if (count++ == 0) {
+      baseTimestamp = record.timestamp();
+      maxTimestamp = baseTimestamp;
+      attributes = attributesOf(source);
+    }
+    maxTimestamp = Math.max(maxTimestamp, record.timestamp());
+    lastOffset = record.offset();
+    long timestampDelta = record.timestamp() - baseTimestamp;
+    int offsetDelta = (int) (lastOffset - base);
+    records.writeVarint(
+        1 + Varint.sizeOf(timestampDelta) + Varint.sizeOf(offsetDelta) + body.remaining());
+    records.write(0);
+    records.writeVarlong(timestampDelta);
+    records.writeVarint(offsetDelta);
+    records.write(body);
+  }
+
+  private void finish(long end, boolean withProducer) {
+    if (count == 0) {
+      attributes = 0;
+      baseTimestamp = source.maxTimestamp();
+      maxTimestamp = baseTimestamp;
+    }
+    GrowableByteArray packed = new GrowableByteArray(records.size(), RecordBatch.HEADER_BYTES);
+    CompressionCodec.of(CompressionCodec.compressionOf(attributes)).compress(records, packed);
+    BatchHeaderWriter header =
+        new BatchHeaderWriter(packed.detachBuffer())
+            .range(base, (int) (end - 1 - base), source.leaderEpoch())
+            .records(count, baseTimestamp, maxTimestamp);
+    records.clear();
+    count = 0;
+    emit(header, attributes, withProducer);
+  }
+
+  private void emit(BatchHeaderWriter header, int sealed, boolean withProducer) {
+    if (withProducer) {
+      header.producer(source.producerId(), source.producerEpoch(), source.baseSequence());
+    } else {
+      header.producer(
+          BatchLayout.NO_PRODUCER_ID, BatchLayout.NO_PRODUCER_EPOCH, BatchLayout.NO_SEQUENCE);
+    }
+    header.seal(sealed);
+    RecordBatch batch = RecordBatch.at(header.batch(), 0);
+    finished.add(batch);
+    finishedBytes += batch.sizeInBytes();
+    base = batch.nextOffset();
+  }
+}

@@ -1,0 +1,205 @@
+package io.tidemark.internal.record;
+
+import com.github.luben.zstd.RecyclingBufferPool;
+import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
+import io.tidemark.common.Compression;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
+import net.jpountz.lz4.LZ4FrameInputStream;
+import net.jpountz.lz4.LZ4FrameOutputStream;
+
+/** Compresses and decompresses the records of a batch, with the same framing as Kafka. */
+enum CompressionCodec {
+  NONE {
+    @Override
+    void compress(GrowableByteArray source, GrowableByteArray target) {
+      target.write(source.array(), source.start(), source.written());
+    }
+
+    @Override
+    ByteBuffer decompress(ByteBuffer payload, int maxBytes) {
+      return payload;
+    }
+  },
+
+  GZIP {
+    @Override
+    void compress(GrowableByteArray source, GrowableByteArray target) {
+      try (GZIPOutputStream gzip = new GZIPOutputStream(target, GZIP_BUFFER_BYTES)) {
+        gzip.write(source.array(), source.start(), source.written());
+      } catch (IOException e) {
+        // Cannot happen: writing to memory does not fail.
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    @Override
+    ByteBuffer decompress(ByteBuffer payload, int maxBytes) {
+      try (InputStream in =
+          new GZIPInputStream(new ByteBufferInputStream(payload), GZIP_BUFFER_BYTES)) {
+        return readAll(in, payload.remaining(), maxBytes);
+      } catch (IOException e) {
+        throw unreadable(e);
+      }
+    }
+  },
+
+  SNAPPY {
+    @Override
+    void compress(GrowableByteArray source, GrowableByteArray target) {
+      SnappyFormat.compress(source, target);
+    }
+
+    @Override
+    ByteBuffer decompress(ByteBuffer payload, int maxBytes) {
+      return SnappyFormat.decompress(payload, maxBytes);
+    }
+  },
+
+  LZ4 {
+    @Override
+    void compress(GrowableByteArray source, GrowableByteArray target) {
+      try (OutputStream lz4 =
+          new LZ4FrameOutputStream(target, LZ4FrameOutputStream.BLOCKSIZE.SIZE_64KB)) {
+        lz4.write(source.array(), source.start(), source.written());
+      } catch (IOException e) {
+        // Cannot happen: writing to memory does not fail.
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    @Override
+    ByteBuffer decompress(ByteBuffer payload, int maxBytes) {
+      // Kafka's clients read only one frame, and each would need buffers of its own.
+      InputStream frames = new ByteBufferInputStream(payload);
+      try (InputStream in = new LZ4FrameInputStream(frames, true)) {
+        ByteBuffer records = readAll(in, payload.remaining(), maxBytes);
+        if (frames.available() > 0) {
+          throw new IOException(frames.available() + " bytes follow the frame");
+        }
+        return records;
+      } catch (CorruptRecordException e) {
+        throw e;
+      } catch (IOException | RuntimeException e) {
+        // The library has no specific exception for an invalid header.
+        throw unreadable(e);
+      }
+    }
+  },
+
+  ZSTD {
+    @Override
+    void compress(GrowableByteArray source, GrowableByteArray target) {
+      long bound = Zstd.compressBound(source.written());
+      target.reserve((int) Math.min(bound, GrowableByteArray.MAX_BYTES));
+      long written =
+          Zstd.compressByteArray(
+              target.array(),
+              target.size(),
+              target.array().length - target.size(),
+              source.array(),
+              source.start(),
+              source.written(),
+              Zstd.defaultCompressionLevel());
+      if (Zstd.isError(written)) {
+        throw new IllegalStateException("zstd: " + Zstd.getErrorName(written));
+      }
+      target.advance((int) written);
+    }
+
+    @Override
+    ByteBuffer decompress(ByteBuffer payload, int maxBytes) {
+      // Read as a stream, because the size in a frame's header can be missing or wrong.
+      try (InputStream in =
+          new ZstdInputStreamNoFinalizer(
+              new ByteBufferInputStream(payload), RecyclingBufferPool.INSTANCE)) {
+        return readAll(in, payload.remaining(), maxBytes);
+      } catch (IOException e) {
+        throw unreadable(e);
+      }
+    }
+  };
+
+  private static final int GZIP_BUFFER_BYTES = 8 * 1024;
+  private static final int FIRST_GUESS_RATIO = 4;
+  private static final int LEAST_GUESS_BYTES = 512;
+
+  static CompressionCodec of(Compression compression) {
+    return switch (compression) {
+      case NONE -> NONE;
+      case GZIP -> GZIP;
+      case SNAPPY -> SNAPPY;
+      case LZ4 -> LZ4;
+      case ZSTD -> ZSTD;
+    };
+  }
+
+  /**
+   * Returns the compression that a batch's attributes specify.
+   *
+   * @throws CorruptRecordException when there is no codec with this ID; the message names it
+   */
+  static Compression compressionOf(int attributes) {
+    int id = attributes & BatchLayout.COMPRESSION_MASK;
+    return switch (id) {
+      case 0 -> Compression.NONE;
+      case 1 -> Compression.GZIP;
+      case 2 -> Compression.SNAPPY;
+      case 3 -> Compression.LZ4;
+      case 4 -> Compression.ZSTD;
+      default -> throw new CorruptRecordException("unknown compression codec %s".formatted(id));
+    };
+  }
+
+  /** Compresses all bytes of the source and appends the result to the target. */
+  abstract void compress(GrowableByteArray source, GrowableByteArray target);
+
+  /**
+   * Decompresses the remaining bytes of a payload. Does not change its position.
+   *
+   * @param maxBytes maximum size of the result
+   */
+  abstract ByteBuffer decompress(ByteBuffer payload, int maxBytes);
+
+  /**
+   * The buffer grows with the decompressed data, and never by a declared size that may be wrong.
+   */
+  private static ByteBuffer readAll(InputStream in, int packedBytes, int maxBytes)
+      throws IOException {
+    long guess = Math.max((long) packedBytes * FIRST_GUESS_RATIO, LEAST_GUESS_BYTES);
+    byte[] bytes = new byte[(int) Math.min(guess, maxBytes)];
+    int size = 0;
+    while (true) {
+      if (size == bytes.length) {
+        int beyond = in.read();
+        if (beyond < 0) {
+          break;
+        }
+        if (size == maxBytes) {
+          throw new DecompressionLimitException(packedBytes, maxBytes);
+        }
+        bytes = Arrays.copyOf(bytes, (int) Math.min(bytes.length * 2L, maxBytes));
+        bytes[size++] = (byte) beyond;
+        continue;
+      }
+      int read = in.read(bytes, size, bytes.length - size);
+      if (read < 0) {
+        break;
+      }
+      size += read;
+    }
+    return ByteBuffer.wrap(bytes, 0, size).asReadOnlyBuffer();
+  }
+
+  CorruptRecordException unreadable(Exception cause) {
+    return new CorruptRecordException(
+        "cannot decompress as %s: %s".formatted(name(), cause), cause);
+  }
+}

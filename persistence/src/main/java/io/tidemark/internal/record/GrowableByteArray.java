@@ -1,0 +1,181 @@
+package io.tidemark.internal.record;
+
+import io.tidemark.internal.record.encoding.ByteArrayPool;
+import io.tidemark.internal.record.encoding.Utf8Length;
+import io.tidemark.internal.record.encoding.Varint;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/**
+ * A heap array that grows while it is written, with space for a header at the start. When it is
+ * emptied, it keeps its array. When its array is given away, the next array begins with the same
+ * size.
+ */
+public final class GrowableByteArray extends OutputStream {
+  /** The longest array that every JVM can allocate. */
+  static final int MAX_BYTES = Integer.MAX_VALUE - 8;
+
+  /**
+   * Without a pool, an array is given away without a copy only if its unused part is at most this
+   * fraction of its content.
+   */
+  private static final int MAX_EMPTY = 4;
+
+  private static final byte[] NONE = new byte[0];
+
+  private final int start;
+
+  /** The pool for its arrays; null to allocate new ones. */
+  private final ByteArrayPool pool;
+
+  private byte[] array;
+  private int size;
+
+  /**
+   * Size of the last batch that was given away, used for the next array; 0 before the first one.
+   */
+  private int expected;
+
+  /**
+   * @param start where writing begins; the bytes before it are for the header
+   */
+  public GrowableByteArray(int initialBytes, int start) {
+    this.start = start;
+    array = new byte[Math.max(start, initialBytes)];
+    size = start;
+    pool = null;
+  }
+
+  /** The receiver of an array must return it to the pool. */
+  GrowableByteArray(ByteArrayPool pool, int initialBytes, int start) {
+    this.start = start;
+    this.pool = pool;
+    array = pool.take(Math.max(start, initialBytes));
+    size = start;
+  }
+
+  int start() {
+    return start;
+  }
+
+  /** The written size, including the space for the header. */
+  int size() {
+    return size;
+  }
+
+  /** The written size, without the space for the header. */
+  public int written() {
+    return size - start;
+  }
+
+  byte[] array() {
+    return array;
+  }
+
+  void clear() {
+    size = start;
+  }
+
+  /**
+   * Returns the header space and the written bytes as an array that is never written again. Copies
+   * them only if a large part of the array is unused.
+   */
+  ByteBuffer detachBuffer() {
+    int bytes = size;
+    byte[] whole = array;
+    clear();
+    if (pool == null && whole.length - bytes > bytes / MAX_EMPTY) {
+      return ByteBuffer.wrap(Arrays.copyOf(whole, bytes));
+    }
+    array = NONE;
+    expected = bytes;
+    return ByteBuffer.wrap(whole, 0, bytes).slice();
+  }
+
+  /** Makes space for more bytes without writing any. */
+  void reserve(int more) {
+    long needed = (long) size + more;
+    if (needed > MAX_BYTES) {
+      throw new RecordTooLargeException(
+          "%s bytes do not fit into one buffer; the maximum is %s".formatted(needed, MAX_BYTES));
+    }
+    if (needed > array.length) {
+      long grown = Math.max(needed, Math.max(expected, array.length * 2L));
+      grow((int) Math.min(MAX_BYTES, grown));
+    }
+  }
+
+  private void grow(int bytes) {
+    if (pool == null) {
+      array = Arrays.copyOf(array, bytes);
+      return;
+    }
+    byte[] larger = pool.take(bytes);
+    System.arraycopy(array, 0, larger, 0, size);
+    pool.give(array);
+    array = larger;
+  }
+
+  /** Adds bytes that were written directly into {@link #array}. */
+  void advance(int written) {
+    size += written;
+  }
+
+  @Override
+  public void write(int b) {
+    reserve(1);
+    array[size++] = (byte) b;
+  }
+
+  @Override
+  public void write(byte[] source, int from, int length) {
+    reserve(length);
+    System.arraycopy(source, from, array, size, length);
+    size += length;
+  }
+
+  /** Copies the remaining bytes of a buffer. Does not change its position. */
+  void write(ByteBuffer source) {
+    int length = source.remaining();
+    reserve(length);
+    source.get(source.position(), array, size, length);
+    size += length;
+  }
+
+  /** Writes a text in UTF-8, after its length. */
+  void writeSized(String text) {
+    int length = Utf8Length.length(text);
+    writeVarint(length);
+    reserve(length);
+    for (int i = 0; i < text.length(); i++) {
+      if (text.charAt(i) >= 0x80) {
+        write(text.getBytes(StandardCharsets.UTF_8), 0, length);
+        return;
+      }
+      array[size + i] = (byte) text.charAt(i);
+    }
+    size += length;
+  }
+
+  void writeVarint(int value) {
+    reserve(Varint.MAX_INT_BYTES);
+    int raw = Varint.zigzag(value);
+    while ((raw & ~0x7f) != 0) {
+      array[size++] = (byte) (raw | 0x80);
+      raw >>>= 7;
+    }
+    array[size++] = (byte) raw;
+  }
+
+  public void writeVarlong(long value) {
+    reserve(Varint.MAX_LONG_BYTES);
+    long raw = Varint.zigzag(value);
+    while ((raw & ~0x7fL) != 0) {
+      array[size++] = (byte) (raw | 0x80);
+      raw >>>= 7;
+    }
+    array[size++] = (byte) raw;
+  }
+}

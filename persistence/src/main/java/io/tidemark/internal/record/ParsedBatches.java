@@ -1,0 +1,92 @@
+package io.tidemark.internal.record;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Whole batches in one buffer, parsed at most once for all steps of an append. Two of them are
+ * equal when their bytes are. Thread-safe.
+ */
+public final class ParsedBatches {
+  private final ByteBuffer buffer;
+
+  /** Null until it is needed. The list is immutable, so threads may race to set it. */
+  private List<RecordBatch> list;
+
+  /**
+   * @param buffer nobody may change it, or its position
+   */
+  public ParsedBatches(ByteBuffer buffer) {
+    this.buffer = buffer;
+  }
+
+  /**
+   * @param list exactly the batches of the buffer
+   */
+  public ParsedBatches(ByteBuffer buffer, List<RecordBatch> list) {
+    this.buffer = buffer;
+    this.list = List.copyOf(list);
+  }
+
+  /**
+   * Copies batches into one buffer, with consecutive offsets and the leader's epoch. The checksum
+   * covers neither, so it stays valid.
+   */
+  public static ParsedBatches stamp(List<RecordBatch> batches, long baseOffset, int leaderEpoch) {
+    int bytes = 0;
+    for (RecordBatch batch : batches) {
+      bytes += batch.sizeInBytes();
+    }
+    ByteBuffer buffer = ByteBuffer.allocate(bytes);
+    List<RecordBatch> stamped = new ArrayList<>(batches.size());
+    long offset = baseOffset;
+    for (RecordBatch batch : batches) {
+      stamped.add(batch.copyTo(buffer, offset, leaderEpoch));
+      offset = Math.addExact(offset, batch.lastOffsetDelta() + 1L);
+    }
+    return new ParsedBatches(buffer.flip(), stamped);
+  }
+
+  /** Like {@link #stamp}, but changes the batch's own bytes. */
+  public static ParsedBatches stampInPlace(RecordBatch batch, long baseOffset, int leaderEpoch) {
+    return new ParsedBatches(batch.stamp(baseOffset, leaderEpoch), List.of(batch));
+  }
+
+  /** The bytes; read them through {@link ByteBuffer#duplicate()}. */
+  public ByteBuffer buffer() {
+    return buffer;
+  }
+
+  /**
+   * @throws CorruptRecordException if the bytes are not whole batches
+   */
+  public List<RecordBatch> list() {
+    List<RecordBatch> parsed = list;
+    if (parsed == null) {
+      parsed = List.copyOf(RecordBatches.list(buffer));
+      list = parsed;
+    }
+    return parsed;
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof ParsedBatches that && buffer.equals(that.buffer);
+  }
+
+  @Override
+  public int hashCode() {
+    return buffer.hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return buffer.remaining() + " bytes";
+  }
+
+  /** Like {@link #stamp}, for batches that are not parsed yet. */
+  public static ByteBuffer stampBuffer(ByteBuffer batches, long baseOffset, int leaderEpoch) {
+    return stamp(RecordBatches.list(batches), baseOffset, leaderEpoch).buffer();
+  }
+}

@@ -1,0 +1,56 @@
+package io.tidemark.internal.record;
+
+import static java.util.stream.Collectors.groupingBy;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+
+/**
+ * The upper 23 bits of a producer ID are the number of the principal that got it. So each batch in
+ * a log says whose it is, and no replica needs a table of owners. The lower 40 bits are unique.
+ */
+public final class ProducerIds {
+  /** The principal's number of the application, of nodes, and of clients without a login. */
+  public static final int NO_PRINCIPAL = 0;
+
+  public static final int MAX_PRINCIPAL = (1 << 23) - 1;
+
+  private static final int COUNTER_BITS = 40;
+  private static final int FORGOTTEN_FRACTION = 100;
+
+  private ProducerIds() {}
+
+  /** Returns the ID with the number of another principal. */
+  public static long of(int principal, long producerId) {
+    return (long) principal << COUNTER_BITS | (producerId & ((1L << COUNTER_BITS) - 1));
+  }
+
+  public static int principalOf(long producerId) {
+    return producerId < 0 ? NO_PRINCIPAL : (int) (producerId >> COUNTER_BITS);
+  }
+
+  /**
+   * Chooses the producers that a full log forgets: the oldest ones of the principal that has most.
+   * It takes a hundredth of them, so that the next new producers need no search.
+   *
+   * @param lastOffset where a producer was last active
+   */
+  public static List<Long> toForget(Stream<Long> candidates, ToLongFunction<Long> lastOffset) {
+    List<Long> most = List.of();
+    for (List<Long> ids :
+        new TreeMap<>(candidates.collect(groupingBy(ProducerIds::principalOf))).values()) {
+      most = ids.size() > most.size() ? ids : most;
+    }
+    return most.stream()
+        .map(id -> new Active(id, lastOffset.applyAsLong(id)))
+        .sorted(Comparator.comparingLong(Active::offset))
+        .limit(Math.max(1, most.size() / FORGOTTEN_FRACTION))
+        .map(Active::id)
+        .toList();
+  }
+
+  private record Active(long id, long offset) {}
+}

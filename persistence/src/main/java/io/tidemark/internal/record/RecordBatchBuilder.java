@@ -1,0 +1,201 @@
+package io.tidemark.internal.record;
+
+import io.tidemark.common.Compression;
+import io.tidemark.common.Header;
+import io.tidemark.internal.record.encoding.ByteArrayPool;
+import io.tidemark.internal.record.encoding.Utf8Length;
+import io.tidemark.internal.record.encoding.Varint;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * Collects records into one batch. It writes them once, uncompressed, into an array that grows,
+ * after the space for the batch's header. An uncompressed batch uses that array directly. After a
+ * build, the builder is empty and ready for the next batch. It never changes the buffers that it
+ * gets.
+ */
+public final class RecordBatchBuilder {
+  private static final int ATTRIBUTE_BYTES = 1;
+
+  private final Compression compression;
+  private final GrowableByteArray records;
+
+  /** Created at the first use; stays null without compression. */
+  private GrowableByteArray packed;
+
+  private int count;
+  private long baseTimestamp;
+  private long maxTimestamp;
+  private long producerId = BatchLayout.NO_PRODUCER_ID;
+  private short producerEpoch = BatchLayout.NO_PRODUCER_EPOCH;
+  private int baseSequence = BatchLayout.NO_SEQUENCE;
+
+  /**
+   * @param initialBytes initial size, including the header
+   */
+  public RecordBatchBuilder(Compression compression, int initialBytes) {
+    this.compression = compression;
+    this.records = new GrowableByteArray(initialBytes, RecordBatch.HEADER_BYTES);
+  }
+
+  /**
+   * @param pool provides the arrays of uncompressed batches; the receiver of such a batch returns
+   *     its array
+   * @param initialBytes initial size, including the header
+   */
+  public RecordBatchBuilder(Compression compression, ByteArrayPool pool, int initialBytes) {
+    this.compression = compression;
+    this.records = new GrowableByteArray(pool, initialBytes, RecordBatch.HEADER_BYTES);
+  }
+
+  /** Sets the idempotent producer of the next batch. Without this call, the batch has none. */
+  public RecordBatchBuilder producer(long producerId, short producerEpoch, int baseSequence) {
+    this.producerId = producerId;
+    this.producerEpoch = producerEpoch;
+    this.baseSequence = baseSequence;
+    return this;
+  }
+
+  /** Current size of the batch with its header, before compression. */
+  public int estimatedBytes() {
+    return records.size();
+  }
+
+  /** Maximum size of a batch with only this record, with its header, before compression. */
+  public static int bytesOfOne(ByteBuffer key, ByteBuffer value, List<Header> headers) {
+    long body = bodyBytes(Varint.MAX_LONG_BYTES, 0, key, value, headers);
+    return (int) Math.min(Integer.MAX_VALUE, RecordBatch.HEADER_BYTES + Varint.sizeOf(body) + body);
+  }
+
+  /**
+   * Maximum size of the batch if another record is added.
+   *
+   * @param bytesOfOne the result of {@link #bytesOfOne}
+   */
+  public int estimatedBytesWith(int bytesOfOne) {
+    // In this batch, the record's offset delta may take up to 4 more bytes, and its length one
+    // more.
+    long more = (long) bytesOfOne - RecordBatch.HEADER_BYTES + Varint.MAX_INT_BYTES;
+    return (int) Math.min(Integer.MAX_VALUE, estimatedBytes() + more);
+  }
+
+  public int count() {
+    return count;
+  }
+
+  /**
+   * @param key null when absent
+   * @param value null when absent
+   * @param headers an empty list for none
+   * @throws RecordTooLargeException if the batch would not fit into an array; the record is then
+   *     not appended
+   */
+  public void append(long timestamp, ByteBuffer key, ByteBuffer value, List<Header> headers) {
+    long delta = count == 0 ? 0 : timestamp - baseTimestamp;
+    long body = bodyBytes(Varint.sizeOf(delta), count, key, value, headers);
+    long total = estimatedBytes() + Varint.sizeOf(body) + body;
+    if (total > GrowableByteArray.MAX_BYTES) {
+      throw new RecordTooLargeException(
+          "a batch of %s bytes is larger than the maximum size of an array".formatted(total));
+    }
+    if (count == 0) {
+      baseTimestamp = timestamp;
+      maxTimestamp = timestamp;
+    }
+    maxTimestamp = Math.max(maxTimestamp, timestamp);
+    records.writeVarint((int) body);
+    records.write(0);
+    records.writeVarlong(delta);
+    records.writeVarint(count);
+    writeSized(key);
+    writeSized(value);
+    records.writeVarint(headers.size());
+    for (int i = 0; i < headers.size(); i++) {
+      Header header = headers.get(i);
+      records.writeSized(header.key());
+      writeSized(header.value());
+    }
+    count++;
+  }
+
+  /**
+   * Builds a batch of all records that were appended since the last build.
+   *
+   * @param baseOffset 0 for a producer's batch, because the leader sets the offset
+   * @param leaderEpoch −1 when unknown
+   */
+  public ByteBuffer build(long baseOffset, int leaderEpoch) {
+    return build(baseOffset, leaderEpoch, 0);
+  }
+
+  /** Like {@link #build}, but creates a control batch, which applications never see. */
+  public ByteBuffer buildControl(long baseOffset, int leaderEpoch) {
+    return build(baseOffset, leaderEpoch, BatchLayout.CONTROL_BIT);
+  }
+
+  /** Like {@link #build}, for a batch that a producer sends in a transaction. */
+  public ByteBuffer buildTransactional() {
+    return build(0, -1, BatchLayout.TRANSACTIONAL_BIT);
+  }
+
+  ByteBuffer build(long baseOffset, int leaderEpoch, int attributeBits) {
+    if (count == 0) {
+      throw new IllegalStateException("cannot build a batch without records");
+    }
+    ByteBuffer batch = pack().detachBuffer();
+    new BatchHeaderWriter(batch)
+        .range(baseOffset, count - 1, leaderEpoch)
+        .records(count, baseTimestamp, maxTimestamp)
+        .producer(producerId, producerEpoch, baseSequence)
+        .seal(compression.id() | attributeBits);
+    clear();
+    return batch;
+  }
+
+  private GrowableByteArray pack() {
+    if (compression == Compression.NONE) {
+      return records;
+    }
+    if (packed == null) {
+      packed = new GrowableByteArray(records.size() / 2, RecordBatch.HEADER_BYTES);
+    }
+    packed.clear();
+    CompressionCodec.of(compression).compress(records, packed);
+    return packed;
+  }
+
+  /** Also clears the producer's fields: a repeated sequence would look like a retry. */
+  private void clear() {
+    records.clear();
+    count = 0;
+    producer(BatchLayout.NO_PRODUCER_ID, BatchLayout.NO_PRODUCER_EPOCH, BatchLayout.NO_SEQUENCE);
+  }
+
+  private void writeSized(ByteBuffer bytes) {
+    if (bytes == null) {
+      records.writeVarint(-1);
+    } else {
+      records.writeVarint(bytes.remaining());
+      records.write(bytes);
+    }
+  }
+
+  /**
+   * Size of the record without its length field. It is a long, because many headers can exceed an
+   * int.
+   */
+  private static long bodyBytes(
+      int deltaBytes, int number, ByteBuffer key, ByteBuffer value, List<Header> headers) {
+    long bytes = (long) ATTRIBUTE_BYTES + deltaBytes + Varint.sizeOf(number);
+    bytes += sizedBytes(key) + sizedBytes(value) + Varint.sizeOf(headers.size());
+    for (int i = 0; i < headers.size(); i++) {
+      int name = Utf8Length.length(headers.get(i).key());
+      bytes += Varint.sizeOf(name) + (long) name + sizedBytes(headers.get(i).value());
+    }
+    return bytes;
+  }
+
+  private static long sizedBytes(ByteBuffer bytes) {
+    return bytes == null ? 1 : Varint.sizeOf(bytes.remaining()) + (long) bytes.remaining();
+  }
+}

@@ -1,0 +1,193 @@
+package io.tidemark.internal.record;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntConsumer;
+
+/** Sequences of whole batches, as sent over the network and as stored. */
+public final class RecordBatches {
+  private static final int MAX_RATIO = 64;
+  private static final int MAX_BYTES_BY_RATIO = 16 << 20;
+
+  private RecordBatches() {}
+
+  /**
+   * Returns the batches between a buffer's position and its limit. Does not change either.
+   *
+   * @throws CorruptRecordException if the bytes are not whole batches
+   */
+  public static List<RecordBatch> list(ByteBuffer buffer) {
+    List<RecordBatch> batches = new ArrayList<>();
+    int position = buffer.position();
+    while (position < buffer.limit()) {
+      RecordBatch batch = RecordBatch.at(buffer, position);
+      batches.add(batch);
+      position += batch.sizeInBytes();
+    }
+    return batches;
+  }
+
+  /**
+   * Joins the batches in one buffer. Copies them only if one does not directly follow the previous
+   * one ({@link RecordBatch#isBehind}).
+   */
+  public static ByteBuffer join(List<RecordBatch> batches) {
+    if (batches.size() == 1) {
+      return batches.get(0).buffer();
+    }
+    int bytes = 0;
+    boolean adjoin = true;
+    for (int i = 0; i < batches.size(); i++) {
+      bytes += batches.get(i).sizeInBytes();
+      adjoin &= i == 0 || batches.get(i).isBehind(batches.get(i - 1));
+    }
+    if (adjoin && bytes > 0) {
+      return batches.get(0).bufferWith(bytes - batches.get(0).sizeInBytes());
+    }
+    ByteBuffer all = ByteBuffer.allocate(bytes);
+    batches.forEach(batch -> all.put(batch.buffer()));
+    return all.flip();
+  }
+
+  /**
+   * Returns the batches from an offset up to the first gap, without a copy. A reader that continued
+   * after a gap would skip records without noticing. Returns an empty buffer when the offset itself
+   * is missing.
+   *
+   * @throws CorruptRecordException if the bytes are not whole batches
+   */
+  public static ByteBuffer upToGap(ByteBuffer batches, long from) {
+    int end = batches.position();
+    long expected = from;
+    for (RecordBatch batch : list(batches)) {
+      if (batch.baseOffset() > expected) {
+        return batches.duplicate().limit(end);
+      }
+      expected = batch.nextOffset();
+      end += batch.sizeInBytes();
+    }
+    return batches;
+  }
+
+  /** Returns the first batches that fit into the size, but at least one, without a copy. */
+  public static ByteBuffer atMost(ByteBuffer batches, int maxBytes) {
+    if (batches.remaining() <= maxBytes) {
+      return batches;
+    }
+    int bytes = 0;
+    for (RecordBatch batch : list(batches)) {
+      if (bytes > 0 && bytes + batch.sizeInBytes() > maxBytes) {
+        break;
+      }
+      bytes += batch.sizeInBytes();
+    }
+    return batches.slice(batches.position(), bytes);
+  }
+
+  /**
+   * Parses and validates a producer's batches before the leader appends them. Searches and
+   * retention rely on a batch's header. So a batch whose header has another largest timestamp than
+   * its records, or flags that only a broker sets, is returned as a corrected copy.
+   *
+   * @param maxRecordBatchBytes the topic's maximum batch size in bytes
+   * @throws RecordTooLargeException if a batch is larger, its records exceed {@link
+   *     #maxDecompressedBytes}, or one has more than {@link RecordReader#MAX_HEADERS} headers
+   * @throws CorruptRecordException if a producer must not send such a batch; with INVALID_RECORD if
+   *     its checksum is right
+   */
+  public static List<RecordBatch> validateProduced(ByteBuffer batches, int maxRecordBatchBytes) {
+    return validateProduced(batches, maxRecordBatchBytes, false, bytes -> {});
+  }
+
+  /**
+   * The same for a caller that limits its work.
+   *
+   * @param needsKeys whether the topic is compacted
+   * @param decompressed gets the size of each batch's records
+   */
+  public static List<RecordBatch> validateProduced(
+      ByteBuffer batches, int maxRecordBatchBytes, boolean needsKeys, IntConsumer decompressed) {
+    List<RecordBatch> produced = list(batches);
+    if (produced.isEmpty()) {
+      throw new CorruptRecordException("the request has no batches");
+    }
+    for (int i = 0; i < produced.size(); i++) {
+      RecordBatch batch = produced.get(i);
+      if (batch.sizeInBytes() > maxRecordBatchBytes) {
+        throw new RecordTooLargeException(
+            "a batch has %s bytes, but the limit is %s"
+                .formatted(batch.sizeInBytes(), maxRecordBatchBytes));
+      }
+      try {
+        batch.validate();
+        checkProducedHeader(batch);
+        RecordBatch plain = batch.withCreateTime(batch.maxTimestamp());
+        RecordReader reader =
+            plain.reader(maxDecompressedBytes(batch.sizeInBytes(), maxRecordBatchBytes));
+        decompressed.accept(reader.bytes());
+        produced.set(i, plain.withCreateTime(checkProducedRecords(plain, reader, needsKeys)));
+      } catch (CorruptRecordException e) {
+        if (e.getCause() instanceof DecompressionLimitException limit) {
+          throw new RecordTooLargeException(limit.getMessage());
+        }
+        throw batch.checksumMatches() ? e.asInvalid() : e;
+      }
+    }
+    return produced;
+  }
+
+  /**
+   * The maximum size of a produced batch after decompression. This limit never rejects a batch that
+   * would be accepted uncompressed.
+   */
+  public static int maxDecompressedBytes(int batchBytes, int maxRecordBatchBytes) {
+    long byRatio = Math.min((long) MAX_RATIO * batchBytes, MAX_BYTES_BY_RATIO);
+    return (int)
+        Math.min(
+            Math.max(byRatio, maxRecordBatchBytes), RecordBatch.DEFAULT_MAX_DECOMPRESSED_BYTES);
+  }
+
+  private static void checkProducedHeader(RecordBatch batch) {
+    if (batch.baseOffset() != 0) {
+      throw batch.corrupt("a producer's batch must have base offset 0");
+    }
+    if (batch.recordCount() != batch.lastOffsetDelta() + 1L) {
+      throw batch.corrupt(
+          "%s records do not match the last offset delta %s"
+              .formatted(batch.recordCount(), batch.lastOffsetDelta()));
+    }
+    if (batch.isControl()) {
+      throw batch.corrupt("a producer must not send control records");
+    }
+    if (batch.hasProducerId() && (batch.producerEpoch() < 0 || batch.baseSequence() < 0)) {
+      throw batch.corrupt(
+          "invalid producer fields: id %s, epoch %s, sequence %s"
+              .formatted(batch.producerId(), batch.producerEpoch(), batch.baseSequence()));
+    }
+  }
+
+  /** Returns the largest timestamp of the records. */
+  private static long checkProducedRecords(
+      RecordBatch batch, RecordReader reader, boolean needsKeys) {
+    long maxTimestamp = Long.MIN_VALUE;
+    for (int expected = 0; reader.next(); expected++) {
+      if (reader.offsetDelta() != expected) {
+        throw batch.corrupt(
+            "record %s has the wrong offset delta %s".formatted(expected, reader.offsetDelta()));
+      }
+      if (reader.headerCount() > RecordReader.MAX_HEADERS) {
+        throw new RecordTooLargeException(
+            "record %s has %s headers, but the limit is %s"
+                .formatted(expected, reader.headerCount(), RecordReader.MAX_HEADERS));
+      }
+      if (needsKeys && !reader.hasKey()) {
+        throw new CorruptRecordException(
+            "the topic is compacted, and record %s of the batch has no key; give each record a key"
+                .formatted(expected));
+      }
+      maxTimestamp = Math.max(maxTimestamp, reader.timestamp());
+    }
+    return maxTimestamp;
+  }
+}

@@ -1,0 +1,345 @@
+package io.tidemark.internal.record;
+
+import static io.tidemark.internal.record.BatchLayout.MIN_RECORD_BYTES;
+
+import io.tidemark.common.Header;
+import io.tidemark.internal.record.encoding.Varint;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/**
+ * Iterates over the records of a batch. {@link #next} checks a whole record and stores only the
+ * positions of its parts, so validating a batch allocates no memory. {@link #record} creates the
+ * object.
+ */
+public final class RecordReader {
+  /** Of a record that a producer writes. A header of 2 bytes takes about 100 in a reader's heap. */
+  public static final int MAX_HEADERS = 1_000;
+
+  private static final int ABSENT = -1;
+
+  private final ByteBuffer payload;
+  private final int end;
+  private final long baseOffset;
+  private final long baseTimestamp;
+  private final boolean logAppendTime;
+  private final int lastOffsetDelta;
+  private final int count;
+
+  private int position;
+  private int read;
+
+  /** Strictly increasing within the batch; −1 before the first record. */
+  private int offsetDelta = -1;
+
+  private long timestampDelta;
+  private int bodyAt;
+  private int keyAt;
+  private int keyLength;
+  private int valueAt;
+  private int valueLength;
+  private int headersAt;
+  private int headerCount;
+
+  /** Of the last record whose headers were read. Records of a batch mostly have the same names. */
+  private List<Header> lastHeaders = List.of();
+
+  /**
+   * @param baseTimestamp with {@code logAppendTime}, the timestamp of all records
+   */
+  RecordReader(
+      ByteBuffer payload,
+      int count,
+      long baseOffset,
+      int lastOffsetDelta,
+      long baseTimestamp,
+      boolean logAppendTime) {
+    this.payload = payload;
+    this.end = payload.limit();
+    this.baseOffset = baseOffset;
+    this.baseTimestamp = baseTimestamp;
+    this.logAppendTime = logAppendTime;
+    this.lastOffsetDelta = lastOffsetDelta;
+    this.count = count;
+    if (count > end / MIN_RECORD_BYTES) {
+      throw corruptBatch("%s records cannot fit into %s bytes".formatted(count, end));
+    }
+  }
+
+  /**
+   * Moves to the next record. Returns false after the last one, and then checks that no bytes are
+   * left.
+   */
+  public boolean next() {
+    if (read == count) {
+      if (position != end) {
+        throw corruptBatch("%s extra bytes after its last record".formatted(end - position));
+      }
+      return false;
+    }
+    int length = readVarint(end);
+    if (length < 0 || length > end - position) {
+      throw corrupt("length %s, but only %s bytes left".formatted(length, end - position));
+    }
+    int recordEnd = position + length;
+    readByte(recordEnd); // The record's attributes; Kafka does not use them.
+    timestampDelta = readVarlong(recordEnd);
+    int delta = readVarint(recordEnd);
+    if (delta <= offsetDelta || delta > lastOffsetDelta) {
+      throw corrupt(
+          "offset delta is %s, but must be above %s and at most %s"
+              .formatted(delta, offsetDelta, lastOffsetDelta));
+    }
+    offsetDelta = delta;
+    bodyAt = position;
+    keyLength = readLength(recordEnd, "key", ABSENT);
+    keyAt = skip(keyLength);
+    valueLength = readLength(recordEnd, "value", ABSENT);
+    valueAt = skip(valueLength);
+    checkHeaders(recordEnd);
+    if (position != recordEnd) {
+      throw corrupt("%s extra bytes after its headers".formatted(recordEnd - position));
+    }
+    read++;
+    return true;
+  }
+
+  /** Offset of the current record, relative to the batch's base offset. */
+  int offsetDelta() {
+    return offsetDelta;
+  }
+
+  int headerCount() {
+    return headerCount;
+  }
+
+  /** The size of all records, after decompression. */
+  int bytes() {
+    return end;
+  }
+
+  /** Returns whether no record follows. Offsets that compaction has removed may still follow. */
+  public boolean isAtLast() {
+    return read == count;
+  }
+
+  /** The current record. */
+  public Record record() {
+    return new Record(offset(), timestamp(), key(), value(), headers());
+  }
+
+  public long offset() {
+    return baseOffset + offsetDelta;
+  }
+
+  /** In milliseconds since the epoch. */
+  public long timestamp() {
+    return logAppendTime ? baseTimestamp : baseTimestamp + timestampDelta;
+  }
+
+  /** A new read-only view of the current key; null when it is absent. */
+  public ByteBuffer key() {
+    return view(keyAt, keyLength);
+  }
+
+  /** A new read-only view of the current value; null when it is absent. */
+  public ByteBuffer value() {
+    return view(valueAt, valueLength);
+  }
+
+  public boolean hasKey() {
+    return keyLength != ABSENT;
+  }
+
+  public boolean hasValue() {
+    return valueLength != ABSENT;
+  }
+
+  /** Size of the current record's key, value and headers, as they are encoded. */
+  public int bodyBytes() {
+    return position - bodyAt;
+  }
+
+  /** The current record's key, value and headers, as they are encoded. */
+  ByteBuffer body() {
+    return payload.slice(bodyAt, bodyBytes());
+  }
+
+  /**
+   * The value of the last header with this name; null without one, and empty if it has no value.
+   *
+   * @param name in ASCII
+   */
+  public ByteBuffer header(String name) {
+    int at = find(name);
+    if (at == ABSENT) {
+      return null;
+    }
+    int after = position;
+    position = at;
+    int length = Math.max(0, readVarint(after));
+    ByteBuffer value = view(position, length);
+    position = after;
+    return value;
+  }
+
+  /**
+   * @param name in ASCII
+   */
+  public boolean hasHeader(String name) {
+    return find(name) != ABSENT;
+  }
+
+  /** The position behind the name of the last such header. */
+  private int find(String name) {
+    int found = ABSENT;
+    int after = position;
+    position = headersAt;
+    for (int i = 0; i < headerCount; i++) {
+      int length = readVarint(after);
+      if (isAscii(name, skip(length), length)) {
+        found = position;
+      }
+      skip(readVarint(after));
+    }
+    return found;
+  }
+
+  /**
+   * Whether these bytes are the text. Other bytes than ASCII are negative, and equal no character.
+   */
+  private boolean isAscii(String text, int at, int length) {
+    boolean isSame = text.length() == length;
+    for (int i = 0; isSame && i < length; i++) {
+      isSame = payload.get(at + i) == text.charAt(i);
+    }
+    return isSame;
+  }
+
+  public List<Header> headers() {
+    return headerCount == 0 ? List.of() : readHeaders();
+  }
+
+  private void checkHeaders(int recordEnd) {
+    headerCount = readVarint(recordEnd);
+    // A header takes at least two bytes.
+    if (headerCount < 0 || headerCount > (recordEnd - position) / 2) {
+      throw corrupt(
+          "%s headers do not fit into %s bytes".formatted(headerCount, recordEnd - position));
+    }
+    headersAt = position;
+    for (int i = 0; i < headerCount; i++) {
+      skip(readLength(recordEnd, "header key", 0));
+      skip(readLength(recordEnd, "header value", ABSENT));
+    }
+  }
+
+  /** Reads the headers that {@link #checkHeaders} has checked, up to the same position. */
+  private List<Header> readHeaders() {
+    int after = position;
+    position = headersAt;
+    if (headerCount <= 2) {
+      Header first = readHeader(0, after);
+      lastHeaders = headerCount == 1 ? List.of(first) : List.of(first, readHeader(1, after));
+    } else {
+      List<Header> headers = new ArrayList<>(headerCount);
+      for (int i = 0; i < headerCount; i++) {
+        headers.add(readHeader(i, after));
+      }
+      lastHeaders = Collections.unmodifiableList(headers);
+    }
+    return lastHeaders;
+  }
+
+  private Header readHeader(int index, int limit) {
+    int nameLength = readVarint(limit);
+    int nameAt = skip(nameLength);
+    String name = index < lastHeaders.size() ? lastHeaders.get(index).key() : "";
+    if (!isAscii(name, nameAt, nameLength)) {
+      byte[] bytes = new byte[nameLength];
+      payload.get(nameAt, bytes);
+      name = new String(bytes, StandardCharsets.UTF_8);
+    }
+    int length = readVarint(limit);
+    return new Header(name, view(skip(length), length));
+  }
+
+  private ByteBuffer view(int at, int length) {
+    return length == ABSENT ? null : payload.slice(at, length);
+  }
+
+  private int readLength(int limit, String what, int least) {
+    int length = readVarint(limit);
+    if (length < least || length > limit - position) {
+      throw corrupt(
+          "%s has length %s, but only %s bytes are left".formatted(what, length, limit - position));
+    }
+    return length;
+  }
+
+  private int skip(int length) {
+    int at = position;
+    position += Math.max(length, 0);
+    return at;
+  }
+
+  private byte readByte(int limit) {
+    if (position >= limit) {
+      throw corrupt("ends inside a field");
+    }
+    return payload.get(position++);
+  }
+
+  /**
+   * Nearly all varints have one or two bytes, and starting a loop costs more than reading these.
+   */
+  private int readVarint(int limit) {
+    int first = readByte(limit);
+    if (first >= 0) {
+      return Varint.unzigzag(first);
+    }
+    int second = readByte(limit);
+    int raw = first & 0x7f | (second & 0x7f) << 7;
+    return second >= 0 ? Varint.unzigzag(raw) : readRestOfVarint(raw, limit);
+  }
+
+  private int readRestOfVarint(int firstTwo, int limit) {
+    int raw = firstTwo;
+    for (int shift = 14; shift < Varint.MAX_INT_BYTES * 7; shift += 7) {
+      byte b = readByte(limit);
+      raw |= (b & 0x7f) << shift;
+      if (b >= 0) {
+        return Varint.unzigzag(raw);
+      }
+    }
+    throw corrupt("a varint of more than %s bytes".formatted(Varint.MAX_INT_BYTES));
+  }
+
+  private long readVarlong(int limit) {
+    int first = readByte(limit);
+    return first >= 0 ? Varint.unzigzag(first) : readRestOfVarlong(first & 0x7f, limit);
+  }
+
+  private long readRestOfVarlong(int first, int limit) {
+    long raw = first;
+    for (int shift = 7; shift < Varint.MAX_LONG_BYTES * 7; shift += 7) {
+      byte b = readByte(limit);
+      raw |= (b & 0x7fL) << shift;
+      if (b >= 0) {
+        return Varint.unzigzag(raw);
+      }
+    }
+    throw corrupt("a varlong of more than %s bytes".formatted(Varint.MAX_LONG_BYTES));
+  }
+
+  private CorruptRecordException corrupt(String reason) {
+    return corruptBatch("record %s: %s".formatted(read, reason));
+  }
+
+  private CorruptRecordException corruptBatch(String reason) {
+    return CorruptRecordException.inBatch(baseOffset, reason, null);
+  }
+}

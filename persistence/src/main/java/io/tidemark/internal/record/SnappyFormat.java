@@ -1,0 +1,94 @@
+package io.tidemark.internal.record;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import org.xerial.snappy.Snappy;
+import org.xerial.snappy.SnappyOutputStream;
+
+/**
+ * Snappy in the formats of Kafka's clients. The Java client and most others write blocks after a
+ * header of 16 bytes (snappy-java's format). Some clients write a single block without a header.
+ */
+final class SnappyFormat {
+  private static final byte[] MAGIC = {(byte) 0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0};
+  private static final int HEADER_BYTES = 16;
+  private static final int BLOCK_BYTES = 32 * 1024;
+
+  /**
+   * In Snappy, 3 bytes can copy up to 64 bytes. So no block decompresses to more than this many
+   * times its size.
+   */
+  private static final int MAX_RATIO = 22;
+
+  private SnappyFormat() {}
+
+  static void compress(GrowableByteArray source, GrowableByteArray target) {
+    try (OutputStream snappy = new SnappyOutputStream(target, BLOCK_BYTES)) {
+      snappy.write(source.array(), source.start(), source.written());
+    } catch (IOException e) {
+      // Cannot happen: writing to memory does not fail.
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Allocates the result only after checking that all declared sizes are possible. */
+  static ByteBuffer decompress(ByteBuffer payload, int maxBytes) {
+    byte[] packed = new byte[payload.remaining()];
+    payload.duplicate().get(packed);
+    try {
+      byte[] bytes = new byte[eachBlock(packed, maxBytes, null)];
+      eachBlock(packed, maxBytes, bytes);
+      return ByteBuffer.wrap(bytes).asReadOnlyBuffer();
+    } catch (IOException e) {
+      throw new CorruptRecordException("cannot decompress as SNAPPY: " + e, e);
+    }
+  }
+
+  /**
+   * @param target null to compute only the size
+   * @return total size after decompression
+   */
+  private static int eachBlock(byte[] packed, int maxBytes, byte[] target) throws IOException {
+    ByteBuffer in = ByteBuffer.wrap(packed);
+    boolean inBlocks = startsWithMagic(packed);
+    if (inBlocks) {
+      in.position(HEADER_BYTES);
+    }
+    int size = 0;
+    while (in.hasRemaining()) {
+      int length = inBlocks ? blockLength(in) : in.remaining();
+      int unpacked = Snappy.uncompressedLength(packed, in.position(), length);
+      // New versions of snappy-java check this, too. The application may bring an older one.
+      if (unpacked < 0 || unpacked > (long) length * MAX_RATIO) {
+        throw new IOException(
+            "%s compressed bytes cannot contain %s bytes, as they declare"
+                .formatted(length, unpacked));
+      }
+      if (unpacked > maxBytes - size) {
+        throw new DecompressionLimitException(packed.length, maxBytes);
+      }
+      if (target != null) {
+        Snappy.uncompress(packed, in.position(), length, target, size);
+      }
+      size += unpacked;
+      in.position(in.position() + length);
+    }
+    return size;
+  }
+
+  private static int blockLength(ByteBuffer in) throws IOException {
+    int length = in.remaining() < Integer.BYTES ? -1 : in.getInt();
+    if (length < 1 || length > in.remaining()) {
+      throw new IOException(
+          "a block declares %s bytes, but only %s are left".formatted(length, in.remaining()));
+    }
+    return length;
+  }
+
+  private static boolean startsWithMagic(byte[] packed) {
+    return packed.length >= HEADER_BYTES
+        && ByteBuffer.wrap(packed, 0, MAGIC.length).equals(ByteBuffer.wrap(MAGIC));
+  }
+}

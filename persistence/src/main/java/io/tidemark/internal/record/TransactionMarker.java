@@ -1,0 +1,72 @@
+package io.tidemark.internal.record;
+
+import io.tidemark.common.Compression;
+import io.tidemark.common.Header;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * The control record that ends a producer's transaction in one partition (KIP-98).
+ *
+ * @param commit false for an abort
+ * @param coordinatorEpoch leader epoch of the transaction coordinator that sent it
+ * @param transaction the number of the transaction that it ends, for a producer whose transactions
+ *     share an epoch; otherwise {@link #UNNUMBERED}. Kafka's markers lack it, so it is in a header
+ */
+public record TransactionMarker(
+    long producerId, short producerEpoch, boolean commit, int coordinatorEpoch, long transaction) {
+
+  public static final long UNNUMBERED = 0;
+
+  private static final String NUMBER = "transaction";
+
+  private static final short VERSION = 0;
+  private static final short ABORT = 0;
+  private static final short COMMIT = 1;
+
+  /** A marker without a number. */
+  public TransactionMarker(
+      long producerId, short producerEpoch, boolean commit, int coordinatorEpoch) {
+    this(producerId, producerEpoch, commit, coordinatorEpoch, UNNUMBERED);
+  }
+
+  /** Returns whether its producer has got beyond the transaction that this marker ends. */
+  public boolean isBefore(long laterTransaction) {
+    return transaction != UNNUMBERED && transaction < laterTransaction;
+  }
+
+  /** Reads the marker of a transactional control batch. */
+  public static TransactionMarker of(RecordBatch batch) {
+    Record record = batch.records().get(0);
+    return new TransactionMarker(
+        batch.producerId(),
+        batch.producerEpoch(),
+        record.key().slice().getShort(Short.BYTES) == COMMIT,
+        record.value().slice().getInt(Short.BYTES),
+        record.headers().stream()
+            .filter(it -> it.key().equals(NUMBER))
+            .mapToLong(it -> it.value().slice().getLong())
+            .findAny()
+            .orElse(UNNUMBERED));
+  }
+
+  /**
+   * Creates a batch in Kafka's format. The leader sets its offset and epoch.
+   *
+   * @param timestamp ms since the epoch
+   */
+  public RecordBatch batch(long timestamp) {
+    ByteBuffer key = ByteBuffer.allocate(4).putShort(VERSION).putShort(commit ? COMMIT : ABORT);
+    ByteBuffer value = ByteBuffer.allocate(6).putShort(VERSION).putInt(coordinatorEpoch);
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 96);
+    builder.producer(producerId, producerEpoch, BatchLayout.NO_SEQUENCE);
+    Header number = new Header(NUMBER, ByteBuffer.allocate(Long.BYTES).putLong(0, transaction));
+    builder.append(
+        timestamp,
+        key.flip(),
+        value.flip(),
+        transaction == UNNUMBERED ? List.of() : List.of(number));
+    return RecordBatch.at(
+        builder.build(0, -1, BatchLayout.CONTROL_BIT | BatchLayout.TRANSACTIONAL_BIT), 0);
+  }
+}

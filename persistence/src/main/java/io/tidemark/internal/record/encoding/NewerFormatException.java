@@ -1,0 +1,35 @@
+package io.tidemark.internal.record.encoding;
+
+/**
+ * A later release wrote this data in a format that this release cannot read. The data is not
+ * damaged.
+ */
+public final class NewerFormatException extends IllegalArgumentException {
+  private static final long serialVersionUID = 1L;
+
+  private NewerFormatException(String what) {
+    super(
+        what
+            + ". A later release of Tidemark wrote this data. It is not damaged; run that release to read it");
+  }
+
+  /**
+   * @param what the name of the format, as in "log event"
+   * @param known the latest version that this release can read
+   * @throws NewerFormatException when the version is above the latest known one
+   */
+  public static void check(String what, int version, int known) {
+    if (version > known) {
+      throw new NewerFormatException(
+          "%s has version %s, but this release reads versions up to %s"
+              .formatted(what, version, known));
+    }
+  }
+
+  /**
+   * @param what the name of what has an unknown kind
+   */
+  public static NewerFormatException ofKind(String what, Object kind) {
+    return new NewerFormatException("%s of unknown kind %s".formatted(what, kind));
+  }
+}

@@ -1,0 +1,164 @@
+package io.tidemark.internal.settings;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Checks the names of all settings below {@code tidemark}. A name that is in no {@code
+ * reference.conf} is probably a typing error.
+ */
+public final class SettingNameValidator {
+  private static final String ROOT = "tidemark";
+
+  /** Settings that have no default, or none in the module persistence. */
+  private static final List<String> REQUIRED =
+      List.of("tidemark.broker.id", "tidemark.broker.storage", "tidemark.controller.voters");
+
+  /**
+   * Configuration blocks that extend one of Akka's and may be copied: the start of their names, and
+   * other blocks that define their settings.
+   */
+  private record Plugins(String block, List<String> known) {}
+
+  private static final List<Plugins> PLUGINS =
+      List.of(
+          new Plugins(
+              "tidemark\\.(journal\\.(\"[^\"]*\"|[^.\"]+)|journal-plugin)\\.",
+              List.of("tidemark.journal.quorum.", "akka.persistence.journal-plugin-fallback.")),
+          new Plugins(
+              "tidemark\\.(client-|control-|disk-|entities\\.journal-)?dispatcher\\.",
+              List.of("akka.actor.default-dispatcher.")),
+          new Plugins(
+              "tidemark\\.entities\\.(journal|snapshot-store|state-store)\\.",
+              List.of(
+                  "akka.persistence.journal-plugin-fallback.",
+                  "akka.persistence.snapshot-store-plugin-fallback.")),
+          new Plugins(
+              "tidemark\\.(log-)?snapshot-store\\.",
+              List.of(
+                  "tidemark.snapshot-store.", "akka.persistence.snapshot-store-plugin-fallback.")));
+
+  /** The modules that an application may lack, by their blocks of settings. */
+  private static final Map<String, String> MODULES =
+      Map.of(
+          "tidemark.kafka", "tidemark-kafka-protocol",
+          "tidemark.management", "tidemark-management",
+          "tidemark.entities", "tidemark-entities",
+          "tidemark.lease", "tidemark-machines",
+          "tidemark.controller", "tidemark-cluster-config",
+          "tidemark.replication", "tidemark-cluster-config",
+          "tidemark.security", "tidemark-protocol",
+          "tidemark.client", "tidemark-client",
+          "tidemark.storage", "tidemark-persistence");
+
+  private static final String MERGE =
+      "If you build a single jar, let the build merge all files named reference.conf";
+
+  /** Blocks in which the application chooses the names. */
+  private static final List<String> FREE = List.of("event-adapters.", "event-adapter-bindings.");
+
+  /** A name with this many or more different letters is not suggested as a correction. */
+  private static final int NEAR = 4;
+
+  private SettingNameValidator() {}
+
+  /**
+   * Checks all paths in the configuration. Other system properties below {@code tidemark} are
+   * allowed, because they may belong to the whole process. But a property that is similar to a
+   * setting's name is reported too. A list may be given by the numbers of its elements, as in
+   * environment variables.
+   *
+   * @param config an actor system's whole configuration
+   * @throws IllegalArgumentException with each unknown path, and a similar setting if there is one
+   */
+  public static void check(Config config) {
+    // Do not use the thread's class loader, because in some containers it cannot see the
+    // libraries. Load the unresolved configuration, because the resolved one includes system
+    // properties.
+    Config reference =
+        ConfigFactory.defaultReferenceUnresolved(SettingNameValidator.class.getClassLoader())
+            .resolve();
+    if (!reference.hasPath("tidemark.storage")) {
+      throw new IllegalArgumentException("Tidemark's reference.conf is missing. " + MERGE);
+    }
+    Set<String> known = new HashSet<>(REQUIRED);
+    reference.getConfig(ROOT).entrySet().forEach(it -> known.add(ROOT + "." + it.getKey()));
+    Set<String> slips = new TreeSet<>();
+    for (var entry : config.getConfig(ROOT).entrySet()) {
+      String path = ROOT + "." + entry.getKey();
+      boolean isKnown =
+          known.contains(path.replaceFirst("\\.\\d+$", ""))
+              || isOfPlugin(path, reference)
+              || System.getProperty(path) != null && closestMatch(path, known).isEmpty();
+      if (!isKnown) {
+        slips.add(
+            missingModule(path, reference)
+                .orElseGet(() -> path + " is not a setting" + closestMatch(path, known)));
+      }
+    }
+    if (!slips.isEmpty()) {
+      throw new IllegalArgumentException(String.join("; ", slips));
+    }
+  }
+
+  private static Optional<String> missingModule(String path, Config reference) {
+    return MODULES.keySet().stream()
+        .filter(block -> path.startsWith(block + ".") && !reference.hasPath(block))
+        .map(
+            block ->
+                "The settings of %s need the dependency %s. %s"
+                    .formatted(block, MODULES.get(block), MERGE))
+        .findAny();
+  }
+
+  private static boolean isOfPlugin(String path, Config reference) {
+    for (Plugins plugins : PLUGINS) {
+      String rest = path.replaceFirst("^" + plugins.block(), "");
+      boolean isOne = !rest.equals(path);
+      if (isOne && FREE.stream().anyMatch(rest::startsWith)) {
+        return true;
+      }
+      if (isOne && plugins.known().stream().anyMatch(it -> reference.hasPath(it + rest))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static String closestMatch(String path, Set<String> known) {
+    String nearest = null;
+    int least = NEAR;
+    for (String candidate : known) {
+      int distance = distance(path, candidate);
+      if (distance < least) {
+        least = distance;
+        nearest = candidate;
+      }
+    }
+    return nearest == null ? "" : "; did you mean " + nearest + "?";
+  }
+
+  /** The edit distance: how many letters must be added, removed or replaced. */
+  private static int distance(String one, String other) {
+    int[] row = new int[other.length() + 1];
+    for (int j = 0; j < row.length; j++) {
+      row[j] = j;
+    }
+    for (int i = 1; i <= one.length(); i++) {
+      int diagonal = row[0];
+      row[0] = i;
+      for (int j = 1; j < row.length; j++) {
+        int replaced = diagonal + (one.charAt(i - 1) == other.charAt(j - 1) ? 0 : 1);
+        diagonal = row[j];
+        row[j] = Math.min(replaced, 1 + Math.min(row[j], row[j - 1]));
+      }
+    }
+    return row[other.length()];
+  }
+}

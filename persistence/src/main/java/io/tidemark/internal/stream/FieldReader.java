@@ -1,0 +1,88 @@
+package io.tidemark.internal.stream;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.internal.record.encoding.Varint;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * Reads the fields of a {@link FieldWriter}, and copies no bytes. Each method throws an {@link
+ * IllegalArgumentException} if the input ends too early.
+ */
+public final class FieldReader {
+  private final ByteBuffer in;
+  private int position;
+
+  /**
+   * @param bytes it reads them in place, and does not change their position
+   */
+  public FieldReader(ByteBuffer bytes) {
+    this.in = bytes;
+    this.position = bytes.position();
+  }
+
+  public long number() {
+    long raw = 0;
+    for (int shift = 0; position < in.limit(); shift += 7) {
+      byte next = in.get(position++);
+      raw |= (next & 0x7fL) << shift;
+      if (next >= 0) {
+        return Varint.unzigzag(raw);
+      }
+    }
+    throw new IllegalArgumentException("the bytes end inside a number");
+  }
+
+  /** Four bytes, which are shorter than a number for a hash. */
+  public int fixedInt() {
+    return in.getInt(skip(fitting(Integer.BYTES)));
+  }
+
+  public ByteBuffer bytes() {
+    int length = length();
+    return in.slice(skip(length), length);
+  }
+
+  public String text() {
+    int length = length();
+    if (length == 0) {
+      return "";
+    }
+    byte[] bytes = new byte[length];
+    in.get(skip(length), bytes);
+    return new String(bytes, UTF_8);
+  }
+
+  public <T> List<T> list(Function<FieldReader, T> each) {
+    List<T> values = new ArrayList<>();
+    for (int left = length(); left > 0; left--) {
+      values.add(each.apply(this));
+    }
+    return values;
+  }
+
+  public ByteBuffer rest() {
+    return in.slice(position, in.limit() - position);
+  }
+
+  private int skip(int length) {
+    position += length;
+    return position - length;
+  }
+
+  private int length() {
+    return fitting(number());
+  }
+
+  private int fitting(long length) {
+    int left = in.limit() - position;
+    if (length < 0 || length > left) {
+      throw new IllegalArgumentException(
+          "a field has the length %s, but %s bytes are left".formatted(length, left));
+    }
+    return (int) length;
+  }
+}

@@ -1,0 +1,215 @@
+package io.tidemark.internal.stream;
+
+import io.tidemark.internal.log.compaction.KeyHash;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.LongBinaryOperator;
+import java.util.function.ToIntFunction;
+
+/**
+ * The heads of a partition's streams. It stores a salted 128-bit hash instead of each key, so an
+ * entry has 32 bytes, and a write needs no read of the log. Not thread-safe.
+ *
+ * <p>It is a table with linear probing. It grows by a quarter when it is 85 % full, so a stream
+ * takes at most 48 bytes while it grows. It halves when it is a quarter full.
+ */
+public final class StreamIndex {
+  /** The longs of an entry: two of the hash, the number, and the offset + 1. All 0 when free. */
+  static final int WORDS = 4;
+
+  private static final int NUMBER = 2;
+  private static final int END = 3;
+  private static final int LEAST_SLOTS = 16;
+  private static final int MAX_SLOTS = (Integer.MAX_VALUE - 8) / WORDS;
+
+  private final UUID salt;
+  private final KeyHash hash;
+
+  /** Null without groups. */
+  private ToIntFunction<ByteBuffer> groups;
+
+  private long[] table;
+  private int size;
+
+  /**
+   * @param salt secret, so that nobody can choose keys that collide
+   */
+  public StreamIndex(UUID salt) {
+    this(salt, new long[LEAST_SLOTS * WORDS], 0);
+  }
+
+  StreamIndex(UUID salt, long[] table, int size) {
+    this.salt = salt;
+    this.hash = new KeyHash(salt);
+    this.table = table;
+    this.size = size;
+  }
+
+  /**
+   * An index for {@link #forEachIn}. A key's group replaces 32 bits of its hash. Do not copy or
+   * store it.
+   */
+  public static StreamIndex grouped(UUID salt, ToIntFunction<ByteBuffer> groups) {
+    StreamIndex index = new StreamIndex(salt);
+    index.groups = groups;
+    return index;
+  }
+
+  /** Returns {@link StreamHead#NONE} for an unknown key. No method changes the key's position. */
+  public StreamHead get(ByteBuffer key) {
+    int at = find(key);
+    return isFree(at) ? StreamHead.NONE : new StreamHead(table[at + NUMBER], table[at + END] - 1);
+  }
+
+  /**
+   * @param head with an offset of 0 or more
+   */
+  public void put(ByteBuffer key, StreamHead head) {
+    if (head.offset() < 0) {
+      throw new IllegalArgumentException("a stream without records has no entry: " + head);
+    }
+    if (size >= slots() * 85L / 100) {
+      grow();
+    }
+    int at = find(key);
+    size += isFree(at) ? 1 : 0;
+    table[at] = hash.first();
+    table[at + 1] = secondOf(key);
+    table[at + NUMBER] = head.number();
+    table[at + END] = head.offset() + 1;
+  }
+
+  /** Closes the gap, so that no search ends early (Knuth, volume 3, algorithm 6.4 R). */
+  public void remove(ByteBuffer key) {
+    int gap = find(key);
+    if (isFree(gap)) {
+      return;
+    }
+    for (int at = next(gap); !isFree(at); at = next(at)) {
+      if (distance(home(table[at]), at) >= distance(gap, at)) {
+        System.arraycopy(table, at, table, gap, WORDS);
+        gap = at;
+      }
+    }
+    Arrays.fill(table, gap, gap + WORDS, 0);
+    size--;
+    if (size < slots() / 4 && slots() >= 2 * LEAST_SLOTS) {
+      resize(slots() / 2);
+    }
+  }
+
+  /** Visits all entries, in no order. */
+  public void forEach(Consumer<StreamHead> visitor) {
+    for (int at = 0; at < table.length; at += WORDS) {
+      if (!isFree(at)) {
+        visitor.accept(new StreamHead(table[at + NUMBER], table[at + END] - 1));
+      }
+    }
+  }
+
+  /** Visits the entries of one group, in no order. It searches the whole table. */
+  public void forEachIn(int group, Consumer<StreamHead> visitor) {
+    for (int at = 0; at < table.length; at += WORDS) {
+      if ((int) table[at + 1] == group && !isFree(at)) {
+        visitor.accept(new StreamHead(table[at + NUMBER], table[at + END] - 1));
+      }
+    }
+  }
+
+  /** Computes each entry's number from its old number and its offset. */
+  public void updateNumbers(LongBinaryOperator update) {
+    for (int at = 0; at < table.length; at += WORDS) {
+      if (!isFree(at)) {
+        table[at + NUMBER] = update.applyAsLong(table[at + NUMBER], table[at + END] - 1);
+      }
+    }
+  }
+
+  /** The number of streams. */
+  public int size() {
+    return size;
+  }
+
+  /** The heap that it takes. */
+  public long bytes() {
+    return (long) table.length * Long.BYTES;
+  }
+
+  /** The bytes of its next growth, if so many more streams cause one; else 0. */
+  public long growthFor(int streams) {
+    return (long) size + streams >= slots() * 85L / 100 ? bytes() / 4 : 0;
+  }
+
+  /** An independent copy, which another thread can write to a file. */
+  public StreamIndex copy() {
+    return new StreamIndex(salt, table.clone(), size);
+  }
+
+  UUID salt() {
+    return salt;
+  }
+
+  long[] table() {
+    return table;
+  }
+
+  private int find(ByteBuffer key) {
+    hash.hash(key);
+    return find(hash.first(), secondOf(key));
+  }
+
+  /** For the key that was hashed last. */
+  private long secondOf(ByteBuffer key) {
+    return groups == null
+        ? hash.second()
+        : (hash.second() << Integer.SIZE) | Integer.toUnsignedLong(groups.applyAsInt(key));
+  }
+
+  /** The entry with this hash, or the free one in which it belongs. */
+  private int find(long first, long second) {
+    int at = home(first);
+    while (!isFree(at) && (table[at] != first || table[at + 1] != second)) {
+      at = next(at);
+    }
+    return at;
+  }
+
+  private void grow() {
+    if (slots() == MAX_SLOTS) {
+      throw new IllegalStateException("the index of a partition is full: " + size + " streams");
+    }
+    resize(Math.min(MAX_SLOTS, slots() + slots() / 4));
+  }
+
+  private void resize(int slots) {
+    long[] old = table;
+    table = new long[slots * WORDS];
+    for (int at = 0; at < old.length; at += WORDS) {
+      if (old[at + END] != 0) {
+        System.arraycopy(old, at, table, find(old[at], old[at + 1]), WORDS);
+      }
+    }
+  }
+
+  private int slots() {
+    return table.length / WORDS;
+  }
+
+  private int home(long first) {
+    return (int) ((first >>> 32) * slots() >>> 32) * WORDS;
+  }
+
+  private int next(int at) {
+    return at + WORDS == table.length ? 0 : at + WORDS;
+  }
+
+  private int distance(int from, int to) {
+    return Math.floorMod(to - from, table.length);
+  }
+
+  private boolean isFree(int at) {
+    return table[at + END] == 0;
+  }
+}

@@ -1,0 +1,78 @@
+package io.tidemark.internal.stream;
+
+import io.tidemark.common.Header;
+import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.record.encoding.Varint;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The header that makes a record a part of its key's stream. It has a short form for a record that
+ * replaces nothing.
+ *
+ * @param previous offset of the stream's record before this one; −1 for none
+ * @param number the stream's highest sequence number with this record. It never decreases
+ */
+public record StreamLink(long previous, long number) {
+  public static final String NAME = "tidemark.link";
+
+  /**
+   * For a record that replaces all before it, unless it also has a {@link KeepFromHeader} header.
+   */
+  public Header header() {
+    return new Header(NAME, fields(0).flip());
+  }
+
+  /** For a record of an internal topic that replaces those below an offset; with 0, none. */
+  public List<Header> headers(long keepFrom) {
+    return keepFrom == 0
+        ? List.of(new Header(KeepFromHeader.KEEP_ALL, fields(0).flip()))
+        : List.of(header(), KeepFromHeader.header(keepFrom));
+  }
+
+  /** The same, and another header. */
+  public List<Header> headers(long keepFrom, Header other) {
+    List<Header> all = new ArrayList<>(headers(keepFrom));
+    all.add(other);
+    return all;
+  }
+
+  /** The beginning of a header's value, with room for further fields of the stream's owner. */
+  public ByteBuffer fields(int laterBytes) {
+    ByteBuffer value =
+        ByteBuffer.allocate(Varint.sizeOf(previous) + Varint.sizeOf(number) + laterBytes);
+    Varint.put(value, previous);
+    Varint.put(value, number);
+    return value;
+  }
+
+  /** The fields behind the link, which must exist. */
+  public static FieldReader laterFields(List<Header> headers) {
+    FieldReader in = fieldsIn(headers);
+    in.number();
+    in.number();
+    return in;
+  }
+
+  /** Returns null without such a header, or if it is too short. Later fields are skipped. */
+  public static StreamLink in(List<Header> headers) {
+    FieldReader in = fieldsIn(headers);
+    try {
+      return in == null ? null : new StreamLink(in.number(), in.number());
+    } catch (IllegalArgumentException e) {
+      return null;
+    }
+  }
+
+  private static FieldReader fieldsIn(List<Header> headers) {
+    for (int i = 0; i < headers.size(); i++) {
+      Header it = headers.get(i);
+      if ((it.key().equals(KeepFromHeader.KEEP_ALL) || it.key().equals(NAME))
+          && it.value() != null) {
+        return new FieldReader(it.value());
+      }
+    }
+    return null;
+  }
+}

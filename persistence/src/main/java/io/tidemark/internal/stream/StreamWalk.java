@@ -1,0 +1,132 @@
+package io.tidemark.internal.stream;
+
+import io.tidemark.common.Compression;
+import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.log.index.BinarySearch;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.record.RecordReader;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * A read of one stream, from a record back to older ones. It ends at the stream's first record, at
+ * the highest keep-from that it has passed, or at {@code minNumber}.
+ *
+ * @param offset of the next record to read; −1 when the walk has ended
+ * @param minOffset records below it are replaced; 0 at the start of a walk
+ * @param minNumber the walk ends before the first record with a lower number
+ * @param maxBytes size of a page; its first record may exceed it
+ * @param maxValueBytes longer values are cut to this length
+ */
+public record StreamWalk(
+    long offset, long minOffset, long minNumber, int maxBytes, int maxValueBytes) {
+  /** With the next limit, it bounds the work for a page whatever the links and batches are. */
+  private static final int MAX_RECORDS = 4_096;
+
+  private static final int MAX_READ_BYTES = 16 << 20;
+  private static final int MAX_PAGE_BYTES = 1 << 20;
+
+  /** The committed batches of a log. */
+  @FunctionalInterface
+  public interface Batches {
+    /** The batch that covers an offset; null when the log has none. */
+    RecordBatch at(long offset) throws IOException;
+  }
+
+  public boolean hasEnded() {
+    return offset < 0;
+  }
+
+  /** The rest of this walk, after one of its pages. */
+  public StreamWalk after(StreamPage page) {
+    return new StreamWalk(page.next(), page.minOffset(), minNumber, maxBytes, maxValueBytes);
+  }
+
+  /**
+   * Reads the next page.
+   *
+   * @return null if a link leads to no record of the stream. That is never the end of a history: a
+   *     later record may have replaced it, so start again at the stream's head
+   */
+  public StreamPage read(Batches log) throws IOException {
+    RecordBatchBuilder page = new RecordBatchBuilder(Compression.NONE, 1_024);
+    Cursor cursor = new Cursor(log);
+    ByteBuffer key = null;
+    long floor = minOffset;
+    long next = offset;
+    while (next >= 0 && page.count() < MAX_RECORDS && cursor.readBytes < MAX_READ_BYTES) {
+      Record record = cursor.recordAt(next);
+      StreamLink link = record == null ? null : StreamLink.in(record.headers());
+      if (link == null || link.previous() >= next || key != null && !key.equals(record.key())) {
+        return null;
+      }
+      if (link.number() < minNumber) {
+        next = -1;
+      } else if (add(record, page)) {
+        key = record.key();
+        floor = Math.max(floor, KeepFromHeader.of(record));
+        next = link.previous() < floor ? -1 : link.previous();
+      } else {
+        break;
+      }
+    }
+    ByteBuffer batch = page.count() == 0 ? ByteBuffer.allocate(0) : page.build(0, -1);
+    return new StreamPage(offset, Math.max(-1, next), floor, batch);
+  }
+
+  private boolean add(Record record, RecordBatchBuilder page) {
+    boolean isFirst = page.count() == 0;
+    ByteBuffer key = isFirst ? record.key() : null;
+    ByteBuffer value = record.value();
+    if (value != null && value.remaining() > maxValueBytes) {
+      value = value.slice(value.position(), Math.max(0, maxValueBytes));
+    }
+    int bytes = RecordBatchBuilder.bytesOfOne(key, value, record.headers());
+    if (!isFirst && page.estimatedBytesWith(bytes) > Math.min(maxBytes, MAX_PAGE_BYTES)) {
+      return false;
+    }
+    page.append(record.timestamp(), key, value, record.headers());
+    return true;
+  }
+
+  /** Finds records at decreasing offsets, and parses a batch at most twice. */
+  private static final class Cursor {
+    private final Batches log;
+    private RecordBatch batch;
+
+    /** The batch's records, once a second one is needed. */
+    private List<Record> records;
+
+    private long readBytes;
+
+    Cursor(Batches log) {
+      this.log = log;
+    }
+
+    Record recordAt(long offset) throws IOException {
+      if (batch != null && offset >= batch.baseOffset()) {
+        records = records == null ? batch.records() : records;
+        int found = BinarySearch.first(records, it -> it.offset() >= offset);
+        return found < records.size() && records.get(found).offset() == offset
+            ? records.get(found)
+            : null;
+      }
+      batch = log.at(offset);
+      records = null;
+      // Streams are never compressed, so the size of a batch limits the work for it.
+      if (batch == null || batch.compression() != Compression.NONE) {
+        return null;
+      }
+      readBytes += batch.sizeInBytes();
+      for (RecordReader reader = batch.reader(); reader.next(); ) {
+        if (reader.offset() == offset) {
+          return reader.record();
+        }
+      }
+      return null;
+    }
+  }
+}

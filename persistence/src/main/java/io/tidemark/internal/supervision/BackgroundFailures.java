@@ -1,0 +1,114 @@
+package io.tidemark.internal.supervision;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import akka.actor.AbstractExtensionId;
+import akka.actor.ClassicActorSystemProvider;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Extension;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+
+/**
+ * The work of a node that fails now, and has no caller who would notice. Each entry is a problem in
+ * the cluster's status, and so in a metric and an alert. It does not log. Thread-safe.
+ */
+public final class BackgroundFailures implements Extension {
+  /** Further work is listed when it fails again after an entry was cleared. */
+  static final int MAX_ENTRIES = 100;
+
+  static final int MAX_CHARS = 500;
+
+  /** Longer than any back-off, so that work that keeps failing is listed without a gap. */
+  static final Duration BRIEFLY = Duration.ofMinutes(1);
+
+  /** Both texts are as they were reported, but at most {@link #MAX_CHARS} long. */
+  public record Failure(String work, String reason) {}
+
+  private record Entry(Failure failure, boolean expires, long reportedNanos) {}
+
+  private static final class Id extends AbstractExtensionId<BackgroundFailures> {
+    private static final Id INSTANCE = new Id();
+
+    @Override
+    public BackgroundFailures createExtension(ExtendedActorSystem system) {
+      return new BackgroundFailures(System::nanoTime);
+    }
+  }
+
+  private final Map<String, Entry> entries = new ConcurrentHashMap<>();
+  private final LongSupplier nanoTime;
+
+  public BackgroundFailures(LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+  }
+
+  public static BackgroundFailures get(ClassicActorSystemProvider system) {
+    return Id.INSTANCE.get(system);
+  }
+
+  /**
+   * Lists the work until {@link #clear}. A further report replaces the reason.
+   *
+   * @param work its name as the subject of a sentence, such as "Outbox 'orders'"
+   */
+  public void report(String work, String reason) {
+    put(work, reason, false);
+  }
+
+  public void report(String work, Throwable cause) {
+    report(work, reasonOf(cause));
+  }
+
+  /** Lists the work for a minute at most. For retries that cannot see their own success. */
+  public void reportBriefly(String work, String reason) {
+    put(work, reason, true);
+  }
+
+  public void reportBriefly(String work, Throwable cause) {
+    reportBriefly(work, reasonOf(cause));
+  }
+
+  /** The work has succeeded, or no longer runs on this node. Cheap enough for each success. */
+  public void clear(String work) {
+    entries.remove(work);
+  }
+
+  /** Sorted by the work's name. */
+  public List<Failure> current() {
+    removeExpired();
+    return entries.values().stream()
+        .map(Entry::failure)
+        .sorted(Comparator.comparing(Failure::work))
+        .toList();
+  }
+
+  private synchronized void put(String work, String reason, boolean expires) {
+    removeExpired();
+    if (entries.size() < MAX_ENTRIES || entries.containsKey(work)) {
+      Failure failure = new Failure(shortened(work), shortened(reason));
+      entries.put(work, new Entry(failure, expires, nanoTime.getAsLong()));
+    }
+  }
+
+  private void removeExpired() {
+    long now = nanoTime.getAsLong();
+    entries.values().removeIf(it -> it.expires() && now - it.reportedNanos() >= BRIEFLY.toNanos());
+  }
+
+  private static String reasonOf(Throwable failure) {
+    boolean isWrapper = failure instanceof CompletionException && failure.getCause() != null;
+    return String.valueOf(isWrapper ? failure.getCause() : failure);
+  }
+
+  private static String shortened(String text) {
+    // The report's encoder rejects half of a surrogate pair; this replaces it.
+    String start = text.substring(0, Math.min(text.length(), MAX_CHARS));
+    return new String(start.getBytes(UTF_8), UTF_8);
+  }
+}

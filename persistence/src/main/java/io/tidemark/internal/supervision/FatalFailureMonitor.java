@@ -1,0 +1,157 @@
+package io.tidemark.internal.supervision;
+
+import akka.actor.AbstractActor;
+import akka.actor.AbstractExtensionId;
+import akka.actor.ActorPath;
+import akka.actor.ActorRef;
+import akka.actor.ClassicActorSystemProvider;
+import akka.actor.CoordinatedShutdown;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Extension;
+import akka.actor.Props;
+import akka.actor.Terminated;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ThreadFactory;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Learns that a vital actor or thread of an actor system has failed, and logs it. A node ends then.
+ * A system without a node belongs to the application, and keeps running. Thread-safe.
+ */
+public final class FatalFailureMonitor implements Extension, ThreadFactory {
+  private static final Logger LOG = LoggerFactory.getLogger(FatalFailureMonitor.class);
+
+  /** Akka's actors may stop a moment before it is visible that their member leaves. */
+  private static final Duration GRACE = Duration.ofSeconds(1);
+
+  private static final class Id extends AbstractExtensionId<FatalFailureMonitor> {
+    private static final Id INSTANCE = new Id();
+
+    @Override
+    public FatalFailureMonitor createExtension(ExtendedActorSystem system) {
+      return new FatalFailureMonitor(system);
+    }
+  }
+
+  private final ExtendedActorSystem system;
+  private final CompletableFuture<String> failure = new CompletableFuture<>();
+  private volatile BooleanSupplier isLeaving = () -> false;
+
+  /** Null until it is needed. */
+  private ActorRef watcher;
+
+  private FatalFailureMonitor(ExtendedActorSystem system) {
+    this.system = system;
+  }
+
+  public static FatalFailureMonitor get(ClassicActorSystemProvider system) {
+    return Id.INSTANCE.get(system);
+  }
+
+  /** Completes with the first reason, on the thread that has failed. */
+  public CompletionStage<String> failure() {
+    return failure;
+  }
+
+  public boolean hasFailed() {
+    return failure.isDone();
+  }
+
+  /** Fails the node, for a reason that the caller has logged. */
+  public void fail(String reason) {
+    failure.complete(reason);
+  }
+
+  /** Fails the node, unless it is ending anyway. */
+  public void failed(String part, Throwable cause) {
+    if (!isEnding()) {
+      LOG.error("Tidemark's {} has failed, and only a new actor system repairs that", part, cause);
+      fail("Tidemark's %s has failed: %s".formatted(part, cause));
+    }
+  }
+
+  void stopped(String part) {
+    if (!isEnding()) {
+      failed(part, new IllegalStateException("it was stopped; see the errors before this one"));
+    }
+  }
+
+  /** Whether actors are expected to stop. */
+  @SuppressWarnings("deprecation") // Only this shows a termination without the shutdown's phases.
+  public boolean isEnding() {
+    return system.guardian().isTerminated()
+        || CoordinatedShutdown.get(system).getShutdownReason().isPresent()
+        || isLeaving.getAsBoolean();
+  }
+
+  /** Akka stops some actors of a leaving member before the shutdown begins. */
+  public void endsWhen(BooleanSupplier memberIsLeaving) {
+    isLeaving = memberIsLeaving;
+  }
+
+  /** Fails the node when this actor stops. For classic actors, which Akka restarts by itself. */
+  public synchronized void watch(ActorRef actor) {
+    if (watcher == null) {
+      Props props =
+          Props.create(Watcher.class, Watcher::new).withDispatcher("tidemark.control-dispatcher");
+      watcher = system.systemActorOf(props, "tidemark-supervisor");
+    }
+    watcher.tell(actor, ActorRef.noSender());
+  }
+
+  /** A daemon thread that runs a {@link #vital} task. */
+  @Override
+  public Thread newThread(Runnable task) {
+    Thread thread = new Thread(vital(task));
+    thread.setDaemon(true);
+    return thread;
+  }
+
+  /** Starts such a thread. */
+  public void start(String name, Runnable task) {
+    Thread thread = newThread(task);
+    thread.setName(name);
+    thread.start();
+  }
+
+  /** The node fails if the task throws. Use it also for a schedule, which would end silently. */
+  public Runnable vital(Runnable task) {
+    return () -> {
+      try {
+        task.run();
+      } catch (Throwable e) {
+        failed("thread " + Thread.currentThread().getName(), e);
+        throw e;
+      }
+    };
+  }
+
+  static String nameOf(ActorPath actor) {
+    return "actor " + actor.toStringWithoutAddress();
+  }
+
+  private final class Watcher extends AbstractActor {
+    @Override
+    public Receive createReceive() {
+      return receiveBuilder()
+          .match(ActorRef.class, getContext()::watch)
+          .match(Terminated.class, it -> reportSoon(nameOf(it.getActor().path())))
+          .build();
+    }
+
+    private void reportSoon(String part) {
+      if (!isEnding()) {
+        system.scheduler().scheduleOnce(GRACE, () -> stopped(part), getContext().getDispatcher());
+      }
+    }
+
+    @Override
+    public void postStop() {
+      stopped(nameOf(getSelf().path()));
+    }
+  }
+}

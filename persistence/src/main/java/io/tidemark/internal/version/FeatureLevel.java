@@ -1,0 +1,37 @@
+package io.tidemark.internal.version;
+
+import java.util.List;
+
+/**
+ * A set of formats on disk and on the wire. Each level has all formats of the levels below it. A
+ * cluster uses only the formats of its level, so each build that supports the level can run in it.
+ *
+ * @param number from 1; 0 for {@link #NONE}
+ * @param since the first release with this level. It is stored with the number, so that an older
+ *     build can name it
+ */
+public record FeatureLevel(int number, String since) {
+  /** Of a new cluster, until its first nodes have registered. It has the formats of level 1. */
+  public static final FeatureLevel NONE = new FeatureLevel(0, "");
+
+  /** The lowest level at which this build runs. */
+  static final int MIN = 1;
+
+  /** The highest one. */
+  static final int MAX = 2;
+
+  private static final List<FeatureLevel> ALL =
+      List.of(
+          NONE,
+          // Everything without a @SinceFeatureLevel.
+          new FeatureLevel(1, "0.1.0"),
+          // Settings that change at run time.
+          new FeatureLevel(2, "0.1.0"));
+
+  /**
+   * @param number at most the highest level of this build
+   */
+  public static FeatureLevel of(int number) {
+    return ALL.get(number);
+  }
+}

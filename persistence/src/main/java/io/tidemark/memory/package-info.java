@@ -1,2 +1,0 @@
-/** Counts and bounds the heap that Tidemark holds on a node. Start with {@code MemoryBudget}. */
-package io.tidemark.memory;

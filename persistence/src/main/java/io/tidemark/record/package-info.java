@@ -1,8 +1,0 @@
-/**
- * Kafka's record batch format v2. Batches are the unit in which records are produced, replicated,
- * stored and fetched.
- *
- * <p>All classes are pure: they turn bytes into values or other bytes. Any invalid batch causes a
- * {@link io.tidemark.record.CorruptRecordException}.
- */
-package io.tidemark.record;

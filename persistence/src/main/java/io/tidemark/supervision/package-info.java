@@ -1,2 +1,0 @@
-/** The one rule for a failed actor or thread: it restarts, or its node fails. */
-package io.tidemark.supervision;

@@ -1,0 +1,110 @@
+package io.tidemark.internal.archive.store;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.tidemark.common.Compression;
+import io.tidemark.internal.archive.CoveringObjects;
+import io.tidemark.internal.archive.ObjectUpload;
+import io.tidemark.internal.archive.format.ArchivedObject;
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.actor.LogSerializer;
+import io.tidemark.internal.log.producer.AbortedTransactionIndex;
+import io.tidemark.internal.log.producer.ProducerStates;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.record.TransactionMarker;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ArchiveFormatTest {
+  private static final String NAME = "0000000000000000001-0000000000000000000-3-500-900-69.log";
+  private static final Path FROZEN = Path.of("src/test/resources/formats/archive");
+
+  @TempDir private Path dir;
+  private final ByteBuffer inTransaction = inTransaction();
+  private final LogState log =
+      LogState.EMPTY
+          .apply(new LogEvent.BatchesAppended(inTransaction, 0))
+          .apply(
+              new LogEvent.BatchesAppended(
+                  ParsedBatches.stampBuffer(
+                      new TransactionMarker(7, (short) 0, false, 0).batch(600).buffer(), 1, 3),
+                  2));
+
+  private static ByteBuffer inTransaction() {
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
+    builder.append(500, null, ByteBuffer.wrap(new byte[] {1}), List.of());
+    return ParsedBatches.stampBuffer(builder.producer(7, (short) 0, 0).buildTransactional(), 0, 3);
+  }
+
+  private ArchivedObject upload(ObjectStore store) {
+    return new ObjectUpload(log, 0, 1, ProducerStates.EMPTY, null, 1 << 10)
+        .run((from, limit, bytes) -> inTransaction, new PartitionFolder(store, ""), 900);
+  }
+
+  @Test
+  void an_object_of_the_first_version_stays_readable() throws IOException {
+    if ("write".equals(System.getProperty("tidemark.formats"))) {
+      upload(new DirectoryObjectStore(FROZEN));
+    }
+    PartitionFolder folder = new PartitionFolder(new DirectoryObjectStore(FROZEN), "");
+
+    ArchivedObject object = ArchivedObject.open(folder, ObjectName.parse(NAME));
+
+    assertEquals(upload(new DirectoryObjectStore(dir)).trailer(), object.trailer());
+    assertEquals(
+        List.of(new AbortedTransactionIndex.Entry(7, 0, 1, 2)),
+        object.trailer().aborted().entries());
+    assertEquals(0, object.trailer().state().producers().transactions().firstOpenOffset());
+    assertEquals(inTransaction, object.read(0));
+    assertEquals(inTransaction, ByteBuffer.wrap(Files.readAllBytes(FROZEN.resolve(NAME)), 0, 69));
+  }
+
+  @Test
+  void names_are_read_as_they_were_written_and_others_are_ignored() {
+    ObjectName part = new ObjectName(9, 2, 3, 4, 5, 6, new ObjectName.Base(10, 7, 8));
+
+    assertEquals(part, ObjectName.parse(part.toString()));
+    assertNull(ObjectName.parse("notes.txt"));
+    assertNull(ObjectName.parse(NAME.replace("-69", "-99999999999")));
+  }
+
+  @Test
+  void the_events_and_the_snapshot_of_a_tiered_log_are_read_as_they_were_written() {
+    LogEvent installed = upload(new DirectoryObjectStore(dir)).installFor(LogRange.of(log, 2));
+    LogEvent advanced = new LogEvent.LocalStartAdvanced(1);
+    LogSerializer serializer = new LogSerializer(null);
+
+    for (Object each :
+        List.of(installed, advanced, log.apply(advanced), LogState.EMPTY.apply(installed))) {
+      assertEquals(
+          each, serializer.fromBinary(serializer.toBinary(each), serializer.manifest(each)));
+    }
+  }
+
+  @Test
+  void retention_counts_the_offsets_of_overlapping_objects_once() {
+    CoveringObjects cover =
+        new CoveringObjects(
+            0,
+            30,
+            List.of(
+                new ObjectName(10, 0, 1, 1, 1, 100, null),
+                new ObjectName(20, 10, 1, 2, 2, 100, null),
+                new ObjectName(30, 11, 1, 3, 3, 190, null)));
+
+    assertEquals(10, cover.expiredTo(0, 30, 150, Long.MIN_VALUE));
+    assertEquals(20, cover.expiredTo(0, 30, -1, 3));
+    assertEquals(10, cover.expiredTo(0, 19, 0, Long.MAX_VALUE));
+  }
+}

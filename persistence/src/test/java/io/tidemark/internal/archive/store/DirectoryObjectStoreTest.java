@@ -1,0 +1,81 @@
+package io.tidemark.internal.archive.store;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.typesafe.config.ConfigFactory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DirectoryObjectStoreTest {
+  @TempDir private Path dir;
+  private ObjectStore store;
+
+  @BeforeEach
+  void openStore() {
+    store = ObjectStores.open(dir.toUri().toString(), ConfigFactory.empty());
+    List.of("a/1", "a/2", "a/b/3", "a-c/4")
+        .forEach(it -> store.put(it, List.of(UTF_8.encode("is "), UTF_8.encode(it))));
+  }
+
+  @Test
+  void a_read_returns_a_range_or_the_rest() {
+    store.copy("a/1", "d/5");
+
+    assertEquals(UTF_8.encode("s a"), store.get("d/5", 1, 3));
+    assertEquals(UTF_8.encode("a/1"), store.get("d/5", 3, Integer.MAX_VALUE));
+    assertEquals(0, store.get("d/5", 9, 1).remaining());
+  }
+
+  @Test
+  void a_listing_is_sorted_by_whole_names() {
+    assertEquals(List.of("a-c/4", "a/1", "a/2", "a/b/3"), store.list("", "", 10));
+    assertEquals(List.of("a/2"), store.list("a/", "a/1", 1));
+    assertEquals(List.of("a-c/", "a/"), store.folders(""));
+    assertEquals(List.of(), store.list("none/", "", 10));
+  }
+
+  @Test
+  void an_unfinished_file_is_not_listed_and_is_deleted_when_it_is_old() throws IOException {
+    Path running = Files.createFile(dir.resolve("a-c/.unfinished-1"));
+    Path abandoned = Files.createFile(dir.resolve("a-c/.unfinished-2"));
+    Files.setLastModifiedTime(abandoned, FileTime.fromMillis(0));
+
+    assertEquals(List.of("a-c/4"), store.list("a-c/", "", 10));
+    assertTrue(Files.exists(running));
+    assertFalse(Files.exists(abandoned));
+  }
+
+  @Test
+  void errors_name_the_file_and_tell_a_missing_object_from_a_failure() {
+    store.delete("a/1");
+    store.delete("a/1");
+
+    var missing = assertThrows(ObjectStoreException.class, () -> store.get("a/1", 0, 1));
+    var failed = assertThrows(ObjectStoreException.class, () -> store.put("a/2/x", List.of()));
+
+    assertEquals("the object " + dir.resolve("a/1") + " is missing", missing.getMessage());
+    assertTrue(missing.isLost());
+    assertTrue(failed.getMessage().startsWith("cannot write " + dir.resolve("a/2/x")));
+    assertFalse(failed.isLost());
+  }
+
+  @Test
+  void an_unknown_scheme_is_refused() {
+    var refused =
+        assertThrows(
+            IllegalArgumentException.class,
+            () -> ObjectStores.open("gs://b", ConfigFactory.empty()));
+
+    assertTrue(refused.getMessage().contains("use a directory or s3://"));
+  }
+}

@@ -1,0 +1,124 @@
+package io.tidemark.internal.dispatch;
+
+import static java.util.concurrent.CompletableFuture.runAsync;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class ElasticThreadPoolTest {
+  private final List<Thread> threads = new CopyOnWriteArrayList<>();
+  private final ElasticThreadPool pool = new ElasticThreadPool(2, threads::add);
+  private final ElasticThreadPool.TaskQueue lane = pool.newLane();
+  private final CompletableFuture<Void> gate = new CompletableFuture<>();
+
+  @AfterEach
+  void open() {
+    gate.complete(null);
+  }
+
+  @Test
+  void many_lanes_share_few_threads() throws Exception {
+    CountDownLatch done = new CountDownLatch(10_000);
+    for (int i = 0; i < 10_000; i++) {
+      pool.newLane().execute(done::countDown);
+    }
+
+    done.await();
+    assertTrue(threads.size() <= 20, threads::toString);
+  }
+
+  @Test
+  void a_task_passes_those_that_wait_read_or_compute() throws Exception {
+    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      lane.execute(gate::join);
+      lane.execute(new FutureTask<>(socket::accept));
+      lane.execute(
+          () -> {
+            while (!gate.isDone()) {
+              Thread.onSpinWait();
+            }
+          });
+
+      runAsync(() -> {}, lane).get();
+    }
+  }
+
+  @Test
+  void an_ordered_lane_holds_up_only_itself() throws Exception {
+    List<ElasticThreadPool.TaskQueue> ordered =
+        List.of(pool.newOrderedLane(), pool.newOrderedLane());
+    ordered.forEach(it -> it.execute(gate::join));
+    var later = runAsync(() -> {}, ordered.get(0));
+
+    runAsync(() -> {}, lane).get();
+    assertFalse(later.isDone());
+    open();
+    later.get();
+  }
+
+  @Test
+  void a_full_lane_stops_neither_other_lanes_nor_the_results_that_it_waits_for() throws Exception {
+    CountDownLatch entered = new CountDownLatch(ElasticThreadPool.LANE_THREADS);
+    for (int i = 0; i < ElasticThreadPool.LANE_THREADS + 10; i++) {
+      lane.execute(
+          () -> {
+            var result = lane.deliver(gate).toCompletableFuture();
+            entered.countDown();
+            result.join();
+          });
+    }
+    entered.await();
+
+    runAsync(() -> {}, pool).get();
+    assertEquals(10, lane.waiting());
+    open();
+    runAsync(() -> {}, lane).get();
+  }
+
+  @Test
+  void many_lanes_of_blocked_calls_stop_neither_callbacks_nor_other_calls() throws Exception {
+    for (int i = 0; i < 10; i++) {
+      ElasticThreadPool.TaskQueue calls = pool.newCallLane();
+      for (int task = 0; task < 64; task++) {
+        calls.execute(gate::join);
+      }
+    }
+
+    // Lanes take turns, so the blocked ones may grow in each round.
+    for (int round = 0; round < 200; round++) {
+      runAsync(() -> {}, pool.newLane()).get();
+      runAsync(() -> {}, pool.newCallLane()).get();
+    }
+  }
+
+  @Test
+  void an_interrupt_does_not_reach_the_next_task() throws Exception {
+    lane.execute(() -> Thread.currentThread().interrupt());
+
+    assertFalse(CompletableFuture.supplyAsync(Thread::interrupted, lane).get());
+  }
+
+  @Test
+  @Tag("long")
+  void idle_threads_end_and_come_back() throws Exception {
+    runAsync(() -> {}, lane).get();
+    await().forever().until(() -> threads.stream().noneMatch(Thread::isAlive));
+
+    lane.execute(gate::join);
+    runAsync(() -> {}, lane).get();
+  }
+}

@@ -1,0 +1,239 @@
+package io.tidemark.internal.inspect;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.persistence.typed.javadsl.RetentionCriteria;
+import io.tidemark.common.Compression;
+import io.tidemark.internal.inspect.LogInspectionReport.Damaged;
+import io.tidemark.internal.inspect.LogInspectionReport.Epoch;
+import io.tidemark.internal.inspect.LogInspectionReport.Offsets;
+import io.tidemark.internal.log.CleanedRange;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
+import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
+import io.tidemark.internal.log.LogEvent.LogTruncated;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class StorageInspectionTest {
+  private static final String ID = "orders-0@1";
+  private static final RetentionCriteria NO_SNAPSHOTS = RetentionCriteria.disabled();
+
+  @TempDir Path directory;
+
+  private static ByteBuffer batch(int epoch, long baseOffset, int count) {
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
+    for (int i = 0; i < count; i++) {
+      builder.append(1_700_000_000_000L, null, ByteBuffer.wrap(new byte[300]), List.of());
+    }
+    return builder.build(baseOffset, epoch);
+  }
+
+  private static BatchesAppended appended(int epoch, long baseOffset, int count) {
+    return new BatchesAppended(batch(epoch, baseOffset, count), baseOffset);
+  }
+
+  private static List<LogEvent> life() {
+    List<LogEvent> events = new ArrayList<>();
+    events.add(new LeaderEpochStarted(0, 0));
+    for (int i = 0; i < 10; i++) {
+      events.add(appended(0, i * 4L, 4));
+    }
+    events.add(new LogTruncated(38));
+    events.add(new LeaderEpochStarted(3, 38));
+    events.add(appended(3, 38, 2));
+    events.add(new LogStartAdvanced(12));
+    return events;
+  }
+
+  private LogInspectionReport inspect(List<InspectedEntry> entries) throws IOException {
+    return StorageInspection.open(directory)
+        .inspect(
+            ID,
+            new StorageInspection.Listener() {
+              @Override
+              public void entry(InspectedEntry entry) {
+                entries.add(entry);
+              }
+            });
+  }
+
+  private LogInspectionReport inspect() throws IOException {
+    return inspect(new ArrayList<>());
+  }
+
+  private Damaged onlyDamage() throws IOException {
+    List<Damaged> damages = inspect().damages();
+    assertEquals(1, damages.size(), damages::toString);
+    return damages.get(0);
+  }
+
+  private List<Path> files(String folder) throws IOException {
+    try (Stream<Path> files = Files.list(directory.resolve(folder).resolve("orders-0%401"))) {
+      return files.sorted().toList();
+    }
+  }
+
+  @Test
+  void a_replicated_log_is_followed_from_its_first_event() throws IOException {
+    EventWriter.write(directory, ID, LogState::apply, NO_SNAPSHOTS, life());
+    List<InspectedEntry> entries = new ArrayList<>();
+
+    LogInspectionReport report = inspect(entries);
+
+    assertEquals(List.of(), report.damages());
+    assertEquals(15, report.highest());
+    assertEquals(15, report.entries());
+    assertTrue(report.segments() > 2);
+    assertEquals(
+        new Offsets(12, 40, 38, 0, List.of(new Epoch(0, 12), new Epoch(3, 38))),
+        report.offsets().orElseThrow());
+    assertEquals("batches-appended", entries.get(1).event());
+    assertEquals(3, entries.get(1).batches().get(0).lastOffset());
+    assertEquals("log-truncated", entries.get(11).event());
+    assertEquals(38L, entries.get(11).fields().get("endOffset"));
+  }
+
+  @Test
+  void a_log_whose_first_events_are_deleted_is_followed_from_its_snapshot() throws IOException {
+    RetentionCriteria deleting = RetentionCriteria.snapshotEvery(4, 1).withDeleteEventsOnSnapshot();
+    EventWriter.write(directory, ID, LogState::apply, deleting, life());
+
+    LogInspectionReport report = inspect();
+
+    assertEquals(List.of(), report.damages());
+    assertTrue(report.deleted() > 0, report::toString);
+    assertEquals(
+        new Offsets(12, 40, 38, 0, List.of(new Epoch(0, 12), new Epoch(3, 38))),
+        report.offsets().orElseThrow());
+  }
+
+  @Test
+  void deleted_events_without_a_snapshot_are_reported_as_damage() throws IOException {
+    RetentionCriteria deleting = RetentionCriteria.snapshotEvery(4, 1).withDeleteEventsOnSnapshot();
+    EventWriter.write(directory, ID, LogState::apply, deleting, life());
+    for (Path snapshot : files("snapshots")) {
+      Files.delete(snapshot);
+    }
+
+    assertTrue(onlyDamage().what().contains("no snapshot covers them"));
+  }
+
+  /** Cleans the offsets 0 to 7 into these batches. */
+  private void writePass(ByteBuffer... batches) {
+    List<LogEvent> events = new ArrayList<>(life().subList(0, 3));
+    events.add(new LogEvent.CleaningStarted(false));
+    for (ByteBuffer batch : batches) {
+      events.add(new LogEvent.BatchesCleaned(new ParsedBatches(batch), 0, null));
+    }
+    var range = new CleanedRange(0, 8, 8, 8, 0, CleanedRange.Tombstones.NONE);
+    events.add(new LogEvent.BatchesCleaned(new ParsedBatches(ByteBuffer.allocate(0)), 0, range));
+    EventWriter.write(directory, ID, LogState::apply, NO_SNAPSHOTS, events);
+  }
+
+  @Test
+  void a_cleaned_log_is_sound_and_shows_its_cleaned_batches() throws IOException {
+    writePass(batch(0, 0, 3), batch(0, 3, 5));
+    List<InspectedEntry> entries = new ArrayList<>();
+
+    LogInspectionReport report = inspect(entries);
+
+    assertEquals(List.of(), report.damages());
+    assertEquals(8, report.offsets().orElseThrow().cleanedEnd());
+    assertEquals("batches-cleaned", entries.get(5).event());
+    assertEquals(7, entries.get(5).batches().get(0).lastOffset());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0, 4, 4, begins at offset 4 instead of 3",
+    "0, 3, 4, do not cover the offsets 0 to 7",
+    "1, 4, 4, do not cover the offsets 0 to 7"
+  })
+  void a_gap_in_the_cleaned_batches_is_damage(int first, int second, int count, String text)
+      throws IOException {
+    writePass(batch(0, first, 3), batch(0, second, count));
+
+    assertTrue(onlyDamage().what().contains(text), onlyDamage()::what);
+  }
+
+  @Test
+  void a_batch_with_a_wrong_checksum_is_named_although_its_entry_is_sound() throws IOException {
+    ByteBuffer rotten = batch(0, 0, 2);
+    rotten.put(rotten.limit() - 1, (byte) 1);
+    List<LogEvent> events = List.of(new LeaderEpochStarted(0, 0), new BatchesAppended(rotten, 0));
+    EventWriter.write(directory, ID, LogState::apply, NO_SNAPSHOTS, events);
+    List<InspectedEntry> entries = new ArrayList<>();
+
+    LogInspectionReport report = inspect(entries);
+
+    Damaged damage = report.damages().get(0);
+    assertEquals(2, damage.sequenceNr());
+    assertEquals(entries.get(1).position(), damage.position());
+    assertTrue(damage.what().contains("checksum"), damage::what);
+    assertTrue(!entries.get(1).batches().get(0).checksumMatches());
+  }
+
+  @Test
+  void an_invalid_batch_and_an_out_of_sequence_event_are_reported_as_damage() throws IOException {
+    List<LogEvent> events =
+        List.of(new LeaderEpochStarted(0, 0), new BatchesAppended(ByteBuffer.allocate(90), 0));
+    EventWriter.write(directory, ID, (state, event) -> state, NO_SNAPSHOTS, events);
+    assertTrue(onlyDamage().what().contains("magic"));
+
+    EventWriter.write(
+        directory, "b", (state, event) -> state, NO_SNAPSHOTS, List.of(new LogTruncated(9)));
+    LogInspectionReport report =
+        StorageInspection.open(directory).inspect("b", new StorageInspection.Listener() {});
+    assertTrue(
+        report.damages().get(0).what().startsWith("event does not fit the log"), report::toString);
+  }
+
+  @Test
+  void a_snapshot_that_does_not_match_its_events_is_reported_as_damage() throws IOException {
+    RetentionCriteria snapshots = RetentionCriteria.snapshotEvery(4, 9);
+    EventWriter.write(directory, ID, (state, event) -> state, snapshots, life());
+
+    Damaged damage = onlyDamage();
+
+    assertTrue(damage.file().endsWith(".snap"), damage::toString);
+    assertEquals(12, damage.sequenceNr());
+  }
+
+  @Test
+  void a_snapshot_beyond_the_end_of_the_log_is_damage() throws IOException {
+    RetentionCriteria snapshots = RetentionCriteria.snapshotEvery(14, 9);
+    EventWriter.write(directory, ID, LogState::apply, snapshots, life());
+    for (Path file : files("journal")) {
+      Files.delete(file);
+    }
+
+    assertEquals("a snapshot beyond the end of the log", onlyDamage().what());
+  }
+
+  @Test
+  void a_snapshot_that_cannot_be_read_is_damage() throws IOException {
+    RetentionCriteria snapshots = RetentionCriteria.snapshotEvery(14, 9);
+    EventWriter.write(directory, ID, LogState::apply, snapshots, life());
+    Path snapshot = files("snapshots").get(0);
+    byte[] bytes = Files.readAllBytes(snapshot);
+    bytes[bytes.length - 1] ^= 1;
+    Files.write(snapshot, bytes);
+
+    assertEquals("unreadable snapshot", onlyDamage().what());
+  }
+}

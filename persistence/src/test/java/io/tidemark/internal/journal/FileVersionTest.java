@@ -1,0 +1,72 @@
+package io.tidemark.internal.journal;
+
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.log.LogMarks;
+import io.tidemark.internal.journal.snapshot.SnapshotFiles;
+import io.tidemark.internal.journal.snapshot.SnapshotFiles.Content;
+import io.tidemark.internal.journal.snapshot.SnapshotFiles.Key;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Files as a later release may write them: with a higher version, and all else as it is. */
+public class FileVersionTest {
+  @TempDir Path directory;
+
+  /** Raises the version, and makes the checksum of all but itself right again. */
+  public static void makeNewer(Path file, int crcAt, int covered) throws IOException {
+    ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file)).putInt(4, 2);
+    CRC32C crc = new CRC32C();
+    crc.update(bytes.array(), 0, crcAt);
+    if (covered > crcAt) {
+      crc.update(bytes.array(), crcAt + 4, covered - crcAt - 4);
+    }
+    Files.write(file, bytes.putInt(crcAt, (int) crc.getValue()).array());
+  }
+
+  private static void assertReportedAsNewer(Executable reading) {
+    Exception refusal = assertThrows(NewerFormatException.class, reading);
+
+    assertTrue(refusal.getMessage().contains("version 2"), refusal.getMessage());
+    assertTrue(refusal.getMessage().contains("It is not damaged"), refusal.getMessage());
+  }
+
+  @Test
+  void a_segment_of_a_later_release_is_not_damaged() throws IOException {
+    LogFixture fixture = new LogFixture(directory);
+    fixture.commit("a", 1, "one");
+    makeNewer(fixture.segments("a").get(0), 60, 60);
+
+    fixture.restart();
+
+    assertReportedAsNewer(() -> fixture.log("a").recover());
+  }
+
+  @Test
+  void marks_of_a_later_release_are_not_damaged() throws IOException {
+    new LogMarks(1, 2, 3, 4).write(directory);
+    makeNewer(directory.resolve(LogMarks.FILE), 36, 36);
+
+    assertReportedAsNewer(() -> LogMarks.read("a", directory));
+  }
+
+  @Test
+  void a_snapshot_of_a_later_release_is_not_passed_over_for_an_older_one() throws IOException {
+    SnapshotFiles snapshots = new SnapshotFiles(directory);
+    Key key = new Key(3, 4);
+    snapshots.save("a", key, new Content(1, "m", new byte[] {5}), () -> {});
+    Path file = snapshots.file("a", key);
+    makeNewer(file, 36, (int) Files.size(file));
+
+    assertReportedAsNewer(() -> snapshots.load("a", key));
+  }
+}

@@ -1,0 +1,267 @@
+package io.tidemark.internal.journal;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.TestProbe;
+import akka.actor.typed.ActorRef;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.common.StorageException;
+import io.tidemark.internal.journal.commit.FlushPolicy;
+import io.tidemark.internal.journal.commit.JournalWriter;
+import io.tidemark.internal.journal.commit.JournalWriterPool;
+import io.tidemark.internal.journal.directory.StorageDirectory;
+import io.tidemark.internal.journal.directory.StorageDirectory.StartCondition;
+import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.snapshot.SnapshotFiles;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LocalStorageTest {
+  @TempDir Path directory;
+
+  private Config config() {
+    return TestConfig.withJournal("each-commit", directory);
+  }
+
+  private static void add(ActorTestKit kit, long expected, String id, String journal, String text) {
+    TestProbe<Long> probe = kit.createTestProbe();
+    ActorRef<Counter.Command> counter =
+        kit.spawn(Counter.create(id, "tidemark.journal." + journal));
+    counter.tell(new Counter.Add(text, probe.ref()));
+    assertEquals(expected, probe.receiveMessage());
+    kit.stop(counter);
+  }
+
+  @Test
+  void events_and_identity_survive_an_orderly_restart_which_is_clean() {
+    ActorTestKit kit = ActorTestKit.create(config());
+    UUID id = LocalStorage.get(kit.system()).directory().directoryId();
+    for (String journal : List.of("quorum", "each-commit", "os")) {
+      add(kit, 1, "id-" + journal, journal, "one");
+      add(kit, 2, "id-" + journal, journal, "snapshot");
+    }
+    kit.shutdownTestKit();
+
+    ActorTestKit again = ActorTestKit.create(config());
+
+    StorageDirectory opened = LocalStorage.get(again.system()).directory();
+    assertEquals(id, opened.directoryId());
+    assertEquals(StartCondition.CLEAN_SHUTDOWN, opened.start());
+    for (String journal : List.of("quorum", "each-commit", "os")) {
+      add(again, 3, "id-" + journal, journal, "three");
+    }
+    again.shutdownTestKit();
+  }
+
+  @Test
+  void a_second_system_on_the_same_directory_is_refused() {
+    ActorTestKit first = ActorTestKit.create(config());
+    ActorTestKit second = ActorTestKit.create(config());
+    LocalStorage.get(first.system());
+
+    StorageException refused =
+        assertThrows(StorageException.class, () -> LocalStorage.get(second.system()));
+
+    assertTrue(refused.getMessage().contains("in use"), refused.getMessage());
+    second.shutdownTestKit();
+    add(first, 1, "a", "each-commit", "one");
+    first.shutdownTestKit();
+  }
+
+  @Test
+  void a_node_without_storage_refuses_the_local_journal_of_an_application() {
+    ActorTestKit kit =
+        ActorTestKit.create(
+            ConfigFactory.parseString("tidemark.broker.storage = off").withFallback(config()));
+
+    kit.createTestProbe()
+        .expectTerminated(kit.spawn(Counter.create("a", "tidemark.journal.each-commit")));
+
+    add(kit, 1, "metadata", "quorum", "one");
+    kit.shutdownTestKit();
+  }
+
+  @Test
+  void a_missing_directory_setting_is_named() {
+    ActorTestKit kit =
+        ActorTestKit.create(
+            ConfigFactory.parseString("tidemark.storage.directory = \"\"").withFallback(config()));
+
+    StorageException refused =
+        assertThrows(StorageException.class, () -> LocalStorage.get(kit.system()));
+
+    assertTrue(refused.getMessage().contains("tidemark.storage.directory"), refused.getMessage());
+    kit.shutdownTestKit();
+  }
+
+  @Test
+  void a_setting_out_of_range_is_named_with_its_range() {
+    Config wrong =
+        ConfigFactory.parseString("tidemark.storage.max-open-files = 1").withFallback(config());
+
+    StorageException refused =
+        assertThrows(StorageException.class, () -> LocalStorage.checkSettings(wrong));
+
+    assertEquals(
+        "tidemark.storage.max-open-files is 1; allowed: 2 to 1000000", refused.getMessage());
+  }
+
+  @Test
+  void a_damaged_newest_snapshot_falls_back_to_the_one_before() throws Exception {
+    ActorTestKit kit = ActorTestKit.create(config());
+    add(kit, 1, "a", "each-commit", "snapshot 1");
+    add(kit, 2, "a", "each-commit", "snapshot 2");
+    add(kit, 3, "a", "each-commit", "three");
+    kit.shutdownTestKit();
+    List<Path> snapshots;
+    try (Stream<Path> files = Files.list(directory.resolve("snapshots/a"))) {
+      snapshots = files.sorted().toList();
+    }
+    assertEquals(2, snapshots.size());
+    LogFixture.damage(snapshots.get(1), Files.size(snapshots.get(1)) - 1);
+
+    ActorTestKit again = ActorTestKit.create(config());
+
+    add(again, 4, "a", "each-commit", "four");
+    again.shutdownTestKit();
+  }
+
+  @Test
+  void a_damaged_log_fails_its_own_id_only() throws Exception {
+    ActorTestKit kit = ActorTestKit.create(config());
+    for (int i = 1; i <= 3; i++) {
+      add(kit, i, "a", "each-commit", "text");
+      add(kit, i, "b", "each-commit", "text");
+    }
+    kit.shutdownTestKit();
+    Path segment = LogFixture.segmentsIn(directory.resolve("journal/a")).get(0);
+    LogFixture.damage(segment, LogFixture.entryPositions(segment).get(1) + 60);
+
+    ActorTestKit again = ActorTestKit.create(config());
+    ActorRef<Counter.Command> failing =
+        again.spawn(Counter.create("a", "tidemark.journal.each-commit"));
+
+    TestProbe<Void> probe = again.createTestProbe();
+    probe.expectTerminated(failing);
+    add(again, 4, "b", "each-commit", "text");
+    again.shutdownTestKit();
+  }
+
+  @Test
+  void partition_logs_use_the_writer_lanes_of_the_application_journal_even_if_set_late() {
+    Config late =
+        ConfigFactory.parseString("tidemark.journal.os.writers = 5").withFallback(config());
+    ActorTestKit kit = ActorTestKit.create(late);
+    TestProbe<Long> probe = kit.createTestProbe();
+
+    kit.spawn(Counter.create("a", "tidemark.log-journal.os"))
+        .tell(new Counter.Add("text", probe.ref()));
+
+    assertEquals(1, probe.receiveMessage());
+    JournalWriterPool writers =
+        LocalStorage.get(kit.system()).writers("tidemark.journal.os", 1, FlushPolicy.OS);
+    assertEquals(5, writers.all().size());
+    kit.shutdownTestKit();
+  }
+
+  /** What one wrote ahead would be lost with a power failure if the other took its file away. */
+  @Test
+  void plugin_instances_with_the_same_last_name_have_write_ahead_files_of_their_own() {
+    ActorTestKit kit = ActorTestKit.create(config());
+    List<String> plugins = List.of("shop.journal", "billing.journal");
+    for (String plugin : plugins) {
+      JournalWriter writer =
+          LocalStorage.get(kit.system()).writers(plugin, 1, FlushPolicy.EACH_COMMIT).of("any id");
+      CountDownLatch submitted = new CountDownLatch(1);
+      writer.run(() -> submitted.await(1, TimeUnit.MINUTES));
+      writer.write(List.of(LogFixture.encoded("one of " + plugin, 1, "text")));
+      writer.write(List.of(LogFixture.encoded("other of " + plugin, 1, "text")));
+      submitted.countDown();
+    }
+
+    kit.createTestProbe()
+        .awaitAssert(
+            () -> {
+              try (Stream<Path> files = Files.list(directory.resolve(StorageDirectory.AHEAD))) {
+                List<String> names = files.map(it -> it.getFileName().toString()).toList();
+                for (String plugin : plugins) {
+                  assertTrue(names.stream().anyMatch(it -> it.startsWith(plugin)), names::toString);
+                }
+              }
+              return null;
+            });
+    kit.shutdownTestKit();
+  }
+
+  @Test
+  void a_store_that_keeps_two_snapshots_drops_the_older_ones() throws Exception {
+    Config keepsTwo =
+        ConfigFactory.parseString("tidemark.snapshot-store.keep = 2").withFallback(config());
+    ActorTestKit kit = ActorTestKit.create(keepsTwo);
+    for (int i = 1; i <= 4; i++) {
+      add(kit, i, "id", "each-commit", "snapshot");
+    }
+
+    kit.createTestProbe()
+        .awaitAssert(
+            () -> {
+              List<Long> numbers =
+                  LocalStorage.get(kit.system()).snapshots().list("id").stream()
+                      .map(SnapshotFiles.Key::sequenceNr)
+                      .toList();
+              assertEquals(List.of(4L, 3L), numbers);
+              return null;
+            });
+    kit.shutdownTestKit();
+  }
+
+  @Test
+  void invalid_plugin_settings_are_reported_before_the_plugin_starts() {
+    LocalStorage.checkSettings(config());
+    for (String[] wrong :
+        new String[][] {
+          {"tidemark.journal.quorum.writers = 0", "tidemark.journal.quorum.writers is 0"},
+          {"tidemark.journal.os.flush-policy = maybe", "tidemark.journal.os.flush-policy"},
+          {"tidemark.journal.quorum.flush-policy = os", "Only each-commit is allowed"},
+          {"tidemark.storage.max-open-files = x", "tidemark.storage.max-open-files is x"},
+          {"tidemark.storage.segment.initial-size = 1B", "tidemark.storage.segment.initial-size"},
+          {"tidemark.storage.write-buffers = much", "tidemark.storage.write-buffers is much"},
+          {"tidemark.storage.queue.max-wait = []", "tidemark.storage.queue.max-wait is []"},
+          {"tidemark.journal.os.writers = few", "tidemark.journal.os.writers is few"},
+          {
+            "tidemark.log-journal.os.plugin-dispatcher = nope",
+            "tidemark.log-journal.os.plugin-dispatcher is nope"
+          },
+          {"tidemark.snapshot-store.keep = -1", "tidemark.snapshot-store.keep is -1; allowed: 0"},
+          {"tidemark.log-snapshot-store.keep = 1", "log-snapshot-store.keep is 1; allowed: 2"},
+          {
+            "tidemark.read-journal.refresh-interval = 0",
+            "tidemark.read-journal.refresh-interval is 0 ms; allowed: 1 ms"
+          },
+          {
+            "tidemark.storage.segmnt.max-size = 1MiB",
+            "tidemark.storage.segmnt.max-size is not a setting; did you mean"
+                + " tidemark.storage.segment.max-size?"
+          },
+          {"tidemark.storage.directory = \"\"", "tidemark.storage.directory is not set"}
+        }) {
+      Config config = ConfigFactory.parseString(wrong[0]).withFallback(config());
+
+      StorageException refused =
+          assertThrows(StorageException.class, () -> LocalStorage.checkSettings(config));
+
+      assertTrue(refused.getMessage().contains(wrong[1]), refused.getMessage());
+    }
+  }
+}

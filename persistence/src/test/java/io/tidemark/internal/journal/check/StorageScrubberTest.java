@@ -1,0 +1,185 @@
+package io.tidemark.internal.journal.check;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.internal.journal.FileVersionTest;
+import io.tidemark.internal.journal.files.QuietLogs;
+import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.log.LogMarks;
+import io.tidemark.internal.journal.repair.QuarantineDirectory;
+import io.tidemark.internal.journal.snapshot.SnapshotFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class StorageScrubberTest {
+  private static final String BIG = "x".repeat(700);
+
+  @TempDir Path directory;
+  private LogFixture fixture;
+  private SnapshotFiles snapshots;
+  private final List<String> damaged = new ArrayList<>();
+  private final List<DamageReport> damages = new ArrayList<>();
+  private long rested;
+
+  @BeforeAll
+  static void silence() {
+    QuietLogs.begin();
+  }
+
+  @AfterAll
+  static void speak() {
+    QuietLogs.end();
+  }
+
+  @BeforeEach
+  void write() throws IOException {
+    fixture = new LogFixture(directory.resolve("journal"));
+    snapshots = new SnapshotFiles(directory.resolve("snapshots"));
+    for (String id : List.of("open", "closed", "sound")) {
+      for (int i = 1; i <= 20; i++) {
+        fixture.commit(id, i, BIG);
+      }
+      SnapshotFiles.Content content = new SnapshotFiles.Content(1, "m", new byte[] {1, 2, 3});
+      snapshots.save(id, new SnapshotFiles.Key(20, 1), content, () -> {});
+    }
+    fixture.logs().close();
+    fixture.restart();
+  }
+
+  private StorageScrubber scrub() {
+    return new StorageScrubber(
+        fixture.logs(),
+        snapshots,
+        (id, damage) -> {
+          damaged.add(id);
+          damages.add(damage);
+        },
+        nanos -> rested += nanos);
+  }
+
+  private void damage(Path segment) throws IOException {
+    LogFixture.damage(segment, LogFixture.entryPositions(segment).get(2) + 60);
+  }
+
+  @Test
+  void damage_is_found_in_old_segments_of_open_and_unopened_logs() throws IOException {
+    assertEquals(20, fixture.log("open").recover());
+    damage(fixture.segments("open").get(1));
+    damage(fixture.segments("closed").get(1));
+
+    scrub().round(Duration.ofDays(7));
+
+    assertEquals(List.of("closed", "open"), damaged);
+    assertEquals(fixture.segments("closed").get(1), damages.get(0).file());
+    assertEquals(fixture.segments("open").get(1), damages.get(1).file());
+    assertTrue(fixture.logs().isOpen("open"));
+    assertTrue(!fixture.logs().isOpen("closed"), "opened for nobody");
+  }
+
+  @Test
+  void damaged_snapshots_are_found() throws IOException {
+    Path snapshot = snapshots.file("closed", new SnapshotFiles.Key(20, 1));
+    LogFixture.damage(snapshot, 41);
+
+    scrub().round(Duration.ofDays(7));
+
+    assertEquals(List.of("closed"), damaged);
+    assertEquals(snapshot, damages.get(0).file());
+  }
+
+  @Test
+  void damaged_marks_are_found_of_open_and_unopened_logs() throws IOException {
+    assertEquals(20, fixture.log("open").recover());
+    for (String id : List.of("open", "closed")) {
+      LogFixture.damage(fixture.logs().folder(id).resolve(LogMarks.FILE), 20);
+    }
+
+    scrub().round(Duration.ofDays(7));
+
+    assertEquals(List.of("closed", "open"), damaged);
+  }
+
+  @Test
+  void files_of_a_later_release_are_not_reported_as_damaged_and_the_rest_is_scrubbed()
+      throws IOException {
+    FileVersionTest.makeNewer(fixture.segments("closed").get(1), 60, 60);
+    FileVersionTest.makeNewer(fixture.logs().folder("open").resolve(LogMarks.FILE), 36, 36);
+    Path snapshot = snapshots.file("closed", new SnapshotFiles.Key(20, 1));
+    FileVersionTest.makeNewer(snapshot, 36, (int) Files.size(snapshot));
+    damage(fixture.segments("sound").get(1));
+
+    scrub().round(Duration.ofDays(7));
+
+    assertEquals(List.of("sound"), damaged);
+  }
+
+  @Test
+  void damage_in_a_log_that_was_quarantined_is_not_reported_for_its_replacement()
+      throws IOException {
+    fixture.commit("large", 1, "y".repeat(2 << 20));
+    fixture.commit("large", 2, BIG);
+    assertEquals(1, fixture.read("large", 2).size());
+    LogFixture.damage(fixture.segments("large").get(1), 200);
+    QuarantineDirectory quarantine =
+        new QuarantineDirectory(directory.resolve("aside"), directory.resolve("snapshots"));
+
+    new StorageScrubber(
+            fixture.logs(),
+            snapshots,
+            (id, damage) -> damaged.add(id),
+            nanos -> {
+              try {
+                quarantine.take(fixture.log("large"));
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+            })
+        .round(Duration.ofDays(7));
+
+    assertEquals(List.of(), damaged);
+  }
+
+  @Test
+  void a_round_is_spread_over_its_time() throws IOException {
+    for (int i = 1; i <= 4; i++) {
+      fixture.commit("large", i, "y".repeat(2 << 20));
+    }
+
+    scrub().round(Duration.ofSeconds(100));
+
+    double seconds = rested / 1e9;
+    assertTrue(seconds > 60 && seconds <= 100, seconds + " s");
+    assertEquals(List.of(), damaged);
+  }
+
+  @Test
+  void a_missing_file_is_damage_even_while_its_handle_is_open(@TempDir Path journal)
+      throws IOException {
+    LogFixture logs = new LogFixture(journal);
+    logs.commit("a", 1, "entry");
+    logs.read("a", 1);
+    Path file = logs.segments("a").get(0);
+    Files.delete(file);
+    List<Path> reported = new ArrayList<>();
+
+    new StorageScrubber(
+            logs.logs(),
+            new SnapshotFiles(journal.resolve("none")),
+            (id, it) -> reported.add(it.file()),
+            nanos -> {})
+        .round(Duration.ofSeconds(1));
+
+    assertEquals(List.of(file), reported);
+  }
+}

@@ -1,0 +1,262 @@
+package io.tidemark.internal.journal.commit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.StorageMetrics;
+import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.log.SegmentLog;
+import io.tidemark.internal.journal.segment.WriteBufferPool;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class JournalWriterTest {
+  private static final WriteQueueLimits TWO_ENTRIES =
+      new WriteQueueLimits(2, 1 << 20, Duration.ofDays(1));
+
+  @TempDir Path directory;
+  private LogFixture fixture;
+  private final List<SegmentLog> unforced = new ArrayList<>();
+  private final List<JournalWriter> writers = new ArrayList<>();
+  private final ScheduledExecutorService background = Executors.newSingleThreadScheduledExecutor();
+
+  @BeforeEach
+  void open() throws IOException {
+    fixture = new LogFixture(directory);
+  }
+
+  @AfterEach
+  void close() throws InterruptedException {
+    for (JournalWriter writer : writers) {
+      writer.close();
+    }
+    background.shutdown();
+  }
+
+  private JournalWriter writer(FlushPolicy policy, WriteQueueLimits limits) {
+    WriteAheadLog ahead =
+        new WriteAheadLog(directory.resolve("writer" + writers.size()), 1 << 20, background);
+    GroupCommit commit =
+        new GroupCommit(
+            fixture.logs(),
+            new WriteBufferPool(0),
+            policy,
+            ahead,
+            log -> {
+              synchronized (unforced) {
+                unforced.add(log);
+              }
+            },
+            StorageMetrics.NONE);
+    JournalWriter writer = new JournalWriter(Thread::new, "writer-under-test", commit, limits);
+    writers.add(writer);
+    return writer;
+  }
+
+  private CompletableFuture<Object> write(JournalWriter writer, String id, long sequenceNr) {
+    return write(writer, id, sequenceNr, "entry");
+  }
+
+  private CompletableFuture<Object> write(
+      JournalWriter writer, String id, long sequenceNr, String payload) {
+    return writer.write(List.of(fixture.entries(id, sequenceNr, payload))).toCompletableFuture();
+  }
+
+  private static void await(CompletableFuture<?> future) throws Exception {
+    future.get(30, TimeUnit.SECONDS);
+  }
+
+  /** Keeps the writer busy until the latch is released, as a hanging disk would. */
+  private static CountDownLatch hang(JournalWriter writer) throws Exception {
+    CountDownLatch hanging = new CountDownLatch(1);
+    CountDownLatch release = new CountDownLatch(1);
+    writer.run(
+        () -> {
+          hanging.countDown();
+          return release.await(60, TimeUnit.SECONDS);
+        });
+    assertTrue(hanging.await(30, TimeUnit.SECONDS));
+    return release;
+  }
+
+  @Test
+  void many_ids_on_many_lanes_are_all_acknowledged_and_readable() throws Exception {
+    WriteQueueLimits limits = new WriteQueueLimits(100, 1 << 20, Duration.ofDays(1));
+    JournalWriterPool all =
+        new JournalWriterPool(
+            List.of(
+                writer(FlushPolicy.EACH_COMMIT, limits),
+                writer(FlushPolicy.EACH_COMMIT, limits),
+                writer(FlushPolicy.EACH_COMMIT, limits)));
+    List<CompletableFuture<Object>> writes = new ArrayList<>();
+    for (int sequenceNr = 1; sequenceNr <= 10; sequenceNr++) {
+      for (int id = 0; id < 60; id++) {
+        writes.add(write(all.of("id-" + id), "id-" + id, sequenceNr));
+      }
+    }
+
+    await(CompletableFuture.allOf(writes.toArray(CompletableFuture[]::new)));
+
+    for (int id = 0; id < 60; id++) {
+      assertEquals(10, fixture.read("id-" + id, 1).size());
+    }
+    assertTrue(unforced.isEmpty());
+  }
+
+  @Test
+  void with_policy_os_the_log_is_left_for_the_interval_flush() throws Exception {
+    await(write(writer(FlushPolicy.OS, TWO_ENTRIES), "a", 1));
+
+    assertEquals(List.of(fixture.log("a")), unforced);
+    assertEquals(List.of("1=entry"), fixture.read("a", 1));
+  }
+
+  @Test
+  void a_second_writer_is_rejected_and_the_first_continues() throws Exception {
+    JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
+    CountDownLatch release = hang(writer);
+    CompletableFuture<Object> first = write(writer, "a", 1);
+    CompletableFuture<Object> second = write(writer, "a", 1);
+    release.countDown();
+
+    await(first);
+
+    assertThrows(CompletionException.class, second::join);
+    await(write(writer, "a", 2));
+  }
+
+  @Test
+  void a_task_submitted_after_a_write_runs_after_that_write() throws Exception {
+    JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
+    CountDownLatch release = hang(writer);
+    write(writer, "a", 1);
+    CompletableFuture<Long> highest =
+        writer.run(() -> fixture.log("a").recover()).toCompletableFuture();
+    release.countDown();
+
+    assertEquals(1, highest.get(30, TimeUnit.SECONDS));
+  }
+
+  @Test
+  void small_writes_wait_for_one_large_write_at_most_and_each_log_keeps_its_order()
+      throws Exception {
+    JournalWriter writer =
+        writer(FlushPolicy.EACH_COMMIT, new WriteQueueLimits(100, 10 << 20, Duration.ofDays(1)));
+    String large = "x".repeat(GroupCommit.LARGE);
+    List<String> done = Collections.synchronizedList(new ArrayList<>());
+    CountDownLatch release = hang(writer);
+    List<CompletableFuture<?>> all =
+        List.of(
+            recordCompletion(done, "a1 large", write(writer, "a", 1, large)),
+            recordCompletion(done, "b1 large", write(writer, "b", 1, large)),
+            recordCompletion(done, "c1", write(writer, "c", 1, "entry")),
+            recordCompletion(done, "a2", write(writer, "a", 2, "entry")),
+            recordCompletion(done, "b2", write(writer, "b", 2, "entry")),
+            recordCompletion(done, "action", writer.run(() -> 0).toCompletableFuture()),
+            recordCompletion(done, "c2", write(writer, "c", 2, "entry")));
+    release.countDown();
+
+    await(CompletableFuture.allOf(all.toArray(CompletableFuture[]::new)));
+
+    assertEquals(List.of("c1", "a1 large", "a2", "b1 large", "b2", "action", "c2"), done);
+  }
+
+  private static CompletableFuture<?> recordCompletion(
+      List<String> done, String name, CompletableFuture<?> future) {
+    return future.thenRun(() -> done.add(name));
+  }
+
+  @Test
+  void a_full_queue_holds_writes_back_until_it_has_room() throws Exception {
+    JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
+    CountDownLatch release = hang(writer);
+    List<CompletableFuture<Object>> writes = new ArrayList<>();
+    for (int i = 1; i <= 4; i++) {
+      writes.add(write(writer, "a", i));
+    }
+    writer.expireHeld(System.nanoTime());
+    release.countDown();
+
+    await(CompletableFuture.allOf(writes.toArray(CompletableFuture[]::new)));
+
+    assertEquals(4, fixture.read("a", 1).size());
+  }
+
+  @Test
+  void the_number_of_held_back_writes_is_bounded() throws Exception {
+    JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
+    CountDownLatch release = hang(writer);
+    for (int i = 1; i <= 4; i++) {
+      write(writer, "a", i);
+    }
+
+    CompletableFuture<Object> tooMany = write(writer, "a", 5);
+
+    CompletionException failed = assertThrows(CompletionException.class, tooMany::join);
+    assertTrue(failed.getMessage().contains("tidemark.storage.queue"), failed.getMessage());
+    release.countDown();
+  }
+
+  @Test
+  void a_write_held_for_too_long_fails_although_the_disk_hangs() throws Exception {
+    JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
+    CountDownLatch release = hang(writer);
+    write(writer, "a", 1);
+    CompletableFuture<Object> accepted = write(writer, "a", 2);
+    CompletableFuture<Object> held = write(writer, "a", 3);
+
+    writer.expireHeld(System.nanoTime() + Duration.ofDays(2).toNanos());
+
+    CompletionException failed = assertThrows(CompletionException.class, held::join);
+    assertTrue(failed.getMessage().contains("tidemark.storage.queue"), failed.getMessage());
+    assertFalse(accepted.isDone());
+    release.countDown();
+    await(accepted);
+    assertEquals(2, fixture.read("a", 1).size());
+  }
+
+  @Test
+  void a_closed_lane_completes_accepted_writes_and_rejects_new_ones() throws Exception {
+    JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
+    CountDownLatch release = hang(writer);
+    List<CompletableFuture<Object>> writes = new ArrayList<>();
+    for (int i = 1; i <= 4; i++) {
+      writes.add(write(writer, "a", i));
+    }
+    release.countDown();
+
+    writer.close();
+
+    assertTrue(writes.stream().allMatch(it -> it.isDone() && !it.isCompletedExceptionally()));
+    assertThrows(CompletionException.class, () -> write(writer, "a", 5).join());
+  }
+
+  @Test
+  void with_each_commit_an_acknowledged_write_has_been_forced() throws Exception {
+    JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
+    for (int sequenceNr = 1; sequenceNr <= 4; sequenceNr++) {
+      await(write(writer, "a", sequenceNr));
+    }
+    List<Long> forcedBefore = new ArrayList<>();
+
+    fixture.log("a").read(1, entry -> forcedBefore.add(entry.durableSequenceNr()));
+
+    assertEquals(List.of(0L, 1L, 2L, 3L), forcedBefore);
+  }
+}

@@ -1,0 +1,150 @@
+package io.tidemark.internal.journal.commit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.StorageMetrics;
+import io.tidemark.internal.journal.directory.StorageDirectory;
+import io.tidemark.internal.journal.files.ManualExecutor;
+import io.tidemark.internal.journal.files.QuietLogs;
+import io.tidemark.internal.journal.files.SimulatedDisk;
+import io.tidemark.internal.journal.files.SimulatedDisk.Op;
+import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.log.SegmentLogRegistry;
+import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
+import io.tidemark.internal.journal.segment.SegmentSizes;
+import io.tidemark.internal.journal.segment.WriteBufferPool;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Group commits of small events by far more logs than can be forced between two of them. */
+class ManyActiveIdsTest {
+  private static final int IDS = 2_000;
+  private static final int GROUP = 200;
+  private static final int GROUPS = 500;
+
+  private final SimulatedDisk disk = new SimulatedDisk();
+  private final ManualExecutor background = new ManualExecutor();
+  private final int[] written = new int[IDS];
+  private SegmentLogRegistry logs;
+  private GroupCommit commit;
+  private int forces;
+
+  @BeforeAll
+  static void silence() {
+    QuietLogs.begin();
+  }
+
+  @AfterAll
+  static void speak() {
+    QuietLogs.end();
+  }
+
+  @BeforeEach
+  void open() throws IOException {
+    StorageDirectory directory =
+        StorageDirectory.open(disk.path("/data"), OptionalInt.empty(), "boot");
+    logs =
+        new SegmentLogRegistry(
+            directory.journal(),
+            new SegmentSizes(16 << 10, 1 << 20),
+            4096,
+            StorageMetrics.NONE,
+            Runnable::run);
+    WriteAheadLog ahead =
+        new WriteAheadLog(directory.ahead().resolve("writer"), 1 << 20, background);
+    commit =
+        new GroupCommit(
+            logs,
+            new WriteBufferPool(0),
+            FlushPolicy.EACH_COMMIT,
+            ahead,
+            it -> {},
+            StorageMetrics.NONE);
+  }
+
+  private void commitGroup(List<Integer> ids) {
+    List<GroupCommit.Task> tasks = new ArrayList<>();
+    for (int id : ids) {
+      EncodedAtomicWrite event = LogFixture.encoded("entity-" + id, ++written[id], "-".repeat(100));
+      tasks.add(new GroupCommit.Task(List.of(event), 0, null, new CompletableFuture<>(), 0));
+    }
+    commit.commit(tasks);
+    tasks.forEach(it -> it.done().join());
+  }
+
+  private List<Integer> any(Random random, int from) {
+    return random.ints(GROUP, from, IDS).boxed().toList();
+  }
+
+  @Test
+  @Tag("long")
+  void a_group_is_forced_at_once_while_the_background_is_far_behind() {
+    for (int id = 0; id < IDS; id++) {
+      commitGroup(List.of(id));
+    }
+    disk.faults((op, path) -> forces += op == Op.FORCE ? 1 : 0);
+    Random random = new Random(1);
+    int most = 0;
+    for (int i = 0; i < GROUPS; i++) {
+      forces = 0;
+      commitGroup(any(random, 0));
+      most = Math.max(most, forces);
+      if (i % 100 == 99) {
+        background.runAll();
+      }
+    }
+    assertTrue(most <= 2, most + " forces for a group");
+  }
+
+  /**
+   * What comes first: its folder, its name in the journal, the first segment, its name, the data.
+   */
+  @Test
+  void the_first_writes_of_many_logs_cost_one_force_each_and_one_for_the_group() {
+    disk.faults((op, path) -> forces += op == Op.FORCE || op == Op.FORCE_DIRECTORY ? 1 : 0);
+
+    commitGroup(IntStream.range(0, IDS).boxed().toList());
+
+    assertTrue(forces <= IDS + 20, forces + " forces for " + IDS + " new logs");
+  }
+
+  @Test
+  @Tag("long")
+  void a_flush_failure_of_one_log_does_not_affect_other_logs() throws IOException {
+    for (int id = 0; id < IDS; id++) {
+      commitGroup(List.of(id));
+    }
+    commitGroup(List.of(0, 1, 2));
+    disk.faults(
+        (op, path) -> {
+          forces += op == Op.FORCE ? 1 : 0;
+          if (op == Op.FORCE && path.toString().contains("entity-0/")) {
+            throw new IOException("Input/output error");
+          }
+        });
+    Random random = new Random(2);
+    int most = 0;
+    for (int i = 0; i < GROUPS; i++) {
+      forces = 0;
+      commitGroup(any(random, 1));
+      most = Math.max(most, forces);
+      background.runAll();
+    }
+    assertTrue(most <= 2, most + " forces for a group");
+
+    disk.well();
+    assertEquals(2, logs.log("entity-0").recover());
+    commitGroup(List.of(0, 1));
+  }
+}

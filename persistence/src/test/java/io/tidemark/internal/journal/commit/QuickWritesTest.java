@@ -1,0 +1,63 @@
+package io.tidemark.internal.journal.commit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.StorageMetrics;
+import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.log.SegmentLogRegistry;
+import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
+import io.tidemark.internal.journal.segment.SegmentHeader;
+import io.tidemark.internal.journal.segment.SegmentSizes;
+import io.tidemark.internal.journal.segment.WriteBufferPool;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Writes into the page cache on the caller's thread. */
+class QuickWritesTest {
+  private static final SegmentSizes LARGE = new SegmentSizes(4 << 20, 4 << 20);
+
+  @TempDir Path directory;
+
+  private static GroupCommit commit(SegmentLogRegistry logs) {
+    return new GroupCommit(
+        logs, new WriteBufferPool(0), FlushPolicy.OS, null, log -> {}, StorageMetrics.NONE);
+  }
+
+  /** What a log's file has behind its last entry, which found no space ready. */
+  private long emptyBehind(String id, int payloadBytes) throws IOException {
+    SegmentLogRegistry logs =
+        new SegmentLogRegistry(directory, LARGE, 8, StorageMetrics.NONE, Runnable::run);
+    EncodedAtomicWrite fills = LogFixture.encoded(id, 1, "x".repeat(1 << 20));
+    EncodedAtomicWrite last = LogFixture.encoded(id, 2, "x".repeat(payloadBytes));
+    long end = SegmentHeader.SIZE + fills.size() + last.size();
+    commit(logs).now(List.of(fills, last));
+    logs.files().close();
+    return Files.size(LogFixture.segmentsIn(directory.resolve(id)).get(0)) - end;
+  }
+
+  @Test
+  void space_is_zero_filled_only_after_small_writes() throws IOException {
+    assertTrue(emptyBehind("small", 10_000) > 100_000);
+    assertEquals(0, emptyBehind("medium", 40_000));
+  }
+
+  /** An application's actor may persist hundreds of events at once. */
+  @Test
+  void many_writes_of_one_request_are_measured_together() throws IOException {
+    SegmentLogRegistry logs =
+        new SegmentLogRegistry(directory, LARGE, 8, StorageMetrics.NONE, Runnable::run);
+    commit(logs).now(List.of(LogFixture.encoded("a", 1, "first")));
+    EncodedAtomicWrite one = LogFixture.encoded("a", 2, "x".repeat(1_500_000));
+    EncodedAtomicWrite another = LogFixture.encoded("a", 3, "x".repeat(1_500_000));
+
+    assertTrue(commit(logs).isQuick(List.of(one)));
+    assertFalse(commit(logs).isQuick(List.of(one, another)));
+    logs.files().close();
+  }
+}

@@ -1,0 +1,367 @@
+package io.tidemark.internal.journal.commit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.StorageMetrics;
+import io.tidemark.internal.journal.IndexCheckpointFile;
+import io.tidemark.internal.journal.files.ManualExecutor;
+import io.tidemark.internal.journal.log.DamagedLogException;
+import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
+import io.tidemark.internal.journal.segment.SegmentFiles;
+import io.tidemark.internal.journal.segment.SegmentHeader;
+import io.tidemark.internal.journal.segment.WriteBufferPool;
+import io.tidemark.internal.stream.IndexCheckpoint;
+import io.tidemark.internal.stream.StreamIndex;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class WriteAheadLogTest {
+  private static final long SMALLEST = 1 << 20;
+
+  @TempDir Path parent;
+  private Path journal;
+  private Path ahead;
+  private LogFixture fixture;
+  private WriteAheadLog files;
+  private GroupCommit commit;
+  private final ManualExecutor background = new ManualExecutor();
+
+  @BeforeEach
+  void open() throws IOException {
+    journal = parent.resolve("journal");
+    ahead = parent.resolve("ahead");
+    fixture = new LogFixture(journal);
+    files = new WriteAheadLog(ahead.resolve("writer"), SMALLEST, background);
+    commit =
+        new GroupCommit(
+            fixture.logs(),
+            new WriteBufferPool(0),
+            FlushPolicy.EACH_COMMIT,
+            files,
+            log -> {},
+            StorageMetrics.NONE);
+  }
+
+  private GroupCommit.Task task(String id, long sequenceNr, String payload) {
+    return new GroupCommit.Task(
+        List.of(fixture.entries(id, sequenceNr, payload)), 0, null, new CompletableFuture<>(), 0);
+  }
+
+  private void commit(GroupCommit.Task... tasks) {
+    commit.commit(List.of(tasks));
+    for (GroupCommit.Task task : tasks) {
+      task.done().join();
+    }
+  }
+
+  /** As a power loss may: the segments' unforced pages are zeros. */
+  private void loseSegmentContents() throws IOException {
+    for (String id : List.of("a", "b")) {
+      for (Path segment : fixture.segments(id)) {
+        byte[] bytes = Files.readAllBytes(segment);
+        Arrays.fill(bytes, SegmentHeader.SIZE, bytes.length, (byte) 0);
+        Files.write(segment, bytes);
+      }
+    }
+  }
+
+  private void restart() throws IOException {
+    WriteAheadReplay.all(ahead, journal, () -> {});
+    fixture.restart();
+  }
+
+  private List<Path> aheadFiles() throws IOException {
+    try (Stream<Path> all = Files.list(ahead.resolve("writer"))) {
+      return all.toList();
+    }
+  }
+
+  /** What the entries of log a tell of those before them. */
+  private List<Long> durableWhenWritten(GroupCommit.Task... next) throws IOException {
+    commit(next);
+    List<Long> durable = new ArrayList<>();
+    fixture.log("a").read(1, entry -> durable.add(entry.durableSequenceNr()));
+    return durable;
+  }
+
+  @Test
+  void a_group_commit_needs_one_flush_and_is_replayed_after_a_power_loss() throws IOException {
+    commit(task("a", 1, "a1"), task("b", 1, "b1"));
+    commit(task("a", 2, "a2"), task("b", 2, "b2"));
+    loseSegmentContents();
+
+    restart();
+
+    assertEquals(List.of("1=a1", "2=a2"), fixture.read("a", 1));
+    assertEquals(List.of("1=b1", "2=b2"), fixture.read("b", 1));
+    assertEquals(List.of(), aheadFiles());
+  }
+
+  @Test
+  void a_group_of_one_log_or_of_large_writes_forces_the_logs_themselves() throws IOException {
+    commit(task("a", 1, "a1"));
+    assertFalse(Files.exists(ahead));
+
+    commit(task("a", 2, "x".repeat(150_000)), task("b", 1, "x".repeat(150_000)));
+
+    assertFalse(Files.exists(ahead));
+    assertEquals(2, fixture.log("a").force());
+  }
+
+  @Test
+  void soon_after_a_group_of_several_logs_a_single_write_is_flushed_ahead_too() throws IOException {
+    commit(task("a", 1, "a1"), task("b", 1, "b1"));
+    commit(task("a", 2, "a2"));
+    loseSegmentContents();
+
+    restart();
+
+    assertEquals(List.of("1=a1", "2=a2"), fixture.read("a", 1));
+  }
+
+  @Test
+  void a_log_that_stays_alone_is_no_longer_written_twice() throws IOException {
+    commit(task("a", 1, "a1"), task("b", 1, "b1"));
+    for (int i = 0; i < GroupCommit.AHEAD_GROUPS; i++) {
+      commit(task("a", 2 + i, "soon"));
+    }
+
+    commit(task("a", 2 + GroupCommit.AHEAD_GROUPS, "later"));
+
+    String written = Files.readString(aheadFiles().get(0), StandardCharsets.ISO_8859_1);
+    assertFalse(written.contains("later"));
+  }
+
+  @Test
+  void a_torn_record_and_all_later_records_count_as_unacknowledged() throws IOException {
+    commit(task("a", 1, "ax1"), task("b", 1, "bx1"));
+    commit(task("a", 2, "ax2"), task("b", 2, "bx2"));
+    Path file = aheadFiles().get(0);
+    byte[] bytes = Files.readAllBytes(file);
+    int cut = new String(bytes, StandardCharsets.ISO_8859_1).indexOf("bx2");
+    bytes[cut] = 0;
+    Files.write(file, bytes);
+    loseSegmentContents();
+
+    restart();
+
+    assertEquals(List.of("1=ax1", "2=ax2"), fixture.read("a", 1));
+    assertEquals(List.of("1=bx1"), fixture.read("b", 1));
+  }
+
+  @Test
+  void a_write_that_erases_deletes_the_active_the_settling_and_the_spare_file() throws IOException {
+    int next = 1;
+    for (boolean settled : List.of(true, false)) {
+      for (int i = 0; i < 250; i++, next++) {
+        commit(task("a", next, "secret".repeat(500)), task("b", next, "secret".repeat(500)));
+      }
+      if (settled) {
+        background.runAll();
+      }
+      assertEquals(2, aheadFiles().size());
+      String id = "erasing-" + settled;
+      EncodedAtomicWrite erasing =
+          new EncodedAtomicWrite(
+              id, 1, 1, fixture.entries(id, 1, "").bytes(), EncodedAtomicWrite.Boundary.ALL_FILES);
+
+      commit(new GroupCommit.Task(List.of(erasing), 0, null, new CompletableFuture<>(), 0));
+      background.runAll();
+
+      assertEquals(List.of(), aheadFiles());
+    }
+    restart();
+    assertEquals(500, fixture.read("a", 1).size());
+  }
+
+  @Test
+  @Tag("long")
+  void two_write_ahead_files_alternate_without_growing() throws IOException {
+    List<String> expected = new ArrayList<>();
+    String payload = "x".repeat(3_000);
+    for (int i = 1; i <= 2_000; i++) {
+      commit(task("a", i, payload), task("b", i, payload));
+      background.runAll();
+      expected.add(i + "=" + payload);
+    }
+    assertEquals(2, aheadFiles().size());
+    for (Path file : aheadFiles()) {
+      assertTrue(Files.size(file) < 2 * SMALLEST, file + " grows");
+    }
+
+    restart();
+
+    assertEquals(expected, fixture.read("a", 1));
+    assertEquals(expected, fixture.read("b", 1));
+  }
+
+  @Test
+  void without_a_place_for_the_files_logs_are_forced_one_by_one() throws IOException {
+    Files.writeString(ahead, "not a directory");
+
+    commit(task("a", 1, "a1"), task("b", 1, "b1"));
+    assertEquals(List.of(0L, 1L), durableWhenWritten(task("a", 2, "a2")));
+    assertEquals(List.of("1=b1"), fixture.read("b", 1));
+  }
+
+  @Test
+  void a_reset_log_does_not_need_the_write_ahead_entries_of_the_old_log() throws IOException {
+    commit(task("a", 1, "a1"), task("b", 1, "b1"));
+    commit(task("a", 2, "a2"), task("b", 2, "b2"));
+    fixture
+        .log("a")
+        .resetToEmpty(() -> Files.move(journal.resolve("a"), parent.resolve("quarantined")));
+
+    files.retire();
+    background.runAll();
+
+    commit(task("a", 1, "new"));
+    restart();
+    assertEquals(1, fixture.log("a").recover());
+    assertEquals(List.of("1=new"), fixture.read("a", 1));
+    assertEquals(2, fixture.log("b").recover());
+  }
+
+  private static void flip(Path file, String text) throws IOException {
+    byte[] bytes = Files.readAllBytes(file);
+    LogFixture.damage(file, new String(bytes, StandardCharsets.ISO_8859_1).indexOf(text));
+  }
+
+  @Test
+  void damage_in_a_file_fails_the_log_that_it_belongs_to_and_no_other() throws IOException {
+    commit(task("a", 1, "ax1"), task("b", 1, "bx1"));
+    commit(task("a", 2, "ax2"), task("b", 2, "bx2"));
+    flip(aheadFiles().get(0), "ax1");
+    loseSegmentContents();
+
+    restart();
+
+    assertThrows(DamagedLogException.class, () -> fixture.log("a").recover());
+    assertEquals(List.of("1=bx1", "2=bx2"), fixture.read("b", 1));
+  }
+
+  @Test
+  void write_ahead_damage_does_not_affect_a_log_whose_segment_is_complete() throws IOException {
+    commit(task("a", 1, "ax1"), task("b", 1, "bx1"));
+    commit(task("a", 2, "ax2"), task("b", 2, "bx2"));
+    flip(aheadFiles().get(0), "ax1");
+
+    restart();
+
+    assertEquals(List.of("1=ax1", "2=ax2"), fixture.read("a", 1));
+  }
+
+  @Test
+  void lost_write_ahead_records_of_an_unknown_log_are_reported() throws IOException {
+    commit(task("a", 1, "ax1"), task("b", 1, "bx1"));
+    commit(task("a", 2, "ax2"), task("b", 2, "bx2"));
+    flip(aheadFiles().get(0), "ax1");
+    flip(aheadFiles().get(0), "bx1");
+    int[] reported = {0};
+
+    WriteAheadReplay.all(ahead, journal, () -> reported[0]++);
+
+    assertEquals(1, reported[0]);
+  }
+
+  @Test
+  void a_failed_log_recovers_lost_segment_data_from_the_write_ahead_file() throws IOException {
+    commit(task("a", 1, "a1"), task("b", 1, "b1"));
+    GroupCommit.Task wrong = task("a", 2, "a2");
+    Path segment = fixture.segments("a").get(0);
+    fixture.logs().files().close();
+    Path movedAway = segment.resolveSibling("moved");
+    Files.move(segment, movedAway);
+    commit.commit(List.of(wrong));
+    assertTrue(wrong.done().isCompletedExceptionally());
+    Files.move(movedAway, segment);
+    loseSegmentContents();
+
+    assertEquals(1, commit.recover("a"));
+
+    assertEquals(List.of("1=a1"), fixture.read("a", 1));
+    commit(task("a", 2, "again"), task("b", 2, "b2"));
+    assertEquals(List.of("1=a1", "2=again"), fixture.read("a", 1));
+  }
+
+  @Test
+  void a_failed_replay_affects_only_its_own_log() throws IOException {
+    commit(task("a", 1, "a1"), task("b", 1, "b1"));
+    Path segment = fixture.segments("a").get(0);
+    Files.delete(segment);
+
+    restart();
+
+    assertThrows(DamagedLogException.class, () -> fixture.log("a").recover());
+    assertEquals(List.of("1=b1"), fixture.read("b", 1));
+  }
+
+  @Test
+  void deleted_entries_do_not_come_back() throws IOException {
+    commit(task("a", 1, "a1"), task("b", 1, "b1"));
+    commit(task("a", 2, "a2"), task("b", 2, "b2"));
+    LogFixture.delete(fixture.log("a"), 2);
+
+    restart();
+
+    assertEquals(2, fixture.log("a").recover());
+    assertEquals(List.of(), fixture.read("a", 1));
+    assertEquals(2, fixture.read("b", 1).size());
+  }
+
+  @Test
+  void a_rejected_write_in_a_group_uses_up_its_sequence_number() throws IOException {
+    GroupCommit.Task rejected =
+        new GroupCommit.Task(
+            List.of(new EncodedAtomicWrite("a", 1, 1, null)),
+            0,
+            null,
+            new CompletableFuture<>(),
+            0);
+    commit(rejected, task("b", 1, "b1"));
+    commit(task("a", 2, "a2"), task("b", 2, "b2"));
+
+    restart();
+
+    assertEquals(List.of("2=a2"), fixture.read("a", 1));
+  }
+
+  @Test
+  void files_that_no_write_needs_are_reported_when_they_cannot_be_written() throws IOException {
+    BackgroundFailures failures = new BackgroundFailures(() -> 0);
+    fixture.logs().reportTo(failures);
+    files.reportTo(failures);
+    Files.createFile(ahead);
+    commit(task("a", 1, "one"), task("b", 1, "two"));
+    Path blocked = SegmentFiles.indexOf(fixture.segments("a").get(0));
+    Files.createDirectories(blocked.resolve("obstacle"));
+
+    LogFixture.delete(fixture.log("a"), 0);
+    new IndexCheckpointFile(blocked)
+        .write(new IndexCheckpoint(new StreamIndex(new UUID(1, 1)), new byte[0]), failures);
+
+    assertEquals(
+        List.of(
+            "Storing a checkpoint of the journal",
+            "Storing the index of a segment",
+            "The write-ahead file in " + ahead.resolve("writer")),
+        failures.current().stream().map(BackgroundFailures.Failure::work).toList());
+  }
+}

@@ -1,0 +1,385 @@
+package io.tidemark.internal.journal.directory;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.StorageException;
+import io.tidemark.internal.journal.directory.StorageDirectory.StartCondition;
+import io.tidemark.internal.journal.files.LogFolderNames;
+import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.internal.version.FeatureLevel;
+import io.tidemark.jvm.JavaCommand;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class StorageDirectoryTest {
+  private static final OptionalInt NONE = OptionalInt.empty();
+
+  @TempDir Path parent;
+
+  private Path path() {
+    return parent.resolve("data");
+  }
+
+  private static String refusal(Path path, OptionalInt broker) {
+    return assertThrows(StorageException.class, () -> StorageDirectory.open(path, broker))
+        .getMessage();
+  }
+
+  @Test
+  void a_new_directory_is_private_and_gets_an_identity_that_stays() throws IOException {
+    UUID id;
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
+      id = directory.directoryId();
+      assertEquals(StartCondition.NEW, directory.start());
+      assertTrue(directory.cleanStart());
+      assertEquals(
+          "rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(path())));
+      for (String file : new String[] {"meta.properties", "lock"}) {
+        assertEquals(
+            "rw-------",
+            PosixFilePermissions.toString(Files.getPosixFilePermissions(path().resolve(file))));
+      }
+    }
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
+      assertEquals(id, directory.directoryId());
+    }
+  }
+
+  @Test
+  void a_log_whose_folder_was_removed_is_reported_missing_until_the_loss_is_accepted()
+      throws IOException {
+    Path journal = path().resolve("journal");
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
+      assertEquals(List.of(), directory.missingLogs());
+      for (String id : List.of("Kept", "removed-1", "Removed|2")) {
+        Path folder = directory.journal().resolve(LogFolderNames.encode(id));
+        LogFolderNames.create(folder, id);
+        LogFolderManifest.add(folder);
+      }
+    }
+    Files.delete(journal.resolve(LogFolderNames.encode("removed-1")));
+    Files.delete(journal.resolve(LogFolderNames.encode("Removed|2")));
+
+    for (int start = 0; start < 2; start++) {
+      try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
+        assertEquals(Set.of("removed-1", "Removed|2"), Set.copyOf(directory.missingLogs()));
+        if (start == 1) {
+          directory.acceptStart();
+        }
+      }
+    }
+    assertEquals(List.of("Kept"), LogFolderNames.list(journal));
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
+      assertEquals(List.of(), directory.missingLogs());
+    }
+  }
+
+  @Test
+  void a_start_does_not_rewrite_a_complete_manifest() throws IOException {
+    StorageDirectory.open(path(), NONE).close();
+    LogFolderNames.create(path().resolve("journal/a"), "a");
+    StorageDirectory.open(path(), NONE).close();
+    Path manifest = path().resolve("journal").resolve(LogFolderManifest.FILE);
+    Object written = Files.getAttribute(manifest, "unix:ino");
+
+    StorageDirectory.open(path(), NONE).close();
+
+    assertEquals(written, Files.getAttribute(manifest, "unix:ino"));
+  }
+
+  @Test
+  void a_torn_manifest_does_not_report_existing_logs_as_missing() throws IOException {
+    StorageDirectory.open(path(), NONE).close();
+    Path journal = path().resolve("journal");
+    LogFolderNames.create(journal.resolve("first"), "first");
+    LogFolderNames.create(journal.resolve("second"), "second");
+    Files.writeString(journal.resolve(LogFolderManifest.FILE), "first\nsec");
+
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
+      assertEquals(List.of(), directory.missingLogs());
+    }
+    Files.delete(journal.resolve("second"));
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
+      assertEquals(List.of("second"), directory.missingLogs());
+    }
+  }
+
+  @Test
+  void a_directory_in_use_in_this_process_is_refused_and_stays_locked() throws Exception {
+    StorageDirectory directory = StorageDirectory.open(path(), NONE);
+
+    String message = refusal(path(), NONE);
+
+    assertTrue(message.contains(path().toString()) && message.contains("in use"), message);
+    assertEquals(7, lockFromAnotherProcess());
+    directory.close();
+    assertEquals(0, lockFromAnotherProcess());
+    StorageDirectory.open(path(), NONE).close();
+  }
+
+  private int lockFromAnotherProcess() throws Exception {
+    Process process =
+        JavaCommand.of(OpenDirectory.class, path())
+            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+            .start();
+    assertTrue(process.waitFor(60, TimeUnit.SECONDS));
+    return process.exitValue();
+  }
+
+  /** Exits with 7 when the directory is in use. */
+  static final class OpenDirectory {
+    private OpenDirectory() {}
+
+    public static void main(String[] args) throws IOException {
+      try (StorageDirectory directory = StorageDirectory.open(Path.of(args[0]), NONE)) {
+        System.out.println(directory.directoryId());
+      } catch (StorageException e) {
+        System.exit(e.getMessage().contains("in use") ? 7 : 8);
+      }
+    }
+  }
+
+  @Test
+  void the_first_broker_owns_the_directory() throws IOException {
+    StorageDirectory.open(path(), NONE).close();
+    StorageDirectory.open(path(), OptionalInt.of(3)).close();
+    StorageDirectory.open(path(), NONE).close();
+
+    String message = refusal(path(), OptionalInt.of(4));
+
+    assertTrue(message.contains("belongs to broker 3"), message);
+    StorageDirectory.open(path(), OptionalInt.of(3)).close();
+  }
+
+  @Test
+  void the_first_cluster_owns_the_directory_and_another_one_is_refused() throws IOException {
+    UUID own = UUID.randomUUID();
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
+      assertEquals(Optional.empty(), directory.identity().clusterId());
+      directory.recordCluster(own);
+      directory.recordCluster(own);
+    }
+    StorageDirectory.open(path(), OptionalInt.of(3)).close();
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
+      UUID id = directory.directoryId();
+      assertEquals(
+          new DirectoryIdentity(
+              DirectoryIdentity.FORMAT_VERSION,
+              id,
+              OptionalInt.of(3),
+              Optional.of(own),
+              0,
+              0,
+              FeatureLevel.NONE),
+          directory.identity());
+      UUID other = UUID.randomUUID();
+
+      StorageException refused =
+          assertThrows(StorageException.class, () -> directory.recordCluster(other));
+
+      assertTrue(refused.getMessage().contains("belongs to cluster " + own), refused::getMessage);
+      assertTrue(refused.getMessage().contains(other.toString()), refused::getMessage);
+      assertEquals(own, directory.identity().clusterId().orElseThrow());
+    }
+  }
+
+  @Test
+  void a_newer_format_is_refused() throws IOException {
+    StorageDirectory.open(path(), NONE).close();
+    Path meta = path().resolve("meta.properties");
+    Files.writeString(
+        meta, Files.readString(meta).replaceFirst("format.version=.*", "format.version=99"));
+
+    String message = refusal(path(), NONE);
+
+    assertTrue(message.contains("format version 99"), message);
+  }
+
+  @Test
+  void an_older_format_is_refused() throws IOException {
+    StorageDirectory.open(path(), NONE).close();
+    Files.writeString(
+        path().resolve("meta.properties"), "format.version=1\ndirectory.id=0-0-0-0-1");
+
+    String message = refusal(path(), NONE);
+
+    assertTrue(message.contains("format version 1, from a build before"), message);
+  }
+
+  @Test
+  void an_unreadable_identity_is_refused_and_kept() throws IOException {
+    StorageDirectory.open(path(), NONE).close();
+    Path meta = path().resolve("meta.properties");
+    Files.writeString(meta, "format.version=4\n");
+
+    assertTrue(refusal(path(), NONE).contains("directory.id"));
+    assertEquals("format.version=4\n", Files.readString(meta));
+  }
+
+  @Test
+  void a_start_detects_how_the_previous_run_ended() throws IOException {
+    StorageDirectory.open(path(), NONE, "boot-1").markCleanAndClose();
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-2")) {
+      assertEquals(StartCondition.CLEAN_SHUTDOWN, directory.start());
+      assertTrue(directory.cleanStart());
+    }
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-2")) {
+      assertEquals(StartCondition.SAME_BOOT, directory.start());
+      assertTrue(directory.cleanStart());
+      directory.acknowledgesUnflushed("os");
+    }
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-3")) {
+      assertEquals(StartCondition.UNCLEAN, directory.start());
+      assertFalse(directory.cleanStart());
+    }
+  }
+
+  @Test
+  void without_a_boot_id_only_the_clean_shutdown_marker_is_trusted() throws IOException {
+    StorageDirectory.open(path(), NONE, "").close();
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "")) {
+      assertEquals(StartCondition.UNCLEAN, directory.start());
+    }
+  }
+
+  @Test
+  void an_unclean_start_is_reported_until_it_is_accepted() throws IOException {
+    StorageDirectory first = StorageDirectory.open(path(), NONE, "boot-1");
+    first.acknowledgesUnflushed("os");
+    first.close();
+    StorageDirectory.open(path(), NONE, "boot-2").close();
+    StorageDirectory.open(path(), NONE, "boot-2").markCleanAndClose();
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-2")) {
+      assertEquals(StartCondition.UNCLEAN, directory.start());
+      assertFalse(directory.isComplete("os"));
+      assertTrue(directory.isComplete("each-commit"));
+      directory.acceptStart();
+    }
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-2")) {
+      assertEquals(StartCondition.SAME_BOOT, directory.start());
+      assertTrue(directory.isComplete("os"));
+    }
+  }
+
+  /** Today's settings say nothing of how the records were written. */
+  @Test
+  void journals_that_flush_before_acknowledging_are_complete_after_a_power_loss()
+      throws IOException {
+    StorageDirectory.open(path(), NONE, "boot-1").close();
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-2")) {
+      assertEquals(StartCondition.UNCLEAN, directory.start());
+      assertTrue(directory.cleanStart());
+    }
+  }
+
+  @Test
+  void a_damaged_lock_file_counts_as_possible_data_loss() throws IOException {
+    StorageDirectory.open(path(), NONE, "boot-1").close();
+    LogFixture.damage(path().resolve("lock"), 7);
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-1")) {
+      assertFalse(directory.cleanStart());
+    }
+  }
+
+  @Test
+  void a_log_whose_flush_failed_is_reported_missing_until_the_loss_is_accepted()
+      throws IOException {
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot")) {
+      Path folder = Files.createDirectories(directory.journal().resolve("a"));
+      LogFolderManifest.add(folder);
+      LogFolderManifest.suspect(folder);
+    }
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot")) {
+      assertEquals(List.of("a"), directory.missingLogs());
+      LogFolderManifest.suspect(directory.journal().resolve("a"));
+      directory.acceptStart();
+    }
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot")) {
+      assertEquals(List.of("a"), directory.missingLogs());
+      LogFolderManifest.trust(directory.journal().resolve("a"));
+    }
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot")) {
+      assertEquals(List.of(), directory.missingLogs());
+    }
+  }
+
+  @Test
+  void a_used_directory_whose_lock_file_is_gone_is_not_taken_for_a_new_one() throws IOException {
+    StorageDirectory.open(path(), NONE).close();
+    Files.createDirectory(path().resolve("journal"));
+    Files.delete(path().resolve("lock"));
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
+      assertEquals(StartCondition.UNCLEAN, directory.start());
+    }
+  }
+
+  @Test
+  void a_directory_keeps_its_highest_feature_level_through_other_changes() throws IOException {
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
+      directory.recordLevel(FeatureLevel.of(2));
+      directory.recordLevel(FeatureLevel.of(1));
+      directory.recordCluster(UUID.randomUUID());
+      directory.renew(7);
+    }
+    StorageDirectory.open(path(), OptionalInt.of(3)).close();
+
+    assertEquals(FeatureLevel.of(2), DirectoryIdentity.read(path()).level());
+  }
+
+  @Test
+  void a_directory_of_a_later_level_is_refused_with_the_version_to_run_and_stays_as_it_is()
+      throws IOException {
+    StorageDirectory later = StorageDirectory.open(path(), NONE);
+    later.recordLevel(new FeatureLevel(BuildVersion.CURRENT.maxLevel() + 1, "99.0.0"));
+    later.markCleanAndClose();
+    Files.delete(path().resolve(DirectoryLock.FILE));
+    Map<Path, String> before = contents();
+
+    Exception refusal =
+        assertThrows(
+            StorageException.class, () -> StorageDirectory.open(path(), OptionalInt.of(3)));
+
+    assertTrue(refusal.getMessage().contains("Run Tidemark 99.0.0"), refusal::getMessage);
+    assertEquals(before, contents());
+  }
+
+  private Map<Path, String> contents() throws IOException {
+    Map<Path, String> contents = new TreeMap<>();
+    try (Stream<Path> files = Files.walk(path())) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        contents.put(file, HexFormat.of().formatHex(Files.readAllBytes(file)));
+      }
+    }
+    return contents;
+  }
+
+  @Test
+  void the_recorded_time_outlasts_later_uses(@TempDir Path own) throws IOException {
+    try (StorageDirectory first = StorageDirectory.open(own, OptionalInt.empty())) {
+      first.recordTime(1_234);
+    }
+    StorageDirectory.open(own, OptionalInt.empty()).markCleanAndClose();
+
+    try (StorageDirectory third = StorageDirectory.open(own, OptionalInt.empty())) {
+      assertEquals(1_234, third.recordedTime().orElseThrow());
+    }
+  }
+}

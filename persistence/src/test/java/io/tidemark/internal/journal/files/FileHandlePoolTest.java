@@ -1,0 +1,60 @@
+package io.tidemark.internal.journal.files;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.tidemark.common.StorageMetrics;
+import io.tidemark.internal.journal.files.SimulatedDisk.Op;
+import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.log.SegmentLogRegistry;
+import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+class FileHandlePoolTest {
+  private static final int LOGS = 100;
+
+  @BeforeAll
+  static void silence() {
+    QuietLogs.begin();
+  }
+
+  @AfterAll
+  static void speak() {
+    QuietLogs.end();
+  }
+
+  /** Java gives a full disk the same exception as too many open files. */
+  @Test
+  void a_full_disk_does_not_shrink_the_cache() throws IOException {
+    SimulatedDisk disk = new SimulatedDisk();
+    SegmentLogRegistry logs =
+        new SegmentLogRegistry(
+            disk.path("/journal"), LogFixture.SMALL, LOGS, StorageMetrics.NONE, Runnable::run);
+    writeToAll(logs, 1);
+    disk.faults(
+        (op, path) -> {
+          if (op == Op.CREATE) {
+            throw new FileSystemException(path.toString(), null, "No space left on device");
+          }
+        });
+    for (int i = 0; i < 12; i++) {
+      EncodedAtomicWrite event = LogFixture.encoded("new-" + i, 1, "x");
+      assertThrows(IOException.class, () -> logs.log(event.persistenceId()).append(event, true));
+    }
+    disk.well();
+
+    writeToAll(logs, 2);
+
+    assertEquals(LOGS, logs.files().size());
+  }
+
+  private static void writeToAll(SegmentLogRegistry logs, int sequenceNr) throws IOException {
+    for (int i = 0; i < LOGS; i++) {
+      logs.log("a" + i).append(LogFixture.encoded("a" + i, sequenceNr, "x"), true);
+    }
+  }
+}

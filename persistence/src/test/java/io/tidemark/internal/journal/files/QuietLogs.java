@@ -1,0 +1,21 @@
+package io.tidemark.internal.journal.files;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import org.slf4j.LoggerFactory;
+
+/** For tests that damage thousands of logs, which all report it. */
+public final class QuietLogs {
+  private static final Logger JOURNAL =
+      (Logger) LoggerFactory.getLogger(QuietLogs.class.getPackageName());
+
+  private QuietLogs() {}
+
+  public static void begin() {
+    JOURNAL.setLevel(Level.OFF);
+  }
+
+  public static void end() {
+    JOURNAL.setLevel(null);
+  }
+}

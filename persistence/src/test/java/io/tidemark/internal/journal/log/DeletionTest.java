@@ -1,0 +1,287 @@
+package io.tidemark.internal.journal.log;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.internal.journal.directory.LogFolderManifest;
+import io.tidemark.internal.journal.files.QuietLogs;
+import io.tidemark.internal.journal.files.SimulatedDisk;
+import io.tidemark.internal.journal.files.SimulatedDisk.Op;
+import io.tidemark.internal.journal.segment.SegmentFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DeletionTest {
+  private static final String EVENT = "x".repeat(700);
+  private static final int EVENTS = 40;
+
+  @TempDir Path directory;
+
+  @BeforeAll
+  static void silence() {
+    QuietLogs.begin();
+  }
+
+  @AfterAll
+  static void speak() {
+    QuietLogs.end();
+  }
+
+  private static void fill(LogFixture fixture) throws IOException {
+    for (int i = 1; i <= EVENTS; i++) {
+      fixture.commit("a", i, EVENT);
+    }
+  }
+
+  @Test
+  void the_highest_sequence_number_survives_a_crash_at_any_step_of_a_full_deletion()
+      throws IOException {
+    boolean finished = false;
+    int changes = 0;
+    for (; !finished; changes++) {
+      SimulatedDisk disk = new SimulatedDisk();
+      LogFixture fixture = new LogFixture(disk.path("/journal"));
+      fill(fixture);
+      finished = deleteAll(fixture, disk, changes);
+      for (long seed = 0; seed < 10; seed++) {
+        Random random = new Random(seed);
+        SimulatedDisk left = disk.afterPowerLoss(random::nextInt);
+        LogFixture after = new LogFixture(left.path("/journal"));
+        String context = "changes " + changes + " seed " + seed;
+
+        assertEquals(EVENTS, after.log("a").recover(), context);
+
+        LogFixture.delete(after.log("a"), EVENTS);
+        assertEquals(0, segments(left), context);
+        after.restart();
+        assertEquals(EVENTS, after.log("a").recover(), context);
+        after.commit("a", EVENTS + 1, "next");
+        assertEquals(List.of(EVENTS + 1 + "=next"), after.read("a", 1), context);
+      }
+    }
+    assertTrue(changes > 5, "only " + changes + " changes");
+  }
+
+  private static boolean deleteAll(LogFixture fixture, SimulatedDisk disk, int changes) {
+    int[] left = {changes};
+    disk.faults(
+        (op, path) -> {
+          if (op != Op.LOOK && op != Op.READ && op != Op.OPEN && left[0]-- <= 0) {
+            throw new IOException("The power is off");
+          }
+        });
+    try {
+      LogFixture.delete(fixture.log("a"), EVENTS);
+      return true;
+    } catch (IOException e) {
+      return false;
+    } finally {
+      disk.well();
+    }
+  }
+
+  private static long segments(SimulatedDisk disk) {
+    return disk.files().keySet().stream().filter(it -> it.endsWith(SegmentFiles.SUFFIX)).count();
+  }
+
+  @Test
+  void deleted_segments_left_by_a_crash_are_removed_at_the_next_start() throws IOException {
+    SimulatedDisk disk = new SimulatedDisk();
+    LogFixture fixture = new LogFixture(disk.path("/journal"));
+    fill(fixture);
+    assertTrue(segments(disk) > 2);
+    disk.faults(
+        (op, path) -> {
+          if (op == Op.DELETE) {
+            throw new IOException("The power is off");
+          }
+        });
+    assertThrows(IOException.class, () -> LogFixture.delete(fixture.log("a"), EVENTS));
+    disk.well();
+
+    fixture.restart();
+
+    assertEquals(EVENTS, fixture.log("a").recover());
+    assertEquals(0, segments(disk));
+  }
+
+  @Test
+  void writers_do_not_wait_while_the_disk_takes_its_time_to_delete() throws IOException {
+    SimulatedDisk disk = new SimulatedDisk();
+    LogFixture fixture = new LogFixture(disk.path("/journal"));
+    fill(fixture);
+    List<Boolean> locked = new ArrayList<>();
+    disk.faults(
+        (op, path) -> {
+          if (op == Op.DELETE) {
+            locked.add(Thread.holdsLock(fixture.log("a")));
+          }
+        });
+
+    LogFixture.delete(fixture.log("a"), EVENTS);
+
+    assertTrue(locked.size() > 2);
+    assertFalse(locked.contains(true));
+  }
+
+  /** On the thread that reads the sockets, maybe. */
+  @Test
+  void a_write_does_not_wait_until_the_disk_has_taken_a_deletion() throws Exception {
+    SimulatedDisk disk = new SimulatedDisk();
+    LogFixture fixture = new LogFixture(disk.path("/journal"));
+    fill(fixture);
+    CountDownLatch forcing = new CountDownLatch(1);
+    CountDownLatch written = new CountDownLatch(1);
+    disk.faults(
+        (op, path) -> {
+          if (op == Op.FORCE && path.toString().contains(LogMarks.FILE)) {
+            forcing.countDown();
+            await(written);
+          }
+        });
+    CompletableFuture<Void> deletion =
+        CompletableFuture.runAsync(
+            () -> {
+              try {
+                fixture.log("a").deleteTo(EVENTS / 2);
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+            });
+    await(forcing);
+
+    fixture.write("a", EVENTS + 1, "quick");
+
+    written.countDown();
+    deletion.get();
+  }
+
+  private static void await(CountDownLatch latch) throws IOException {
+    try {
+      if (!latch.await(20, TimeUnit.SECONDS)) {
+        throw new IOException("The other thread waits");
+      }
+    } catch (InterruptedException e) {
+      throw new IOException(e);
+    }
+  }
+
+  /** While the next entry is written the last segment, which is empty, must not go. */
+  @Test
+  void deleting_an_empty_segment_spares_a_new_segment_with_the_same_first_entry()
+      throws IOException {
+    SimulatedDisk disk = new SimulatedDisk();
+    LogFixture fixture = new LogFixture(disk.path("/journal"));
+    fixture.commit("a", 1, "one");
+    disk.faults(
+        (op, path) -> {
+          if (op == Op.WRITE
+              && SegmentFiles.firstSequenceNrIn(path) == 2
+              && path.toString().endsWith(SegmentFiles.SUFFIX)) {
+            throw new IOException("No space left on device");
+          }
+        });
+    assertThrows(IOException.class, () -> fixture.commit("a", 2, "x".repeat(5_000)));
+    disk.well();
+    assertEquals(1, fixture.log("a").recover());
+    boolean[] meanwhile = {false};
+    disk.faults(
+        (op, path) -> {
+          if (op == Op.DELETE && path.toString().endsWith(SegmentFiles.SUFFIX) && !meanwhile[0]) {
+            meanwhile[0] = true;
+            fixture.commit("a", 2, "two");
+          }
+        });
+
+    LogFixture.delete(fixture.log("a"), 1);
+
+    disk.well();
+    assertTrue(meanwhile[0]);
+    fixture.restart();
+    assertEquals(2, fixture.log("a").recover());
+    assertEquals(List.of("2=two"), fixture.read("a", 1));
+  }
+
+  @Test
+  void deleting_entries_frees_disk_space() throws IOException {
+    LogFixture fixture = new LogFixture(directory);
+    fill(fixture);
+    long full = bytes();
+
+    LogFixture.delete(fixture.log("a"), EVENTS / 2);
+    long half = bytes();
+    LogFixture.delete(fixture.log("a"), EVENTS);
+
+    assertTrue(half < full, half + " of " + full + " bytes");
+    assertTrue(bytes() < 100, bytes() + " bytes");
+  }
+
+  private long bytes() throws IOException {
+    long bytes = 0;
+    try (Stream<Path> files = Files.walk(directory)) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        bytes += Files.size(file);
+      }
+    }
+    return bytes;
+  }
+
+  @Test
+  void an_open_log_whose_folder_is_removed_does_not_restart_empty() throws IOException {
+    LogFixture fixture = new LogFixture(directory);
+    fill(fixture);
+    try (Stream<Path> files = Files.list(directory.resolve("a"))) {
+      for (Path file : files.toList()) {
+        Files.delete(file);
+      }
+    }
+    Files.delete(directory.resolve("a"));
+    assertThrows(
+        IOException.class,
+        () -> {
+          for (int i = EVENTS + 1; ; i++) {
+            fixture.commit("a", i, EVENT);
+          }
+        });
+
+    DamagedLogException damage =
+        assertThrows(DamagedLogException.class, () -> fixture.log("a").recover());
+
+    assertTrue(damage.getMessage().contains(directory.resolve("a").toString()));
+    assertThrows(WriteRejectedException.class, () -> fixture.write("a", 1, "again"));
+  }
+
+  @Test
+  void late_work_on_a_removed_log_does_not_touch_its_successor(
+      @TempDir Path journal, @TempDir Path away) throws IOException {
+    LogFixture logs = new LogFixture(journal);
+    logs.commit("a", 1, "old");
+    SegmentLog old = logs.log("a");
+
+    logs.logs().remove("a", () -> Files.move(old.folder(), away.resolve("a")));
+    assertEquals(0, logs.logs().files().size());
+    assertEquals("", Files.readString(journal.resolve(LogFolderManifest.FILE)));
+    logs.commit("a", 1, "new");
+    LogFixture.delete(old, 1);
+    old.settle();
+
+    assertThrows(WriteRejectedException.class, () -> old.append(logs.entries("a", 2, "x"), true));
+    logs.restart();
+    assertEquals(List.of("1=new"), logs.read("a", 1));
+  }
+}

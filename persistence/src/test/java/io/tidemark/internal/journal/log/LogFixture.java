@@ -1,0 +1,121 @@
+package io.tidemark.internal.journal.log;
+
+import io.tidemark.common.StorageMetrics;
+import io.tidemark.internal.journal.files.LogFolderNames;
+import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
+import io.tidemark.internal.journal.segment.EntryEncoder;
+import io.tidemark.internal.journal.segment.SegmentFiles;
+import io.tidemark.internal.journal.segment.SegmentHeader;
+import io.tidemark.internal.journal.segment.SegmentSizes;
+import io.tidemark.internal.journal.segment.WriteBufferPool;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Logs of readable entries in a directory, reopened at will as after a restart. */
+public final class LogFixture {
+  public static final SegmentSizes SMALL = new SegmentSizes(4096, 16 * 1024);
+
+  final Path directory;
+  private SegmentLogRegistry logs;
+
+  public LogFixture(Path directory) throws IOException {
+    this.directory = directory;
+    restart();
+  }
+
+  /** All handles and memory gone, as if the process had been killed. */
+  public void restart() throws IOException {
+    if (logs != null) {
+      logs.files().close();
+    }
+    logs = new SegmentLogRegistry(directory, SMALL, 8, StorageMetrics.NONE, Runnable::run);
+  }
+
+  public SegmentLogRegistry logs() {
+    return logs;
+  }
+
+  public SegmentLog log(String id) {
+    return logs.log(id);
+  }
+
+  public EncodedAtomicWrite entries(String id, long first, String... payloads) {
+    return encoded(id, first, payloads);
+  }
+
+  public static EncodedAtomicWrite encoded(String id, long first, String... payloads) {
+    EntryEncoder encoder = new EntryEncoder(new WriteBufferPool(0), 0);
+    for (int i = 0; i < payloads.length; i++) {
+      byte[] bytes = payloads[i].getBytes(StandardCharsets.UTF_8);
+      boolean continues = i + 1 < payloads.length;
+      encoder.add(first + i, 1, 4, "m", "", "writer", continues, into -> into.put(bytes));
+    }
+    return new EncodedAtomicWrite(id, first, first + payloads.length - 1, encoder.finish());
+  }
+
+  /** Appends, without forcing. */
+  public void write(String id, long first, String... payloads) throws IOException {
+    log(id).append(entries(id, first, payloads), true);
+  }
+
+  /** Appends, forces and acknowledges. */
+  public void commit(String id, long first, String... payloads) throws IOException {
+    write(id, first, payloads);
+    log(id).acknowledge(log(id).force());
+  }
+
+  /** Deletes entries, and gives their space back at once. */
+  public static void delete(SegmentLog log, long toSequenceNr) throws IOException {
+    log.deleteTo(toSequenceNr);
+    for (boolean removed = true; removed; ) {
+      removed = log.removeDeleted();
+    }
+  }
+
+  public List<String> read(String id, long from) throws IOException {
+    List<String> payloads = new ArrayList<>();
+    logs.read(
+        id,
+        from,
+        (sequenceNr, payload) ->
+            payloads.add(sequenceNr + "=" + StandardCharsets.UTF_8.decode(payload)));
+    return payloads;
+  }
+
+  public List<Path> segments(String id) throws IOException {
+    return segmentsIn(directory.resolve(LogFolderNames.encode(id)));
+  }
+
+  public static List<Path> segmentsIn(Path folder) throws IOException {
+    if (!Files.isDirectory(folder)) {
+      return List.of();
+    }
+    try (Stream<Path> files = Files.list(folder)) {
+      return files.filter(it -> it.toString().endsWith(SegmentFiles.SUFFIX)).sorted().toList();
+    }
+  }
+
+  /** Where each entry of the segment begins. */
+  public static List<Integer> entryPositions(Path segment) throws IOException {
+    ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(segment));
+    List<Integer> positions = new ArrayList<>();
+    for (int at = SegmentHeader.SIZE; at + 4 <= bytes.limit() && bytes.getInt(at) != 0; ) {
+      positions.add(at);
+      at += bytes.getInt(at);
+    }
+    return positions;
+  }
+
+  /** Flips bits of one byte in the file. */
+  public static void damage(Path file, long position) throws IOException {
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[(int) position] ^= 0x5a;
+    Files.write(file, bytes);
+  }
+}

@@ -1,0 +1,179 @@
+package io.tidemark.internal.log;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.tidemark.internal.journal.log.DamagedLogException;
+import io.tidemark.internal.journal.log.LogFixture;
+import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
+import io.tidemark.internal.journal.segment.EntryEncoder;
+import io.tidemark.internal.journal.segment.WriteBufferPool;
+import io.tidemark.internal.log.read.BatchReader;
+import io.tidemark.internal.log.read.SingleBatchReader;
+import io.tidemark.internal.record.FileRegion;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Batches that are sent from their files. */
+class FileRegionsTest {
+  private static final long SEED = Long.getLong("tidemark.regions.seed", System.nanoTime());
+  private static final String ID = "log";
+
+  private final Random random = new Random(SEED);
+  private LogState state = LogState.EMPTY;
+  private LogFixture files;
+  private BatchReader reader;
+
+  @BeforeEach
+  void open(@TempDir Path directory) throws IOException {
+    System.out.println("-Dtidemark.regions.seed=" + SEED);
+    files = new LogFixture(directory);
+    reader = new BatchReader(files.logs(), ID);
+  }
+
+  private void add(LogEvent event) throws IOException {
+    state = state.apply(event);
+    long number = state.sequenceNr();
+    EntryEncoder encoder = new EntryEncoder(new WriteBufferPool(0), 0);
+    encoder.add(number, 1, 4, "m", "", "writer", false, into -> LogEventCodec.encode(event, into));
+    files.log(ID).append(new EncodedAtomicWrite(ID, number, number, encoder.finish()), false);
+    files.log(ID).acknowledge(number);
+  }
+
+  private void append(int batches, int bytes) throws IOException {
+    add(
+        new LogEvent.BatchesAppended(
+            RecordBatches.join(
+                IntStream.range(0, batches)
+                    .mapToObj(
+                        i ->
+                            RecordBatch.at(
+                                LogFixtures.largeBatch(1, state.endOffset() + i, bytes), 0))
+                    .toList()),
+            0));
+  }
+
+  private List<FileRegion> locateAll() throws IOException {
+    return reader.locate(state, 0, state.endOffset(), 1 << 20);
+  }
+
+  /** To a target that takes a random part each time. */
+  private ByteBuffer send(List<FileRegion> regions) throws IOException {
+    ByteBuffer sent = ByteBuffer.allocate(FileRegion.bytesOf(regions));
+    for (int done = 0; done < sent.capacity(); ) {
+      done +=
+          FileRegion.transfer(
+              regions,
+              done,
+              (file, position, count) ->
+                  file.read(
+                      sent.limit(
+                          sent.position() + (int) Math.min(count, random.nextInt(8) * 10_000)),
+                      position));
+    }
+    return sent.flip();
+  }
+
+  @Test
+  void file_regions_have_the_same_bytes_as_a_read_even_after_truncations() throws IOException {
+    for (int i = 0; i < 30; i++) {
+      append(2 + random.nextInt(3), 15_000 + random.nextInt(40_000));
+      if (random.nextInt(3) == 0) {
+        add(new LogEvent.LogTruncated(state.endOffset() - 1));
+      }
+    }
+    for (long from = 0; from < state.endOffset(); from++) {
+      long limit = 1 + random.nextLong(from, state.endOffset());
+      int maxBytes = 120_000 + random.nextInt(1 << 20);
+      assertEquals(
+          reader.read(state, from, limit, maxBytes),
+          send(reader.locate(state, from, limit, maxBytes)));
+    }
+  }
+
+  @Test
+  void a_batch_by_position_equals_the_one_of_a_read_and_needs_no_second_scan() throws IOException {
+    int[] scans = {0};
+    SingleBatchReader finder =
+        new SingleBatchReader(
+            (id, from, visitor) -> {
+              scans[0]++;
+              files.logs().read(id, from, visitor);
+            },
+            ID);
+    for (int i = 0; i < 300; i++) {
+      append(2 + random.nextInt(3), random.nextInt(4_000));
+      long committed = state.endOffset() - 1;
+      long offset = random.nextLong(committed);
+      assertEquals(offset, finder.find(state, offset, committed).baseOffset());
+      if (random.nextInt(3) == 0) {
+        add(new LogEvent.LogTruncated(committed));
+      }
+    }
+    for (int round = 0; round < 2; round++) {
+      scans[0] = 0;
+      for (long offset = state.endOffset() - 1; offset >= 0; offset--) {
+        assertEquals(
+            reader.read(state, offset, offset + 1, 1),
+            finder.find(state, offset, state.endOffset()).buffer());
+      }
+    }
+    assertEquals(0, scans[0]);
+  }
+
+  @Test
+  void a_batch_by_position_is_checked_for_damage() throws IOException {
+    SingleBatchReader finder = new SingleBatchReader(files.logs(), ID);
+    append(1, 200_000);
+    finder.find(state, 0, 1);
+
+    LogFixture.damage(files.segments(ID).get(0), 150_000);
+
+    assertThrows(DamagedLogException.class, () -> finder.find(state, 0, 1));
+  }
+
+  @Test
+  void small_events_are_read_instead_of_sent_as_file_regions() throws IOException {
+    for (int i = 0; i < 50; i++) {
+      append(1, 100);
+    }
+    assertEquals(List.of(), locateAll());
+  }
+
+  @Test
+  void damage_is_found_before_anything_is_sent() throws IOException {
+    append(4, 50_000);
+    LogFixture.damage(files.segments(ID).get(0), 150_000);
+    assertThrows(DamagedLogException.class, this::locateAll);
+  }
+
+  @Test
+  void a_truncated_file_fails_the_transfer() throws IOException {
+    append(4, 50_000);
+    List<FileRegion> regions = locateAll();
+    Files.write(files.segments(ID).get(0), new byte[100_000]);
+    assertThrows(FileSystemException.class, () -> send(regions));
+  }
+
+  @Test
+  void deleted_records_are_not_replaced_by_later_ones() throws IOException {
+    append(4, 50_000);
+    append(4, 50_000);
+    List<FileRegion> regions = locateAll();
+    LogFixture.delete(files.log(ID), 1);
+    assertEquals(List.of(), locateAll());
+    assertThrows(NoSuchFileException.class, () -> send(regions));
+  }
+}

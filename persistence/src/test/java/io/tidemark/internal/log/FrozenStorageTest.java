@@ -1,0 +1,174 @@
+package io.tidemark.internal.log;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.TestProbe;
+import akka.actor.typed.ActorRef;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogEvent.HighWatermarkCheckpointed;
+import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
+import io.tidemark.internal.log.LogEvent.LogRestarted;
+import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
+import io.tidemark.internal.log.LogEvent.LogTruncated;
+import io.tidemark.internal.log.LogEvent.QuorumVote;
+import io.tidemark.internal.log.LogEvent.SnapshotInstalled;
+import io.tidemark.internal.log.LogEvent.SnapshotTaken;
+import io.tidemark.internal.log.LogEvent.VoteRecorded;
+import io.tidemark.internal.log.LogEvent.VotersRecorded;
+import io.tidemark.internal.log.actor.PartitionLog;
+import io.tidemark.internal.log.read.BatchReader;
+import io.tidemark.internal.log.read.JournalEntrySource;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A storage directory of the first version, which all later ones read. With {@code
+ * -Dtidemark.formats=write} it is written again, which is right only as long as no release has
+ * these formats.
+ */
+class FrozenStorageTest {
+  private static final Path FILE = Path.of("src/test/resources/formats/version-1.zip");
+  private static final List<Voter> VOTERS = List.of(new Voter(1, new UUID(2, 3), "host:1"));
+
+  /** One of each kind. */
+  private static final List<LogEvent> EVENTS =
+      List.of(
+          new SnapshotInstalled(snapshot(3)),
+          new LogRestarted(5),
+          new VotersRecorded(VOTERS),
+          new VoteRecorded(new QuorumVote(9, 1, 2, new UUID(4, 5))),
+          new LeaderEpochStarted(2, 5),
+          new BatchesAppended(LogFixtures.batch(2, 5, 3, 77, 0), 5),
+          new BatchesAppended(LogFixtures.batch(2, 8, 2), 5),
+          new HighWatermarkCheckpointed(8),
+          new LogTruncated(8),
+          new BatchesAppended(LogFixtures.batch(3, 8, 4), 8),
+          new SnapshotTaken(snapshot(6), 6),
+          new LogStartAdvanced(7));
+
+  private static LogSnapshot snapshot(long end) {
+    return new LogSnapshot(end, 1, VOTERS, ByteBuffer.wrap(new byte[] {6, 7}));
+  }
+
+  @TempDir Path directory;
+
+  private interface Body<T> {
+    T with(
+        ActorTestKit kit, ActorRef<PartitionLog.Command> log, TestProbe<PartitionLog.Notice> owner)
+        throws IOException;
+  }
+
+  private static <T> T inSystem(Path directory, Body<T> body) throws IOException {
+    Map<String, String> settings =
+        Map.of(
+            "tidemark.storage.directory",
+            directory.toString(),
+            "tidemark.storage.segment.initial-size",
+            "4 KiB");
+    ActorTestKit kit =
+        ActorTestKit.create(ConfigFactory.parseMap(settings).withFallback(ConfigFactory.load()));
+    try {
+      TestProbe<PartitionLog.Notice> owner = kit.createTestProbe(PartitionLog.Notice.class);
+      ActorRef<PartitionLog.Command> log =
+          kit.spawn(
+              PartitionLog.create(
+                  "topic-0@1", "tidemark.journal.os", "tidemark.log-snapshot-store", owner.ref()));
+      return body.with(kit, log, owner);
+    } finally {
+      kit.shutdownTestKit();
+    }
+  }
+
+  @BeforeAll
+  static void write(@TempDir Path fresh) throws IOException {
+    if (!"write".equals(System.getProperty("tidemark.formats"))) {
+      return;
+    }
+    inSystem(
+        fresh,
+        (kit, log, owner) -> {
+          owner.receiveMessage();
+          for (LogEvent event : EVENTS) {
+            log.tell(new PartitionLog.Persist(event));
+            owner.receiveMessage();
+          }
+          return null;
+        });
+    Files.createDirectories(FILE.getParent());
+    Files.deleteIfExists(FILE);
+    try (FileSystem zip = FileSystems.newFileSystem(FILE, Map.of("create", "true"))) {
+      copy(fresh, zip.getPath("/"));
+    }
+  }
+
+  private static void copy(Path from, Path to) throws IOException {
+    List<Path> all;
+    try (Stream<Path> files = Files.walk(from)) {
+      all = files.filter(file -> !file.equals(from)).toList();
+    }
+    for (Path file : all) {
+      Files.copy(file, to.resolve(from.relativize(file).toString()));
+    }
+  }
+
+  private LogState recovered() throws IOException {
+    return inSystem(
+        directory,
+        (kit, log, owner) -> {
+          LogState state =
+              owner
+                  .expectMessageClass(PartitionLog.Recovered.class, Duration.ofSeconds(60))
+                  .state();
+          JournalEntrySource disk =
+              (id, first, visitor) ->
+                  LocalStorage.get(kit.system()).eventReader().read(id, first, visitor::entry);
+          ByteBuffer records = new BatchReader(disk, "topic-0@1").read(state, 7, 12, 1 << 20);
+          assertEquals(
+              List.of(5L, 8L),
+              RecordBatches.list(records).stream().map(RecordBatch::baseOffset).toList());
+          return state;
+        });
+  }
+
+  @Test
+  void a_directory_of_version_1_is_read_by_its_snapshots_and_by_its_events() throws IOException {
+    try (FileSystem zip = FileSystems.newFileSystem(FILE)) {
+      copy(zip.getPath("/"), directory);
+    }
+
+    LogState bySnapshot = recovered();
+    try (Stream<Path> snapshots = Files.walk(directory.resolve("snapshots"))) {
+      for (Path snapshot : snapshots.filter(Files::isRegularFile).toList()) {
+        Files.delete(snapshot);
+      }
+    }
+    LogState byEvents = recovered();
+
+    assertEquals(7, bySnapshot.startOffset());
+    assertEquals(12, bySnapshot.endOffset());
+    assertEquals(
+        "[Entry[epoch=2, startOffset=7], Entry[epoch=3, startOffset=8]]",
+        bySnapshot.epochs().toString());
+    assertEquals(VOTERS, bySnapshot.voters());
+    assertEquals(9, bySnapshot.vote().epoch());
+    assertEquals(6, bySnapshot.snapshot().endOffset());
+    assertEquals(bySnapshot, byEvents);
+  }
+}

@@ -1,0 +1,249 @@
+package io.tidemark.internal.log;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Compression;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogEvent.LogRestarted;
+import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
+import io.tidemark.internal.log.LogEvent.LogTruncated;
+import io.tidemark.internal.log.LogFixtures.Memory;
+import io.tidemark.internal.log.producer.EarlierProducers;
+import io.tidemark.internal.log.read.BatchReader;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** What a log's index tells of size and age. Each batch is half a MiB, so a span holds two. */
+class RetentionTest {
+  private static final int HALF = (1 << 19) + 1_000;
+  private static final long ALL = Long.MIN_VALUE;
+
+  private final Memory log = new Memory();
+
+  /** One record with this timestamp. */
+  private void append(long timestamp) {
+    append(timestamp, HALF);
+  }
+
+  private void append(long timestamp, int bytes) {
+    append(timestamp, bytes, BatchesAppended.UNKNOWN);
+  }
+
+  private void append(long timestamp, int bytes, long appendedAt) {
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, bytes);
+    builder.append(timestamp, null, ByteBuffer.allocate(bytes), List.of());
+    long end = log.state().endOffset();
+    log.add(new BatchesAppended(builder.build(end, 1), end).at(appendedAt));
+  }
+
+  private void appendAll(long... timestamps) {
+    for (long timestamp : timestamps) {
+      append(timestamp);
+    }
+  }
+
+  private long startAfter(long bytes, long oldest, long limit) {
+    return log.state().startAfterRetention(bytes, oldest, limit);
+  }
+
+  private BatchReader.OffsetAndTimestamp find(long timestamp, long limit) {
+    try {
+      return new BatchReader(log, "log").find(log.state(), timestamp, limit);
+    } catch (IOException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  @Test
+  void retention_without_limits_deletes_nothing() {
+    appendAll(1, 2, 3, 4, 5, 6);
+
+    assertEquals(0, startAfter(-1, ALL, 6));
+  }
+
+  @Test
+  void size_retention_keeps_the_configured_size_plus_at_most_one_span() {
+    appendAll(1, 2, 3, 4, 5, 6, 7, 8);
+
+    assertEquals(6, startAfter(1, ALL, 8));
+    assertEquals(4, startAfter(2L * HALF + 200, ALL, 8));
+    assertEquals(4, startAfter(4L * HALF, ALL, 8));
+    assertEquals(0, startAfter(8L * HALF, ALL, 8));
+  }
+
+  @Test
+  void expired_records_are_deleted_span_by_span() {
+    appendAll(10, 20, 30, 40, 50, 60);
+
+    assertEquals(0, startAfter(-1, 20, 6));
+    assertEquals(2, startAfter(-1, 21, 6));
+    assertEquals(4, startAfter(-1, 41, 6));
+    assertEquals(6, startAfter(-1, 61, 6));
+  }
+
+  @Test
+  void records_above_the_high_watermark_are_never_deleted() {
+    appendAll(10, 20, 30, 40);
+
+    assertEquals(3, startAfter(-1, 99, 3));
+    assertEquals(1, startAfter(1, ALL, 1));
+  }
+
+  @Test
+  void one_recent_record_among_old_ones_retains_all_later_records() {
+    appendAll(10, 20, 99, 10, 20, 30);
+
+    assertEquals(2, startAfter(-1, 50, 6));
+  }
+
+  @Test
+  void a_record_with_an_unknown_time_never_expires() {
+    append(-1);
+
+    assertEquals(0, startAfter(-1, Long.MAX_VALUE, 1));
+  }
+
+  @Test
+  void size_and_age_are_as_before_after_a_recovery_and_an_advance_of_the_start() {
+    appendAll(10, 20, 30, 40, 50, 60);
+    log.add(new LogStartAdvanced(2));
+    log.restart();
+
+    assertEquals(4, startAfter(-1, 41, 6));
+    assertEquals(4, startAfter(2L * HALF, ALL, 6));
+    assertEquals(2, startAfter(5L * HALF, ALL, 6));
+  }
+
+  @Test
+  void truncated_records_count_neither_for_size_nor_after_a_span_for_age() {
+    appendAll(10, 20, 30, 99);
+    log.add(new LogTruncated(2));
+    appendAll(40, 50);
+
+    assertEquals(0, startAfter(4L * HALF, ALL, 4));
+    assertEquals(4, startAfter(-1, 51, 4));
+  }
+
+  @Test
+  void the_first_live_event_is_the_first_one_that_reads_need() {
+    append(10);
+    append(20);
+    append(30);
+    log.add(new LogStartAdvanced(1));
+    assertEquals(1, log.state().firstLiveSequenceNr());
+
+    log.add(new LogStartAdvanced(2));
+    assertEquals(3, log.state().firstLiveSequenceNr());
+    log.add(new LogRestarted(7));
+
+    assertEquals(log.state().sequenceNr() + 1, log.state().firstLiveSequenceNr());
+  }
+
+  @Test
+  void a_timestamp_lookup_finds_the_first_record_at_or_after_the_timestamp() {
+    appendAll(10, 30, 20, 50, 40);
+
+    assertEquals(new BatchReader.OffsetAndTimestamp(0, 10), find(0, 5));
+    assertEquals(new BatchReader.OffsetAndTimestamp(1, 30), find(11, 5));
+    assertEquals(new BatchReader.OffsetAndTimestamp(3, 50), find(31, 5));
+    assertNull(find(51, 5));
+  }
+
+  @Test
+  void only_records_between_the_start_and_the_limit_are_found() {
+    appendAll(10, 30, 20, 50, 40);
+    log.add(new LogStartAdvanced(2));
+
+    assertEquals(new BatchReader.OffsetAndTimestamp(2, 20), find(0, 5));
+    assertNull(find(31, 3));
+  }
+
+  @Test
+  void truncated_records_are_not_found() {
+    appendAll(10, 90, 20);
+    log.add(new LogTruncated(1));
+    appendAll(30, 40);
+
+    assertEquals(new BatchReader.OffsetAndTimestamp(1, 30), find(11, 3));
+    assertNull(find(90, 3));
+  }
+
+  @Test
+  void a_timestamp_in_the_future_keeps_nothing_for_longer_than_a_true_one() {
+    append(1_000_000, HALF, 10);
+    append(20, HALF, 20);
+    append(30, HALF, 30);
+    append(40, HALF, 40);
+
+    assertEquals(0, startAfter(-1, 20, 4));
+    assertEquals(2, startAfter(-1, 21, 4));
+    assertEquals(new BatchReader.OffsetAndTimestamp(0, 1_000_000), find(41, 4));
+  }
+
+  @Test
+  void late_records_with_old_timestamps_do_not_expire_newer_records() {
+    append(100, HALF, 100);
+    append(101, HALF, 101);
+    append(1, HALF, 102);
+    append(2, HALF, 103);
+
+    assertEquals(0, startAfter(-1, 100, 4));
+    assertEquals(4, startAfter(-1, 102, 4));
+  }
+
+  @Test
+  void a_record_without_a_timestamp_is_as_old_as_its_append() {
+    append(-1, HALF, 10);
+
+    assertEquals(0, startAfter(-1, 10, 1));
+    assertEquals(1, startAfter(-1, 11, 1));
+  }
+
+  @Test
+  void a_timestamp_lookup_ignores_a_deleted_record_with_a_later_timestamp() {
+    appendAll(10, 99, 20, 30, 40, 50);
+    log.add(new LogStartAdvanced(2));
+
+    assertEquals(new BatchReader.OffsetAndTimestamp(5, 50), find(41, 6));
+    assertNull(find(51, 6));
+  }
+
+  @Test
+  void only_a_log_that_skips_batches_has_earlier_producers_also_after_a_snapshot() {
+    append(10);
+    log.add(new LogStartAdvanced(1));
+    assertFalse(fromSnapshot().producers().earlier().mayInclude(5));
+    log.add(new LogRestarted(7));
+    append(20);
+    assertTrue(fromSnapshot().producers().earlier().mayInclude(5));
+    log.add(new LogRestarted(0));
+    assertFalse(fromSnapshot().producers().earlier().mayInclude(5));
+    log.add(new LogRestarted(0, 3, 0));
+    assertTrue(fromSnapshot().producers().earlier().mayInclude(5));
+    log.add(new LogEvent.ProducersLearned(EarlierProducers.of(List.of(6L, 4L))));
+    assertEquals(new EarlierProducers(true, List.of(4L, 6L)), fromSnapshot().producers().earlier());
+  }
+
+  @Test
+  void the_hours_that_producers_have_aged_survive_a_restart() {
+    append(10);
+    LogEvent aged = new LogEvent.ProducersAged(1, true);
+    ByteBuffer bytes = ByteBuffer.allocate(64);
+    LogEventCodec.encode(aged, bytes);
+    assertEquals(aged, LogEventCodec.decode(bytes.flip()));
+    log.add(aged);
+    assertEquals(List.of(1L), fromSnapshot().producers().hours());
+  }
+
+  private LogState fromSnapshot() {
+    ByteBuffer bytes = ByteBuffer.allocate(LogStateCodec.sizeOf(log.state()));
+    LogStateCodec.encode(log.state(), bytes);
+    return LogStateCodec.decode(bytes.flip());
+  }
+}

@@ -1,0 +1,504 @@
+package io.tidemark.internal.log.actor;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.TestProbe;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.eventstream.EventStream;
+import akka.actor.typed.javadsl.Adapter;
+import akka.persistence.Persistence;
+import akka.persistence.RecoveryPermitter;
+import akka.persistence.SnapshotProtocol.LoadSnapshot;
+import akka.persistence.SnapshotProtocol.LoadSnapshotResult;
+import akka.persistence.SnapshotSelectionCriteria;
+import akka.persistence.typed.PublishedEvent;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.journal.log.SegmentLog;
+import io.tidemark.internal.log.CleanedRange;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
+import io.tidemark.internal.log.LogEvent.LogRestarted;
+import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
+import io.tidemark.internal.log.LogEvent.LogTruncated;
+import io.tidemark.internal.log.LogFixtures;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.read.BatchReader;
+import io.tidemark.internal.log.read.JournalEntrySource;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A log as an actor, on the segment journal. */
+class PartitionLogTest {
+  private static final String JOURNAL = "tidemark.journal.os";
+  private static final int SEGMENT_HEADER_BYTES = 64;
+  private static final int ENTRY_HEADER_BYTES = 56;
+  private static final String SNAPSHOTS = "tidemark.log-snapshot-store";
+
+  @TempDir Path directory;
+
+  private Config config() {
+    return ConfigFactory.parseMap(
+            Map.of(
+                "tidemark.storage.directory",
+                directory.toString(),
+                "tidemark.storage.segment.max-size",
+                "1 MiB",
+                "akka.coordinated-shutdown.run-by-jvm-shutdown-hook",
+                "off"))
+        .withFallback(ConfigFactory.load());
+  }
+
+  private record Started(
+      ActorRef<PartitionLog.Command> log, TestProbe<PartitionLog.Notice> owner, LogState state) {
+
+    LogState persist(LogEvent event) {
+      log.tell(new PartitionLog.Persist(event));
+      PartitionLog.Persisted done = owner.expectMessageClass(PartitionLog.Persisted.class);
+
+      return done.state();
+    }
+  }
+
+  private static Started start(ActorTestKit kit) {
+    TestProbe<PartitionLog.Notice> owner = kit.createTestProbe(PartitionLog.Notice.class);
+    ActorRef<PartitionLog.Command> log =
+        kit.spawn(PartitionLog.create("topic-0@1", JOURNAL, SNAPSHOTS, owner.getRef()));
+    return new Started(log, owner, owner.expectMessageClass(PartitionLog.Recovered.class).state());
+  }
+
+  private interface Body<T> {
+    T with(ActorTestKit kit) throws IOException;
+  }
+
+  private <T> T inSystem(Body<T> body) throws IOException {
+    ActorTestKit kit = ActorTestKit.create("partition-log", config());
+    try {
+      return body.with(kit);
+    } finally {
+      kit.shutdownTestKit();
+    }
+  }
+
+  @Test
+  void a_new_log_is_empty() throws IOException {
+    assertEquals(LogState.EMPTY, inSystem(kit -> start(kit).state()));
+  }
+
+  @Test
+  @Tag("long")
+  void logs_start_while_other_actors_hold_all_of_akkas_permits_to_recover() throws IOException {
+    inSystem(
+        kit -> {
+          akka.actor.ActorRef permitter = Persistence.get(kit.system()).recoveryPermitter();
+          akka.actor.ActorRef entity = Adapter.toClassic(kit.createTestProbe().getRef());
+          for (int i = 0; i < 500; i++) {
+            permitter.tell(RecoveryPermitter.RequestRecoveryPermit$.MODULE$, entity);
+          }
+          // More than the logs' own permits, so each must have returned its permit.
+          for (int i = 0; i < 60; i++) {
+            kit.stop(start(kit).log());
+          }
+          return null;
+        });
+  }
+
+  @Test
+  void a_log_recovers_while_the_application_fills_akkas_blocking_dispatcher() throws IOException {
+    CompletableFuture<Void> end = new CompletableFuture<>();
+    inSystem(
+        kit -> {
+          Started first = start(kit);
+          LogState written = first.persist(new LeaderEpochStarted(1, 0));
+          kit.stop(first.log());
+          for (int i = 0; i < 100; i++) {
+            kit.system().dispatchers().lookup(DispatcherSelector.blocking()).execute(end::join);
+          }
+          try {
+            assertEquals(written, start(kit).state());
+          } finally {
+            end.complete(null);
+          }
+          return null;
+        });
+  }
+
+  @Test
+  void persisted_records_survive_a_restart() throws IOException {
+    LogState written =
+        inSystem(
+            kit -> {
+              Started log = start(kit);
+              log.persist(new LeaderEpochStarted(1, 0));
+              log.persist(new BatchesAppended(LogFixtures.batch(1, 0, 3, 77, 0), 0));
+              log.persist(new BatchesAppended(LogFixtures.batch(1, 3, 2, 77, 3), 3));
+              return log.persist(new LogTruncated(3));
+            });
+
+    assertEquals(3, written.endOffset());
+    assertEquals(written, inSystem(kit -> start(kit).state()));
+  }
+
+  @Test
+  void a_cleaned_log_with_a_running_pass_survives_a_restart_and_its_replaced_events_are_deleted()
+      throws IOException {
+    ParsedBatches cleaned = new ParsedBatches(LogFixtures.batch(1, 0, 3));
+    CleanedRange range = new CleanedRange(0, 3, 3, 2, 1, new CleanedRange.Tombstones(2, 77));
+    LogState written =
+        inSystem(
+            kit -> {
+              Started log = start(kit);
+              log.persist(new LogEvent.LogRestarted(0, 3, 1));
+              log.persist(new BatchesAppended(cleaned, 3));
+              log.persist(new LogEvent.CleaningStarted(false));
+              log.persist(new LogEvent.CleaningStopped());
+              log.persist(new LogEvent.CleaningStarted(true));
+              LogState switched = log.persist(new LogEvent.BatchesCleaned(cleaned, 5, range));
+              SegmentLog files = LocalStorage.get(kit.system()).logs().log("topic-0@1");
+              Awaitility.await().until(() -> files.deleted() == switched.sequenceNr() - 1);
+              log.persist(new LogEvent.CleaningStarted(false));
+              return log.persist(new LogEvent.BatchesCleaned(cleaned, 6, null));
+            });
+
+    assertEquals(range, written.cleaning().range());
+    assertEquals(written, inSystem(kit -> start(kit).state()));
+  }
+
+  @Test
+  void records_are_not_published_to_the_actor_system() throws IOException {
+    inSystem(
+        kit -> {
+          TestProbe<Object> listener = kit.createTestProbe();
+          ActorRef<EventStream.Command> published = kit.system().eventStream();
+          published.tell(
+              new EventStream.Subscribe<>(PublishedEvent.class, listener.getRef().narrow()));
+          published.tell(new EventStream.Subscribe<>(String.class, listener.getRef().narrow()));
+
+          start(kit).persist(new BatchesAppended(LogFixtures.batch(0, 0, 3), 0));
+
+          published.tell(new EventStream.Publish<>("behind it"));
+          assertEquals("behind it", listener.receiveMessage());
+          return null;
+        });
+  }
+
+  @Test
+  void a_log_that_was_stopped_is_recovered_in_the_same_system() throws IOException {
+    inSystem(
+        kit -> {
+          Started log = start(kit);
+          LogState written = log.persist(new BatchesAppended(LogFixtures.batch(0, 0, 3), 0));
+          log.log().tell(new PartitionLog.Stop());
+          log.owner().expectTerminated(log.log());
+
+          assertEquals(written, start(kit).state());
+          return null;
+        });
+  }
+
+  @Test
+  void a_recovery_starts_at_the_snapshot() throws IOException {
+    int batchBytes = 1 << 20;
+    LogState written =
+        inSystem(
+            kit -> {
+              Started log = start(kit);
+              LogState state = log.state();
+              while (state.bytes() < PartitionLog.SNAPSHOT_INTERVAL_BYTES + batchBytes) {
+                state =
+                    log.persist(
+                        new BatchesAppended(
+                            LogFixtures.largeBatch(0, state.endOffset(), batchBytes), 0));
+              }
+              log.owner()
+                  .awaitAssert(
+                      () -> {
+                        assertTrue(hasSnapshot());
+                        return null;
+                      });
+              return state;
+            });
+
+    assertEquals(written, inSystem(kit -> start(kit).state()));
+  }
+
+  private static LogState persistBatches(Started log, int count) {
+    LogState state = log.state();
+    for (int i = 0; i < count; i++) {
+      state = log.persist(new BatchesAppended(LogFixtures.batch(0, state.endOffset(), 3), 0));
+    }
+    return state;
+  }
+
+  @Test
+  void after_an_orderly_stop_there_is_a_snapshot_of_the_log_s_end() throws IOException {
+    LogState written = inSystem(kit -> persistBatches(start(kit), 5));
+
+    String newest = snapshots().get(snapshots().size() - 1).getFileName().toString();
+    assertTrue(
+        newest.startsWith(String.format(Locale.ROOT, "%019d-", written.sequenceNr())), newest);
+    assertEquals(written, inSystem(kit -> start(kit).state()));
+  }
+
+  /** Akka would put all events into the actor's mailbox at once, whatever memory that takes. */
+  @Test
+  void after_a_crash_the_actor_gets_a_state_with_all_events_in_it() throws IOException {
+    LogState written = inSystem(kit -> persistBatches(start(kit), 5));
+    deleteSnapshots();
+
+    LoadSnapshotResult loaded =
+        inSystem(
+            kit -> {
+              TestProbe<Object> answers = kit.createTestProbe();
+              Persistence.get(kit.system().classicSystem())
+                  .snapshotStoreFor(SNAPSHOTS, ConfigFactory.empty())
+                  .tell(
+                      new LoadSnapshot(
+                          "topic-0@1", SnapshotSelectionCriteria.latest(), Long.MAX_VALUE),
+                      Adapter.toClassic(answers.getRef()));
+              return answers.expectMessageClass(LoadSnapshotResult.class);
+            });
+
+    assertEquals(written, loaded.snapshot().get().snapshot());
+    assertEquals(5, loaded.snapshot().get().metadata().sequenceNr());
+  }
+
+  @Test
+  void a_log_with_all_its_events_recovers_without_a_readable_snapshot() throws IOException {
+    LogState written = inSystem(kit -> persistBatches(start(kit), 5));
+    for (Path snapshot : snapshots()) {
+      Files.write(snapshot, new byte[] {1});
+    }
+
+    assertEquals(written, inSystem(kit -> start(kit).state()));
+  }
+
+  private static LogState appendUntil(Started log, LogState from, long bytes) {
+    LogState state = from;
+    while (state.bytes() < bytes) {
+      ByteBuffer batch = LogFixtures.largeBatch(0, state.endOffset(), 256 << 10);
+      state = log.persist(new BatchesAppended(batch, state.endOffset()));
+    }
+    return state;
+  }
+
+  private long journalBytes() {
+    try (Stream<Path> files = Files.walk(directory.resolve("journal"))) {
+      return files.map(Path::toFile).filter(File::isFile).mapToLong(File::length).sum();
+    } catch (IOException | UncheckedIOException e) {
+      return Long.MAX_VALUE;
+    }
+  }
+
+  private void awaitJournalBelow(Started log, long bytes) {
+    log.owner()
+        .awaitAssert(
+            () -> {
+              assertTrue(journalBytes() < bytes, () -> "journal of " + journalBytes() + " bytes");
+              return null;
+            });
+  }
+
+  @Test
+  void disk_space_comes_back_when_the_start_advances_and_the_log_recovers_and_reads_after_it()
+      throws IOException {
+    LogState written =
+        inSystem(
+            kit -> {
+              Started log = start(kit);
+              LogState full = appendUntil(log, log.state(), 16 << 20);
+              assertTrue(journalBytes() >= 16 << 20);
+              log.persist(new LogStartAdvanced(full.endOffset() - 1));
+              awaitJournalBelow(log, 6 << 20);
+              LogState state = log.persist(new BatchesAppended(LogFixtures.batch(0, 64, 3), 64));
+              assertEquals(List.of(63L, 64L), batchesFrom(kit, state, 63));
+              return state;
+            });
+
+    LogState recovered = inSystem(kit -> start(kit).state());
+    assertEquals(written, recovered);
+    assertEquals(List.of(63L, 64L), inSystem(kit -> batchesFrom(kit, recovered, 63)));
+  }
+
+  @Test
+  void a_dropped_log_frees_its_space_and_accepts_new_writes() throws IOException {
+    LogState written =
+        inSystem(
+            kit -> {
+              Started log = start(kit);
+              appendUntil(log, log.state(), 16 << 20);
+              log.persist(new LogRestarted(1_000));
+              awaitJournalBelow(log, 6 << 20);
+              return log.persist(new BatchesAppended(LogFixtures.batch(0, 1_000, 3), 1_000));
+            });
+
+    assertEquals(written, inSystem(kit -> start(kit).state()));
+  }
+
+  @Test
+  void a_log_with_a_damaged_newest_snapshot_recovers_fully_from_the_older_one() throws IOException {
+    LogState written =
+        inSystem(
+            kit -> {
+              Started log = start(kit);
+              LogState full = appendUntil(log, log.state(), 16 << 20);
+              LogState advanced = log.persist(new LogStartAdvanced(full.endOffset() - 1));
+              awaitJournalBelow(log, 6 << 20);
+              return log.persist(
+                  new BatchesAppended(LogFixtures.batch(0, 64, 3), advanced.endOffset()));
+            });
+    Path newest = snapshots().get(snapshots().size() - 1);
+    Files.write(newest, new byte[] {1});
+
+    assertEquals(written, inSystem(kit -> start(kit).state()));
+  }
+
+  @Test
+  @Tag("long")
+  void a_log_with_missing_snapshots_fails_with_advice_instead_of_starting_with_a_gap()
+      throws IOException {
+    inSystem(
+        kit -> {
+          Started log = start(kit);
+          LogState full = appendUntil(log, log.state(), 16 << 20);
+          log.persist(new LogStartAdvanced(full.endOffset() - 1));
+          awaitJournalBelow(log, 6 << 20);
+          return null;
+        });
+    deleteSnapshots();
+
+    inSystem(
+        kit -> {
+          TestProbe<PartitionLog.Notice> owner = kit.createTestProbe(PartitionLog.Notice.class);
+          ActorRef<PartitionLog.Command> log =
+              kit.spawn(PartitionLog.create("topic-0@1", JOURNAL, SNAPSHOTS, owner.getRef()));
+          owner.expectTerminated(log);
+          owner.expectNoMessage(Duration.ZERO);
+          return null;
+        });
+  }
+
+  @Test
+  void s39_damage_in_flushed_data_is_detected_and_not_served() throws IOException {
+    LogState written =
+        inSystem(
+            kit -> {
+              Started log = start(kit);
+              log.persist(new BatchesAppended(LogFixtures.batch(0, 0, 3), 0));
+              return log.persist(new BatchesAppended(LogFixtures.batch(0, 3, 3), 3));
+            });
+    damageFirstBatch();
+    // With a snapshot of the log's end the recovery would not read that far.
+    deleteSnapshots();
+
+    inSystem(
+        kit -> {
+          assertThrows(IOException.class, () -> batchesFrom(kit, written, 0));
+          TestProbe<PartitionLog.Notice> owner = kit.createTestProbe(PartitionLog.Notice.class);
+          ActorRef<PartitionLog.Command> log =
+              kit.spawn(PartitionLog.create("topic-0@1", JOURNAL, SNAPSHOTS, owner.getRef()));
+          owner.expectTerminated(log);
+          return null;
+        });
+  }
+
+  private void damageFirstBatch() throws IOException {
+    try (Stream<Path> files = Files.walk(directory.resolve("journal"))) {
+      Path segment =
+          files.filter(file -> file.toString().endsWith(".seg")).sorted().findFirst().orElseThrow();
+      byte[] bytes = Files.readAllBytes(segment);
+      bytes[SEGMENT_HEADER_BYTES + ENTRY_HEADER_BYTES + 100] ^= 1;
+      Files.write(segment, bytes);
+    }
+  }
+
+  private void deleteSnapshots() throws IOException {
+    for (Path snapshot : snapshots()) {
+      Files.delete(snapshot);
+    }
+  }
+
+  private List<Path> snapshots() throws IOException {
+    try (Stream<Path> files = Files.walk(directory.resolve("snapshots"))) {
+      return files.filter(file -> file.toString().endsWith(".snap")).sorted().toList();
+    }
+  }
+
+  private static List<Long> batchesFrom(ActorTestKit kit, LogState state, long from)
+      throws IOException {
+    JournalEntrySource disk =
+        (id, first, visitor) ->
+            LocalStorage.get(kit.system()).eventReader().read(id, first, visitor::entry);
+    ByteBuffer found =
+        new BatchReader(disk, "topic-0@1").read(state, from, state.endOffset(), 1 << 20);
+    return RecordBatches.list(found).stream().map(RecordBatch::baseOffset).toList();
+  }
+
+  @Test
+  void an_erased_log_is_removed_from_disk_and_restarts_empty() throws IOException {
+    LogState erased =
+        inSystem(
+            kit -> {
+              Started log = start(kit);
+              log.persist(new BatchesAppended(LogFixtures.batch(3, 0, 3, 77, 0), 3));
+              log.log().tell(new PartitionLog.Stop());
+              log.owner().expectTerminated(log.log());
+              assertDoesNotThrow(() -> LocalStorage.get(kit.system()).deleteLog("topic-0@1"));
+              return start(kit).state();
+            });
+    assertEquals(0, erased.endOffset());
+    assertEquals(-1, erased.lastEpoch());
+    assertFalse(hasSegment());
+
+    LogState written =
+        inSystem(
+            kit -> {
+              Started log = start(kit);
+              assertEquals(erased, log.state());
+              return log.persist(new BatchesAppended(LogFixtures.batch(5, 0, 2), 0));
+            });
+
+    assertEquals(2, written.endOffset());
+    assertEquals(written, inSystem(kit -> start(kit).state()));
+  }
+
+  private boolean hasSegment() throws IOException {
+    try (Stream<Path> files = Files.walk(directory)) {
+      return files.anyMatch(file -> file.toString().endsWith(".seg"));
+    }
+  }
+
+  private boolean hasSnapshot() {
+    try (Stream<Path> files = Files.walk(directory)) {
+      return files.anyMatch(
+          file -> file.toString().contains("snapshot") && Files.isRegularFile(file));
+    } catch (IOException e) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,95 @@
+package io.tidemark.internal.memory;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class MemoryBudgetTest {
+  private final MemoryBudget budget = new MemoryBudget(10_000);
+
+  @Test
+  void an_owner_that_is_refused_leaves_room_for_others() {
+    MemoryAccount keys = budget.open(MemoryCategory.KEYS, "large");
+    while (keys.hasRoom(10)) {
+      keys.add(10);
+    }
+
+    assertFalse(budget.open(MemoryCategory.TIMERS, "large").hasRoom(10));
+    assertTrue(budget.open(MemoryCategory.KEYS, "small").hasRoom(500));
+  }
+
+  @Test
+  void the_other_pools_divide_what_resident_data_leaves() {
+    budget.open(MemoryCategory.KEYS, "a").set(4_000);
+
+    assertEquals(
+        6_000,
+        Stream.of(MemoryCategory.values())
+            .filter(it -> !it.isResident())
+            .mapToLong(budget::limit)
+            .sum());
+  }
+
+  @Test
+  void an_idle_cache_makes_room_for_a_busy_one() {
+    MemoryAccount idle = budget.open(MemoryCategory.MACHINES, "a");
+    MemoryAccount busy = budget.open(MemoryCategory.MACHINES, "a");
+    idle.set(2_000);
+    for (int tick = 0; tick < 30; tick++) {
+      busy.add(2_000);
+      for (MemoryAccount each : List.of(busy, idle)) {
+        while (each.isAboveShare()) {
+          each.add(-1);
+        }
+      }
+    }
+
+    assertTrue(
+        busy.bytes() > 900 && idle.bytes() > 900 && budget.used(MemoryCategory.MACHINES) < 2_000);
+  }
+
+  @Test
+  void a_closed_account_holds_nothing() {
+    MemoryAccount account = budget.open(MemoryCategory.READS, "a");
+    account.add(5);
+    account.close();
+    account.add(-5);
+
+    assertEquals(0, budget.used(MemoryCategory.READS));
+    assertEquals(Map.of(), budget.byOwner(MemoryCategory.READS));
+  }
+
+  @Test
+  void work_above_the_limit_runs_alone_and_a_failure_frees_its_memory() {
+    MemoryAdmissionQueue queue =
+        new MemoryAdmissionQueue(budget.open(MemoryCategory.READS, "a"), Runnable::run);
+    CompletableFuture<Integer> large = new CompletableFuture<>();
+    queue.run(50_000, () -> large);
+    var next = queue.run(1, () -> CompletableFuture.completedFuture(7)).toCompletableFuture();
+    assertFalse(next.isDone());
+
+    large.completeExceptionally(new IllegalStateException());
+
+    assertEquals(7, next.getNow(0));
+    assertEquals(0, budget.used(MemoryCategory.READS));
+  }
+
+  @Test
+  void producers_leave_room_for_keys_and_the_alert_sees_their_part() {
+    for (int topic = 0; topic < 50; topic++) {
+      MemoryAccount producers = budget.open(MemoryCategory.PRODUCERS, "topic" + topic);
+      while (producers.hasRoom(10)) {
+        producers.add(10);
+      }
+    }
+
+    assertTrue(budget.open(MemoryCategory.KEYS, "orders").hasRoom(3_000));
+    assertTrue(budget.residentRatio() > 0.9);
+  }
+}

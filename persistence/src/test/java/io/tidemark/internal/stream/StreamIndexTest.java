@@ -1,0 +1,85 @@
+package io.tidemark.internal.stream;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Random;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class StreamIndexTest {
+  private static final long SEED = Long.getLong("tidemark.index.seed", System.nanoTime());
+
+  private final Random random = new Random(SEED);
+  private final StreamIndex index = new StreamIndex(new UUID(SEED, 1));
+
+  private static ByteBuffer key(int number) {
+    return ByteBuffer.allocate(4).putInt(0, number);
+  }
+
+  private static byte[] bytesOf(IndexCheckpoint checkpoint) throws IOException {
+    var out = new ByteArrayOutputStream();
+    checkpoint.write(out);
+    return out.toByteArray();
+  }
+
+  private static IndexCheckpoint read(byte[] bytes) throws IOException {
+    return IndexCheckpoint.read(new ByteArrayInputStream(bytes), bytes.length);
+  }
+
+  @Test
+  void the_index_equals_a_map_after_random_changes_and_a_checkpoint() throws IOException {
+    System.out.println("-Dtidemark.index.seed=" + SEED);
+    Map<Integer, StreamHead> expected = new HashMap<>();
+    for (int i = 0; i < 50_000; i++) {
+      int key = random.nextInt(1 + i / 10);
+      if (random.nextInt(3) == 0) {
+        index.remove(key(key));
+        expected.remove(key);
+      } else {
+        index.put(key(key), new StreamHead(key, i));
+        expected.put(key, new StreamHead(key, i));
+      }
+    }
+
+    IndexCheckpoint loaded = read(bytesOf(new IndexCheckpoint(index, new byte[] {9})));
+
+    assertEquals(expected.size(), loaded.index().size());
+    for (int key = 0; key < 5_001; key++) {
+      assertEquals(expected.getOrDefault(key, StreamHead.NONE), loaded.index().get(key(key)));
+    }
+    assertArrayEquals(new byte[] {9}, loaded.rest());
+  }
+
+  @Test
+  void ten_million_streams_fit_into_512_mib_whenever_the_table_has_grown() {
+    int streams = Integer.getInteger("tidemark.index.streams", 50_000);
+    for (int i = 1; i <= streams; i++) {
+      index.put(key(i), new StreamHead(1, i));
+      assertTrue(i < 100 || index.bytes() <= (512L << 20) * i / 10_000_000);
+    }
+  }
+
+  @Test
+  void a_checkpoint_with_any_damaged_or_missing_byte_is_rejected() throws IOException {
+    index.put(key(1), new StreamHead(1, 1));
+    byte[] bytes = bytesOf(new IndexCheckpoint(index, new byte[3]));
+
+    for (int i = 0; i < bytes.length; i++) {
+      byte[] damaged = bytes.clone();
+      damaged[i] ^= (byte) (1 << random.nextInt(8));
+      byte[] cut = Arrays.copyOf(bytes, i);
+      assertThrows(IOException.class, () -> read(damaged));
+      assertThrows(IOException.class, () -> read(cut));
+    }
+  }
+}

@@ -1,0 +1,36 @@
+package io.tidemark.internal.supervision;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.internal.supervision.BackgroundFailures.Failure;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class BackgroundFailuresTest {
+  private long now;
+  private final BackgroundFailures failures = new BackgroundFailures(() -> now);
+
+  @Test
+  void a_failure_stays_with_its_last_reason_until_it_is_cleared_or_expires() {
+    failures.report("Job", "first");
+    failures.report("Job", "second");
+    failures.reportBriefly("Outbox", "no topic");
+    assertEquals(2, failures.current().size());
+
+    now += BackgroundFailures.BRIEFLY.toNanos();
+    assertEquals(List.of(new Failure("Job", "second")), failures.current());
+
+    failures.clear("Job");
+    assertEquals(List.of(), failures.current());
+  }
+
+  @Test
+  void the_list_is_bounded() {
+    for (int i = 0; i < 1_000; i++) {
+      failures.report("Job " + i, "x".repeat(10_000));
+    }
+
+    assertEquals(BackgroundFailures.MAX_ENTRIES, failures.current().size());
+    assertEquals(BackgroundFailures.MAX_CHARS, failures.current().get(0).reason().length());
+  }
+}

@@ -1,0 +1,150 @@
+package io.tidemark.internal.supervision;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.ManualTime;
+import akka.actor.testkit.typed.javadsl.TestProbe;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.javadsl.Behaviors;
+import com.typesafe.config.ConfigFactory;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class FatalFailureMonitorTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  private final ActorTestKit kit =
+      ActorTestKit.create(
+          ConfigFactory.parseString("akka.coordinated-shutdown.run-by-actor-system-terminate = off")
+              .withFallback(ManualTime.config()));
+  private final FatalFailureMonitor supervisor = FatalFailureMonitor.get(kit.system());
+  private final AtomicInteger starts = new AtomicInteger();
+
+  private final Behavior<Runnable> worker =
+      Behaviors.setup(
+          context -> {
+            starts.incrementAndGet();
+            return Behaviors.receiveMessage(
+                task -> {
+                  task.run();
+                  return Behaviors.same();
+                });
+          });
+
+  @AfterEach
+  void stop() {
+    kit.shutdownTestKit();
+  }
+
+  @Test
+  void an_exception_of_a_vital_actor_is_the_reason_of_the_failure() {
+    spawn(ActorFailurePolicy.FAIL_NODE, worker).tell(FatalFailureMonitorTest::bug);
+
+    assertEquals(
+        "Tidemark's actor /system/part has failed: java.lang.AssertionError: bug", reason());
+  }
+
+  @Test
+  void an_exception_at_its_start_counts_too() {
+    spawn(ActorFailurePolicy.FAIL_NODE, Behaviors.setup(context -> bug()));
+
+    assertTrue(reason().endsWith("bug"));
+  }
+
+  @Test
+  void so_does_an_exception_of_a_thread() {
+    supervisor.start("writer", FatalFailureMonitorTest::bug);
+
+    assertEquals("Tidemark's thread writer has failed: java.lang.AssertionError: bug", reason());
+  }
+
+  @Test
+  void restarts_that_do_not_help_fail_the_node() {
+    ActorRef<Runnable> actor = spawn(ActorFailurePolicy.RESTART, worker);
+    failTimes(actor, ActorFailurePolicy.MAX_RESTARTS, 12);
+    assertFalse(supervisor.hasFailed());
+
+    actor.tell(FatalFailureMonitorTest::bug);
+
+    assertTrue(reason().endsWith("bug"));
+  }
+
+  @Test
+  void rare_failures_do_not_add_up() {
+    failTimes(spawn(ActorFailurePolicy.RESTART, worker), ActorFailurePolicy.MAX_RESTARTS + 1, 30);
+
+    assertFalse(supervisor.hasFailed());
+  }
+
+  @Test
+  void an_applications_code_cannot_fail_the_node() {
+    failTimes(
+        spawn(ActorFailurePolicy.KEEP_RESTARTING, worker), ActorFailurePolicy.MAX_RESTARTS + 1, 12);
+
+    assertFalse(supervisor.hasFailed());
+    assertEquals(
+        "The actor /system/part", BackgroundFailures.get(kit.system()).current().get(0).work());
+  }
+
+  @Test
+  void an_actor_may_stop_itself() {
+    ActorRef<String> actor =
+        spawn(ActorFailurePolicy.RESTART, Behaviors.receiveMessage(it -> Behaviors.stopped()));
+
+    actor.tell("stop");
+
+    TestProbe.create(kit.system()).expectTerminated(actor, TIMEOUT);
+    assertFalse(supervisor.hasFailed());
+  }
+
+  @Test
+  void the_end_of_the_system_is_no_failure() {
+    failTimes(spawn(ActorFailurePolicy.RESTART, worker), 1, 1);
+
+    kit.shutdownTestKit();
+
+    assertFalse(supervisor.hasFailed());
+  }
+
+  /** The actor runs on the test's thread, so that it keeps up with the manual time. */
+  private <T> ActorRef<T> spawn(ActorFailurePolicy choice, Behavior<T> actor) {
+    var here = DispatcherSelector.fromConfig("akka.test.calling-thread-dispatcher");
+    return kit.system().systemActorOf(choice.supervise(actor), "part", here);
+  }
+
+  private void failTimes(ActorRef<Runnable> actor, int times, int secondsApart) {
+    Awaitility.await().atMost(TIMEOUT).until(() -> runsHere(actor));
+    for (int i = 0; i < times; i++) {
+      actor.tell(FatalFailureMonitorTest::bug);
+      ManualTime.get(kit.system()).timePasses(Duration.ofSeconds(secondsApart));
+    }
+    assertEquals(1 + times, starts.get());
+  }
+
+  private static boolean runsHere(ActorRef<Runnable> actor) {
+    ThreadLocal<Boolean> ran = ThreadLocal.withInitial(() -> false);
+    actor.tell(() -> ran.set(true));
+    return ran.get();
+  }
+
+  private String reason() {
+    return supervisor
+        .failure()
+        .toCompletableFuture()
+        .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+        .join();
+  }
+
+  private static <T> T bug() {
+    throw new AssertionError("bug");
+  }
+}

@@ -1,0 +1,202 @@
+package io.tidemark.internal.channel;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.channel.handshake.ConnectionTarget;
+import io.tidemark.internal.channel.handshake.PortKind;
+import io.tidemark.internal.channel.socket.FrameFormat;
+import io.tidemark.internal.channel.socket.FramedConnection;
+import io.tidemark.internal.channel.socket.ProtocolVersions;
+import io.tidemark.internal.channel.socket.SelectorLoop;
+import io.tidemark.internal.protocol.IdentityCheck;
+import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.version.RequiredFeatureLevel;
+import io.tidemark.internal.wire.BrokerMessage;
+import io.tidemark.internal.wire.ClientMessageCodec;
+import io.tidemark.internal.wire.ReplicaMessage;
+import io.tidemark.internal.wire.WireMessages;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * A client's connection to the client port of one broker. Requests wait in order until it is open.
+ * An answer reaches only the request with its number. Thread-safe.
+ */
+public final class BrokerConnection {
+  /** Longer than a broker takes for any answer. */
+  private static final long ANSWER_NANOS = 60_000_000_000L;
+
+  private static final int MAX_FRAME_BYTES = 1 << 30;
+
+  /**
+   * @param type of the answer
+   */
+  private record PendingRequest(Class<?> type, long sentAt, CompletableFuture<Object> answer) {}
+
+  private record Outgoing(int number, Object request, FrameFormat.Frame frame) {}
+
+  private final Map<Integer, PendingRequest> calls = new ConcurrentHashMap<>();
+  private final AtomicInteger numbers = new AtomicInteger();
+
+  /** For at most the time of a look-up in the DNS and a greeting. */
+  private final List<Outgoing> waiting = new ArrayList<>();
+
+  private volatile FramedConnection open;
+  private volatile IOException failure;
+  private volatile long failedAt;
+
+  /** Blocks while the host's name is resolved. */
+  public void connect(
+      ConnectionsExtension connections, String host, int port, IdentityCheck cluster) {
+    try {
+      ConnectionTarget target =
+          new ConnectionTarget(PortKind.CLIENT, new InetSocketAddress(host, port), "");
+      FramedConnection connection =
+          connections.connect(target, cluster, it -> opened(it, connections.dataLoop(), cluster));
+      connection
+          .closed()
+          .thenAccept(
+              reason ->
+                  failed(
+                      open == null && connection.wasConnected() && !connection.wasRejected()
+                          ? "the greeting failed (%s); check that this is a client port, and this client's certificate or tidemark.security.login"
+                              .formatted(reason)
+                          : reason));
+    } catch (IOException | RuntimeException e) {
+      failed(e.toString());
+    }
+  }
+
+  private synchronized void opened(
+      FramedConnection connection, SelectorLoop loop, IdentityCheck cluster) {
+    connection.open(loop, new ResponseHandler(connection, cluster), MAX_FRAME_BYTES);
+    waiting.forEach(it -> transmit(connection, it));
+    waiting.clear();
+    open = connection;
+  }
+
+  private void failed(String reason) {
+    failedAt = System.nanoTime();
+    failure = new IOException(reason);
+    calls.keySet().forEach(number -> fail(number, failure));
+  }
+
+  private void fail(int number, IOException reason) {
+    PendingRequest call = calls.remove(number);
+    if (call != null) {
+      call.answer().completeExceptionally(reason);
+    }
+  }
+
+  /** By {@link System#nanoTime}; only after it has failed. */
+  public long failedAt() {
+    return failedAt;
+  }
+
+  public boolean isOpen() {
+    return open != null && failure == null;
+  }
+
+  /** Returns whether it ended at least so long ago. It never opens again. */
+  public boolean hasFailedFor(long nanos) {
+    return failure != null && System.nanoTime() - failedAt >= nanos;
+  }
+
+  /** Completes with a {@link ReplicaMessage.Reply}, or with an {@link IOException}. */
+  public CompletableFuture<Object> ask(ReplicaMessage.Ask ask) {
+    int number = numbers.incrementAndGet();
+    return send(
+        ReplicaMessage.Reply.class, new Outgoing(number, ask, FrameFormat.call(number, ask)));
+  }
+
+  /** Completes with the answer, or with an {@link IOException}. */
+  public CompletableFuture<Object> ask(BrokerMessage request) {
+    int number = numbers.incrementAndGet();
+    ClientMessageCodec.Kind<?, ?> kind = ClientMessageCodec.kindOf(request);
+    return send(
+        kind.answer(), new Outgoing(number, request, FrameFormat.call(number, kind, request)));
+  }
+
+  private CompletableFuture<Object> send(Class<?> type, Outgoing outgoing) {
+    int number = outgoing.number();
+    PendingRequest call = new PendingRequest(type, System.nanoTime(), new CompletableFuture<>());
+    calls.put(number, call);
+    if (failure != null) {
+      fail(number, failure);
+    } else if (open != null || !hold(outgoing)) {
+      transmit(open, outgoing);
+    }
+    return call.answer();
+  }
+
+  private synchronized boolean hold(Outgoing outgoing) {
+    return open == null && waiting.add(outgoing);
+  }
+
+  /** An older broker would close the connection for a request that it does not know. */
+  private void transmit(FramedConnection connection, Outgoing outgoing) {
+    int version = connection.version();
+    int needed =
+        version == ProtocolVersions.CURRENT.highest()
+            ? version
+            : RequiredFeatureLevel.of(outgoing.request());
+    if (needed <= version) {
+      connection.send(outgoing.frame());
+      return;
+    }
+    PendingRequest call = calls.remove(outgoing.number());
+    if (call != null) {
+      String reason =
+          "this request needs feature level %s, but the broker runs an older version that ends at level %s; upgrade all nodes, and then run 'tidemark raise-level'"
+              .formatted(needed, version);
+      ClientMessageCodec.refusalOf(outgoing.request(), ErrorCode.UNSUPPORTED_VERSION, reason)
+          .ifPresentOrElse(
+              call.answer()::complete,
+              () -> call.answer().completeExceptionally(new IOException(reason)));
+    }
+  }
+
+  private final class ResponseHandler implements FramedConnection.Handler {
+    private final FramedConnection connection;
+    private final IdentityCheck cluster;
+
+    ResponseHandler(FramedConnection connection, IdentityCheck cluster) {
+      this.connection = connection;
+      this.cluster = cluster;
+    }
+
+    @Override
+    public void received(byte kind, ByteBuffer body) {
+      if (kind == FrameFormat.IDENTITY) {
+        connection.admit(NodeIdentity.decode(body), cluster);
+        return;
+      }
+      int number = body.getInt();
+      PendingRequest call = calls.get(number);
+      if (call != null) {
+        Object answer =
+            ClientMessageCodec.isData(kind)
+                ? WireMessages.read(kind, body, ClientMessageCodec.NO_REFS)
+                : ClientMessageCodec.read(call.type(), body);
+        call.answer().complete(call.type().cast(answer));
+        calls.remove(number);
+      }
+    }
+
+    @Override
+    public void tick(long now) {
+      calls.forEach(
+          (number, call) -> {
+            if (now - call.sentAt() > ANSWER_NANOS) {
+              fail(number, new IOException("no answer within a minute"));
+            }
+          });
+    }
+  }
+}

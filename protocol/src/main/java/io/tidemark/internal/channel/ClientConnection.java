@@ -1,0 +1,111 @@
+package io.tidemark.internal.channel;
+
+import io.tidemark.internal.channel.socket.FrameFormat;
+import io.tidemark.internal.channel.socket.FramedConnection;
+import io.tidemark.internal.protocol.IdentityCheck;
+import io.tidemark.internal.security.Caller;
+import io.tidemark.internal.security.ClientMemoryLimiter;
+import io.tidemark.internal.security.PrincipalQuota;
+import io.tidemark.internal.wire.ClientMessageCodec;
+import io.tidemark.internal.wire.ReplicaMessage;
+import io.tidemark.internal.wire.WireMessages;
+import java.nio.ByteBuffer;
+
+/** A broker's end of a client's connection. All requests on it have the caller of its greeting. */
+final class ClientConnection implements FramedConnection.Handler, ClientMemoryLimiter.Holder {
+  /** The memory of the objects around an unanswered request. */
+  private static final int REQUEST_BYTES = 1 << 10;
+
+  private static final long MEMORY_WAIT_NANOS = 1_000_000;
+
+  private final FramedConnection connection;
+  private final Caller caller;
+  private final ClientRequestHandler service;
+  private final ClientMemoryLimiter memory;
+  private final PrincipalQuota quota;
+  private final IdentityCheck node;
+
+  /** A client may have connected before either side knew a cluster. */
+  private boolean owesIdentity;
+
+  ClientConnection(
+      FramedConnection connection,
+      String principal,
+      ClientRequestHandler service,
+      ClientMemoryLimiter memory,
+      IdentityCheck node) {
+    this.node = node;
+    this.owesIdentity = connection.peer() != null && connection.peer().cluster() == null;
+    this.connection = connection;
+    this.caller = new Caller(Caller.Kind.CLIENT, principal, connection.host());
+    this.service = service;
+    this.memory = memory;
+    this.quota = service.quotaOf(caller);
+  }
+
+  @Override
+  public long waitNanos(long now) {
+    return Math.max(
+        quota.waitNanos(now), memory.acceptsRequests(principal()) ? 0 : MEMORY_WAIT_NANOS);
+  }
+
+  @Override
+  public void received(byte code, ByteBuffer body) {
+    if (owesIdentity && node.self().cluster() != null) {
+      owesIdentity = false;
+      connection.send(FrameFormat.of(FrameFormat.IDENTITY, node.self().forClient().encode()));
+    }
+    int bytes = body.limit();
+    int number = body.getInt();
+    quota.received(bytes, System.nanoTime());
+    if (!ClientMessageCodec.isData(code)) {
+      ClientMessageCodec.Kind<?, ?> kind = ClientMessageCodec.kindOf(code);
+      service.ask(
+          caller,
+          ClientMessageCodec.read(kind.request(), body),
+          bytes,
+          answer -> answer(bytes, FrameFormat.call(number, kind, answer)));
+    } else if (WireMessages.read(code, body, ClientMessageCodec.NO_REFS)
+        instanceof ReplicaMessage.Ask ask) {
+      long id = ask.requestId();
+      service.ask(
+          caller,
+          ask.request(),
+          response ->
+              answer(bytes, FrameFormat.call(number, new ReplicaMessage.Reply(id, response))));
+    } else {
+      throw new IllegalArgumentException("a client sent a reply, but was not asked");
+    }
+    // Only now, because an invalid request gets no answer that would free its memory.
+    memory.addRequests(principal(), bytes + REQUEST_BYTES);
+  }
+
+  private void answer(int requestBytes, FrameFormat.Frame frame) {
+    memory.addRequests(principal(), -requestBytes - REQUEST_BYTES);
+    quota.sent(frame.bytes(), System.nanoTime());
+    connection.send(frame);
+    progressed();
+  }
+
+  @Override
+  public void progressed() {
+    memory.buffersChanged(this);
+  }
+
+  @Override
+  public String principal() {
+    return caller.principal();
+  }
+
+  @Override
+  public long bufferedBytes() {
+    return connection.bufferedBytes();
+  }
+
+  @Override
+  public void evict() {
+    connection.fail(
+        "the memory for clients is full, and '%s' holds most of it in incomplete requests and unread answers"
+            .formatted(principal()));
+  }
+}

@@ -1,0 +1,219 @@
+package io.tidemark.internal.channel;
+
+import akka.actor.Address;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Extension;
+import akka.actor.typed.ExtensionId;
+import akka.actor.typed.javadsl.Adapter;
+import com.typesafe.config.Config;
+import io.tidemark.internal.channel.handshake.ClientHandshake;
+import io.tidemark.internal.channel.handshake.ConnectionTarget;
+import io.tidemark.internal.channel.handshake.HandshakeCredentials;
+import io.tidemark.internal.channel.handshake.MutualTls;
+import io.tidemark.internal.channel.handshake.PortKind;
+import io.tidemark.internal.channel.handshake.ServerHandshake;
+import io.tidemark.internal.channel.socket.FramedConnection;
+import io.tidemark.internal.channel.socket.PortListener;
+import io.tidemark.internal.channel.socket.ProtocolVersions;
+import io.tidemark.internal.channel.socket.SelectorLoop;
+import io.tidemark.internal.memory.MemoryBudgetExtension;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.IdentityCheck;
+import io.tidemark.internal.security.ClientMemoryLimiter;
+import io.tidemark.internal.security.ConnectionLimits;
+import io.tidemark.internal.security.RateLimitedLogger;
+import io.tidemark.internal.security.SecuritySettings;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.wire.ActorSystemIdentity;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadFactory;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens the ports and connections of an actor system, and closes them when it ends. Greetings have
+ * a thread of their own, so that strangers and TLS handshakes never delay records.
+ */
+public final class ConnectionsExtension implements Extension {
+  private static final class Id extends ExtensionId<ConnectionsExtension> {
+    private static final Id INSTANCE = new Id();
+
+    @Override
+    public ConnectionsExtension createExtension(ActorSystem<?> system) {
+      return new ConnectionsExtension(system);
+    }
+  }
+
+  private final RateLimitedLogger log =
+      new RateLimitedLogger(LoggerFactory.getLogger(ConnectionsExtension.class));
+  private final ExtendedActorSystem classic;
+  private final Config config;
+  private final Address self;
+  private final HandshakeCredentials own;
+  private final SelectorLoop greeter;
+  private final SelectorLoop data;
+
+  /** Returns the instance of the actor system, and creates it at the first call. */
+  public static ConnectionsExtension get(ActorSystem<?> system) {
+    return Id.INSTANCE.apply(system);
+  }
+
+  private ConnectionsExtension(ActorSystem<?> system) {
+    this.classic = (ExtendedActorSystem) Adapter.toClassic(system);
+    this.config = system.settings().config();
+    this.self = system.address();
+    SecuritySettings settings = SecuritySettings.from(config);
+    this.own =
+        new HandshakeCredentials(
+            self.toString(),
+            settings,
+            settings.tls() ? new MutualTls(classic) : null,
+            ProtocolVersions.CURRENT,
+            ActorSystemIdentity.get(system));
+    this.greeter = newLoop("tidemark-greetings");
+    this.data = newLoop("tidemark-data", true);
+  }
+
+  SelectorLoop newLoop(String name) {
+    return newLoop(name, false);
+  }
+
+  private SelectorLoop newLoop(String name, boolean runsActors) {
+    try {
+      ThreadFactory threads =
+          task -> classic.threadFactory().newThread(FatalFailureMonitor.get(classic).vital(task));
+      SelectorLoop loop = new SelectorLoop(threads, name, runsActors);
+      classic.registerOnTermination(loop::close);
+      return loop;
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot create a selector for connections", e);
+    }
+  }
+
+  /**
+   * @throws IllegalArgumentException with the path, the value and the allowed values
+   */
+  public static void checkSettings(Config config) {
+    for (PortKind port : PortKind.values()) {
+      port.number(config);
+    }
+    ArterySettings.proxyPort(config);
+    maximum(config);
+  }
+
+  private static ConnectionLimits.Maximum maximum(Config config) {
+    return ConnectionLimits.Maximum.from(config, "tidemark.security");
+  }
+
+  /**
+   * Binds a port.
+   *
+   * @throws IllegalStateException when the port is in use, or the host is not this machine
+   */
+  public PortListener listen(PortKind port) {
+    return listen(
+        port.toString(),
+        new InetSocketAddress(host(), port.number(config)),
+        port.setting(),
+        ServerHandshake.protocol(own, port));
+  }
+
+  PortListener listen(
+      String name, InetSocketAddress address, String setting, PortListener.Protocol protocol) {
+    try {
+      return new PortListener(name, address, greeter, protocol, maximum(config));
+    } catch (IOException e) {
+      throw new IllegalStateException(
+          "cannot listen on %s:%s: %s; stop what uses it, or set another %s"
+              .formatted(address.getHostString(), address.getPort(), e.getMessage(), setting),
+          e);
+    }
+  }
+
+  /**
+   * Where the ports listen. Others may reach the node at an address that its machine does not have.
+   */
+  String host() {
+    String bind =
+        config.getString(
+            ArterySettings.proxyPort(config) == 0
+                ? "akka.remote.artery.bind.hostname"
+                : "tidemark.ports.bind-hostname");
+    return bind.isEmpty() || bind.startsWith("<") ? self.getHost().orElseThrow() : bind;
+  }
+
+  /** Null without TLS. */
+  MutualTls certificates() {
+    return own.certificates();
+  }
+
+  /**
+   * Starts to connect. If that fails, the returned connection closes.
+   *
+   * @param opened gets the connection when both sides have authenticated. It must end the greeting
+   *     before it returns
+   * @throws IOException when the process has no socket left
+   */
+  public FramedConnection connect(ConnectionTarget target, Consumer<FramedConnection> opened)
+      throws IOException {
+    return connect(target, own.identity(), opened);
+  }
+
+  FramedConnection connect(
+      ConnectionTarget target, IdentityCheck identity, Consumer<FramedConnection> opened)
+      throws IOException {
+    FramedConnection connection =
+        new FramedConnection(
+            SocketChannel.open(),
+            own.certificates() == null ? null : own.certificates().calling(target.address()),
+            fault ->
+                log.warn(
+                    () ->
+                        "Connection to the %s port at %s: %s; it is retried"
+                            .formatted(target.port(), target.address(), fault)));
+    ClientHandshake greeting = new ClientHandshake(connection, own.with(identity), target, opened);
+    // If the loop ends before it runs the task, it closes the socket.
+    connection.join(greeter);
+    greeter.schedule(0, () -> connection.greet(greeting, target.address()));
+    return connection;
+  }
+
+  /**
+   * Starts to answer the clients that connect to the listener. They get a thread of their own, so
+   * that their requests never delay the connections between nodes.
+   *
+   * @param services its argument runs a task on that thread
+   */
+  public void serveClients(
+      PortListener listener, Function<Executor, ClientRequestHandler> services) {
+    int frameBytes = ArterySettings.frameBytes(config);
+    ClientMemoryLimiter memory =
+        new ClientMemoryLimiter(
+            MemoryBudgetExtension.of(classic).open(MemoryCategory.REQUESTS, "client-port"),
+            4L * frameBytes);
+    SelectorLoop loop = newLoop("tidemark-clients");
+    ClientRequestHandler service = services.apply(task -> loop.schedule(0, task));
+    listener.accept(
+        (connection, principal) -> {
+          ClientConnection client =
+              new ClientConnection(connection, principal, service, memory, own.identity());
+          connection.open(loop, client, frameBytes);
+          connection.closed().thenRun(client::progressed);
+        });
+  }
+
+  /** Runs a short task on the thread of the greetings, unless the actor system has ended. */
+  public void schedule(long delayNanos, Runnable task) {
+    greeter.schedule(delayNanos, task);
+  }
+
+  SelectorLoop dataLoop() {
+    return data;
+  }
+}

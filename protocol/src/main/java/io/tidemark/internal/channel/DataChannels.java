@@ -1,0 +1,351 @@
+package io.tidemark.internal.channel;
+
+import akka.actor.Address;
+import akka.actor.AddressFromURIString;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorRefResolver;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.Extension;
+import akka.actor.typed.ExtensionId;
+import akka.actor.typed.javadsl.Adapter;
+import akka.pattern.Patterns;
+import com.typesafe.config.Config;
+import io.tidemark.internal.channel.handshake.ConnectionTarget;
+import io.tidemark.internal.channel.handshake.PortKind;
+import io.tidemark.internal.channel.socket.ActorRefTable;
+import io.tidemark.internal.channel.socket.FrameBufferPool;
+import io.tidemark.internal.channel.socket.FramedConnection;
+import io.tidemark.internal.channel.socket.PortListener;
+import io.tidemark.internal.memory.MemoryBudgetExtension;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.settings.SettingsReader;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
+import io.tidemark.internal.wire.ActorMessageSender;
+import io.tidemark.internal.wire.ActorSystemIdentity;
+import io.tidemark.internal.wire.ReplicaMessage;
+import io.tidemark.internal.wire.ReplicaMessage.Ask;
+import io.tidemark.internal.wire.ReplicaMessage.Data;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import scala.concurrent.ExecutionContextExecutor;
+
+/**
+ * Separate connections for the data path, in addition to the actor system's transport. A message
+ * then passes through fewer threads. Other messages do not wait behind records.
+ *
+ * <p>A request is addressed to a node, which finds the replica by the request's partition. So a
+ * sender looks up each node once, and no replica: see {@link NodeRoute}.
+ *
+ * <p>A node with a broker listens. Another node connects when it has a request, and answers use the
+ * same connection. If there is no connection, the actor system's transport carries the messages. A
+ * test transport that must see every message carries all of them.
+ *
+ * <p>A received request reaches only a replica, and its answer goes only to the node at the other
+ * end of the connection. A received reply reaches only an actor that has asked that node.
+ */
+public final class DataChannels implements Extension, ActorMessageSender {
+  private static final Logger LOG = LoggerFactory.getLogger(DataChannels.class);
+
+  private static final DispatcherSelector DISPATCHER =
+      DispatcherSelector.fromConfig("tidemark.dispatcher");
+
+  private static final class Id extends ExtensionId<DataChannels> {
+    private static final Id INSTANCE = new Id();
+
+    @Override
+    public DataChannels createExtension(ActorSystem<?> system) {
+      return new DataChannels(system);
+    }
+  }
+
+  private final ActorSystem<?> system;
+  private final ActorRefResolver resolver;
+  private final Executor blocking;
+  private final ExecutionContextExecutor background;
+
+  private final Address self;
+  private final int maxFrameBytes;
+  private final FrameBufferPool frames;
+
+  /** Null when data connections are disabled. */
+  private final ConnectionsExtension connections;
+
+  private final Map<Address, NodeConnection> open = new ConcurrentHashMap<>();
+
+  /** The brokers that were asked. Its lock keeps each route's connection equal to the open one. */
+  private final Map<Address, NodeRoute> routes = new ConcurrentHashMap<>();
+
+  private final Map<String, Address> nodes = new ConcurrentHashMap<>();
+  private final ReplyFilter askers = new ReplyFilter(Duration.ofMinutes(1));
+  private final ReplyFilter parkedFollowers =
+      new ReplyFilter(Duration.ofMillis(FetchRequest.PARKED_WAIT_MS).plusMinutes(1));
+  private volatile Consumer<Ask> replicas = request -> {};
+  private int port;
+
+  /** Returns the instance of the actor system, and creates it at the first call. */
+  public static DataChannels get(ActorSystem<?> system) {
+    return Id.INSTANCE.apply(system);
+  }
+
+  private DataChannels(ActorSystem<?> system) {
+
+    Config config = system.settings().config();
+    this.system = system;
+    this.resolver = ActorRefResolver.get(system);
+    this.blocking =
+        system.dispatchers().lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"));
+    this.background = system.dispatchers().lookup(DISPATCHER);
+    this.self = system.address();
+    this.frames =
+        new FrameBufferPool(
+            MemoryBudgetExtension.of(system).open(MemoryCategory.TAIL_CACHE, "spare frames"));
+    this.connections =
+        self.hasGlobalScope() && isEnabled(config) ? ConnectionsExtension.get(system) : null;
+    this.maxFrameBytes = ArterySettings.frameBytes(config);
+    if (connections != null) {
+      askers.expireOn(connections.dataLoop());
+      parkedFollowers.expireOn(connections.dataLoop());
+    }
+  }
+
+  /** Takes back the array of a received message. Nobody may use any part of it afterwards. */
+  public void release(byte[] frame) {
+    frames.give(frame);
+  }
+
+  static boolean isEnabled(Config config) {
+    String artery = "akka.remote.artery.";
+    return isOn(config)
+        && config.getString(artery + "transport").endsWith("tcp")
+        && !config.getBoolean(artery + "advanced.test-mode");
+  }
+
+  private static boolean isOn(Config config) {
+    return new SettingsReader(config).isOn("tidemark.data-connections");
+  }
+
+  /**
+   * @throws IllegalArgumentException when the setting is wrong; the message has its path, its value
+   *     and the allowed values
+   */
+  public static void checkSettings(Config config) {
+    isOn(config);
+  }
+
+  /**
+   * Maximum size of a message from an actor system to a replica. The transport drops larger
+   * messages without an error for the sender.
+   */
+  public static int largestMessage(Config config) {
+    boolean hasLargeStream =
+        !config.getStringList("akka.remote.artery.large-message-destinations").isEmpty();
+    return isEnabled(config) || hasLargeStream
+        ? ArterySettings.frameBytes(config)
+        : (int) Math.min(Integer.MAX_VALUE, config.getBytes(ArterySettings.FRAME));
+  }
+
+  /**
+   * Starts to accept requests and connections. Only nodes with replicas call it, once.
+   *
+   * @param requests gets each request for this node's replicas, on a thread that it must not block
+   * @throws IllegalStateException when the port cannot be opened
+   */
+  public synchronized void listen(Consumer<Ask> requests) {
+    replicas = requests;
+    if (connections != null) {
+      PortListener listener = connections.listen(PortKind.DATA);
+      listener.accept((connection, caller) -> opened(connection, ActorRefTable.addressOf(caller)));
+      port = listener.number();
+    }
+    system.systemActorOf(
+        ActorFailurePolicy.RESTART.supervise(ReplicaRequestReceiver.create(requests, port)),
+        ReplicaRequestReceiver.NAME,
+        DISPATCHER);
+  }
+
+  /** The port on which this node listens, for other nodes; 0 when it does not listen. */
+  synchronized int port() {
+    return port;
+  }
+
+  /**
+   * Sends a request to the replica of its partition on a node. Like any message, it can be lost.
+   *
+   * @param address {@code host:port} of the node's actor system, which may be this one
+   */
+  public void ask(String address, Ask request) {
+    Address node = nodeAt(address);
+    if (node.equals(self)) {
+      replicas.accept(request);
+      return;
+    }
+    if (connections != null) {
+      boolean isParked = request.request() instanceof FetchRequest fetch && fetch.isParked();
+      (isParked ? parkedFollowers : askers).add(request.replyTo(), node);
+    }
+    routeTo(node).ask(request);
+  }
+
+  /** Opens the connection to another node in the background, unless it is open. */
+  public void connect(String address) {
+    if (connections != null) {
+      routeTo(nodeAt(address)).prepare();
+    }
+  }
+
+  /** Whether a data connection to the node is open now, whichever side has opened it. */
+  public boolean isConnectedTo(Address node) {
+    return open.containsKey(node);
+  }
+
+  private Address nodeAt(String address) {
+    Address known = nodes.get(address);
+    return known != null
+        ? known
+        : nodes.computeIfAbsent(
+            address,
+            it -> AddressFromURIString.parse(self.protocol() + "://" + self.system() + "@" + it));
+  }
+
+  private NodeRoute routeTo(Address node) {
+    NodeRoute known = routes.get(node);
+    return known != null ? known : newRoute(node);
+  }
+
+  /** The other node may have connected first. */
+  private NodeRoute newRoute(Address node) {
+    synchronized (routes) {
+      NodeRoute route = routes.computeIfAbsent(node, it -> new NodeRoute(new NodeNetwork(it)));
+      NodeConnection connection = open.get(node);
+      if (connection != null) {
+        route.connected(connection::ask);
+      }
+      return route;
+    }
+  }
+
+  /**
+   * Sends a reply over a data connection if there is one. Everything else goes through the actor
+   * system's transport.
+   */
+  @Override
+  public <T> void tell(ActorRef<T> to, T message) {
+    NodeConnection connection = open.get(to.path().address());
+    boolean isSent =
+        connection != null
+            && message instanceof ReplicaMessage.Reply reply
+            && connection.send(to, reply);
+    if (!isSent) {
+      to.tell(message);
+    }
+  }
+
+  /** Does what the route to one node asks for. */
+  private final class NodeNetwork implements NodeRoute.Network {
+    private final Address node;
+
+    NodeNetwork(Address node) {
+      this.node = node;
+    }
+
+    @Override
+    public long now() {
+      return System.nanoTime();
+    }
+
+    /** By a selection, which reaches any incarnation of the node: see {@code BrokerActorLookup}. */
+    @Override
+    public void lookUp(NodeRoute route) {
+      Patterns.askWithReplyTo(
+              system
+                  .classicSystem()
+                  .actorSelection(node + "/system/" + ReplicaRequestReceiver.NAME),
+              replyTo -> new ReplicaMessage.Locate(Adapter.toTyped(replyTo)),
+              Duration.ofNanos(NodeRoute.HOLD_NANOS))
+          .thenAcceptAsync(found -> route.located((ReplicaMessage.Located) found), background);
+    }
+
+    @Override
+    public void connect(int dataPort) {
+      blocking.execute(() -> open(dataPort));
+    }
+
+    /** Blocks while the host name is resolved. */
+    private void open(int dataPort) {
+      try {
+        InetSocketAddress address = new InetSocketAddress(node.getHost().orElseThrow(), dataPort);
+        connections.connect(
+            new ConnectionTarget(PortKind.DATA, address, node.toString()),
+            connection -> opened(connection, node));
+      } catch (IOException | RuntimeException e) {
+        LOG.debug(
+            "no data connection to {}, port {}; Akka's transport is used instead: {}",
+            node,
+            dataPort,
+            e.toString());
+      }
+    }
+
+    @Override
+    public void remind(NodeRoute route) {
+      system
+          .scheduler()
+          .scheduleOnce(Duration.ofNanos(NodeRoute.LOOK_UP_NANOS), route::timePassed, background);
+    }
+  }
+
+  private void opened(FramedConnection connection, Address peer) {
+    ActorRefTable refs = new ActorRefTable(resolver, List.of(self, peer), connection::sendWithNext);
+    NodeConnection toPeer =
+        new NodeConnection(
+            connection,
+            ActorSystemIdentity.get(system),
+            refs,
+            maxFrameBytes,
+            request -> deliver(peer, request),
+            (to, reply) -> deliver(peer, to, reply));
+    connection.readInto(frames);
+    connection.open(connections.dataLoop(), toPeer, maxFrameBytes);
+    synchronized (routes) {
+      open.put(peer, toPeer);
+      NodeRoute route = routes.get(peer);
+      if (route != null) {
+        route.connected(toPeer::ask);
+      }
+    }
+    // On another thread, because a route may be sending when its connection closes.
+    connection.closed().thenRunAsync(() -> closed(peer, toPeer), background);
+  }
+
+  private void closed(Address peer, NodeConnection connection) {
+    synchronized (routes) {
+      NodeRoute route = routes.get(peer);
+      if (open.remove(peer, connection) && route != null) {
+        route.disconnected();
+      }
+    }
+  }
+
+  private void deliver(Address peer, Ask request) {
+    if (request.replyTo().path().address().equals(peer)) {
+      replicas.accept(request);
+    }
+  }
+
+  /** A dropped reply leaves the connection open, because its actor may just have stopped. */
+  private void deliver(Address peer, ActorRef<Object> to, Data reply) {
+    if (askers.contains(to, peer) || parkedFollowers.contains(to, peer)) {
+      to.tell(reply);
+    }
+  }
+}

@@ -1,0 +1,107 @@
+package io.tidemark.internal.channel;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import akka.actor.Address;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.typed.ActorSystem;
+import akka.remote.RemoteActorRefProvider;
+import akka.remote.artery.ArteryTransport;
+import io.tidemark.internal.channel.handshake.MutualTls;
+import io.tidemark.internal.channel.socket.PortListener;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+
+/**
+ * Puts Tidemark's limits in front of Akka's servers, which have too few of their own. Such a server
+ * then listens on the loopback address only.
+ */
+public final class LimitingProxies {
+  /** Browsers send cookies, so a request cannot keep to the limit of a greeting. */
+  private static final int MAX_HEADER_BYTES = 16 << 10;
+
+  private LimitingProxies() {}
+
+  /**
+   * If the settings ask for it, opens a port that lets only callers with a node's certificate reach
+   * Artery.
+   */
+  public static void forArtery(ActorSystem<?> system) {
+    int port = ArterySettings.proxyPort(system.settings().config());
+    if (port == 0) {
+      return;
+    }
+    ConnectionsExtension connections = ConnectionsExtension.get(system);
+    MutualTls certificates = connections.certificates();
+    String host = system.address().getHost().orElseThrow();
+    var artery =
+        new ProxyConnection.Server(
+            boundAddress(system),
+            () -> certificates.callingArtery(host, port),
+            connections.newLoop("tidemark-artery-proxy"));
+    var protocol =
+        new PortListener.Protocol(
+            peer -> certificates.acceptingArtery(host, port),
+            (caller, authenticated) ->
+                new ProxyConnection(
+                    caller,
+                    artery,
+                    bytes -> {
+                      if (!caller.tls().isEstablished()) {
+                        return false;
+                      }
+                      certificates.checkIsNode(caller.tls().session(), host, false);
+                      authenticated.accept(caller.host());
+                      return true;
+                    }));
+    connections
+        .listen(
+            "Artery",
+            new InetSocketAddress(connections.host(), port),
+            ArterySettings.ARTERY_PORT,
+            protocol)
+        .accept((caller, name) -> {});
+  }
+
+  private static InetSocketAddress boundAddress(ActorSystem<?> system) {
+    var provider =
+        (RemoteActorRefProvider) ((ExtendedActorSystem) system.classicSystem()).provider();
+    Address bound = ((ArteryTransport) provider.transport()).bindAddress().address();
+    return new InetSocketAddress(bound.getHost().orElseThrow(), bound.getPort().orElseThrow());
+  }
+
+  /**
+   * Opens a port for plain HTTP. Its callers never count as authenticated, so a new one can always
+   * replace an old one.
+   *
+   * @param setting the name of the port's setting, for errors
+   * @return the port's number
+   */
+  public static int forHttp(
+      ActorSystem<?> system, InetSocketAddress address, String setting, InetSocketAddress server) {
+    ConnectionsExtension connections = ConnectionsExtension.get(system);
+    var http =
+        new ProxyConnection.Server(server, () -> null, connections.newLoop("tidemark-http-proxy"));
+    PortListener listener =
+        connections.listen(
+            "HTTP",
+            address,
+            setting,
+            new PortListener.Protocol(
+                peer -> null,
+                (caller, authenticated) ->
+                    new ProxyConnection(caller, http, LimitingProxies::hasHeaders)));
+    listener.accept((caller, name) -> {});
+    return listener.number();
+  }
+
+  @SuppressWarnings("ByteBufferBackingArray") // The buffer was allocated with its own array.
+  private static boolean hasHeaders(ByteBuffer bytes) {
+    int length = Math.min(bytes.remaining(), MAX_HEADER_BYTES);
+    boolean hasEnd = new String(bytes.array(), 0, length, ISO_8859_1).contains("\r\n\r\n");
+    if (!hasEnd && length == MAX_HEADER_BYTES) {
+      throw new IllegalArgumentException("the request has more than 16 KiB of headers");
+    }
+    return hasEnd;
+  }
+}

@@ -1,0 +1,101 @@
+package io.tidemark.internal.channel;
+
+import akka.actor.typed.ActorRef;
+import io.tidemark.internal.channel.socket.ActorRefTable;
+import io.tidemark.internal.channel.socket.FrameFormat;
+import io.tidemark.internal.channel.socket.FramedConnection;
+import io.tidemark.internal.protocol.IdentityCheck;
+import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.wire.ReplicaMessage.Ask;
+import io.tidemark.internal.wire.ReplicaMessage.Data;
+import io.tidemark.internal.wire.WireMessages;
+import java.nio.BufferOverflowException;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * An open data connection to another node. It turns messages into frames, and frames into messages.
+ */
+final class NodeConnection implements FramedConnection.Handler {
+  private final FramedConnection connection;
+  private final IdentityCheck identity;
+  private final ActorRefTable refs;
+  private final int maxFrameBytes;
+  private final Consumer<Ask> requests;
+  private final BiConsumer<ActorRef<Object>, Data> replies;
+
+  /**
+   * @param replies gets each reply with the actor that it is addressed to
+   */
+  NodeConnection(
+      FramedConnection connection,
+      IdentityCheck identity,
+      ActorRefTable refs,
+      int maxFrameBytes,
+      Consumer<Ask> requests,
+      BiConsumer<ActorRef<Object>, Data> replies) {
+    this.connection = connection;
+    this.identity = identity;
+    this.refs = refs;
+    this.maxFrameBytes = maxFrameBytes;
+    this.requests = requests;
+    this.replies = replies;
+  }
+
+  /** A request names only its partition. Returns false when it must be sent another way. */
+  boolean ask(Ask request) {
+    return send(null, request);
+  }
+
+  /**
+   * Returns false when the message must be sent another way.
+   *
+   * @param to null for a request
+   */
+  boolean send(ActorRef<?> to, Data message) {
+    FrameFormat.Frame frame;
+    try {
+      frame =
+          FrameFormat.of(
+              WireMessages.kindOf(message),
+              head -> {
+                if (to != null) {
+                  refs.put(head, to);
+                }
+                WireMessages.writeHead(message, head, refs);
+              },
+              WireMessages.tailOf(message));
+    } catch (BufferOverflowException e) {
+      return false;
+    }
+    if (frame.bytes() - FrameFormat.LENGTH_BYTES > maxFrameBytes) {
+      return false;
+    }
+    connection.send(frame);
+    if (refs.isFull()) {
+      connection.close("it has used " + ActorRefTable.MAX + " actor refs and is replaced");
+    }
+    return true;
+  }
+
+  @Override
+  public void received(byte kind, ByteBuffer body) {
+    if (kind == FrameFormat.REF) {
+      refs.received(body);
+    } else if (WireMessages.isRequest(kind)) {
+      requests.accept((Ask) WireMessages.read(kind, body, refs));
+    } else {
+      replies.accept(refs.get(body), WireMessages.read(kind, body, refs));
+    }
+  }
+
+  /** A starting node may have accepted the greeting before it had read its metadata. */
+  @Override
+  public void tick(long now) {
+    identity
+        .check(Objects.requireNonNullElse(connection.peer(), NodeIdentity.UNKNOWN))
+        .ifPresent(it -> connection.close(it.reason()));
+  }
+}

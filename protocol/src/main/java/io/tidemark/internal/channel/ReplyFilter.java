@@ -1,0 +1,44 @@
+package io.tidemark.internal.channel;
+
+import akka.actor.Address;
+import akka.actor.typed.ActorRef;
+import io.tidemark.internal.channel.socket.SelectorLoop;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The actors that have recently sent a request to a node. Only they may get its replies.
+ * Thread-safe.
+ */
+final class ReplyFilter {
+
+  private record Asked(ActorRef<?> requester, Address node) {}
+
+  private final long periodNanos;
+  private volatile Set<Asked> current = ConcurrentHashMap.newKeySet();
+  private volatile Set<Asked> previous = Set.of();
+
+  /**
+   * @param period longer than a replica takes to answer. An asker is kept for one to two periods
+   */
+  ReplyFilter(Duration period) {
+    this.periodNanos = period.toNanos();
+  }
+
+  void add(ActorRef<?> requester, Address node) {
+    current.add(new Asked(requester, node));
+  }
+
+  boolean contains(ActorRef<?> requester, Address node) {
+    Asked asked = new Asked(requester, node);
+    return current.contains(asked) || previous.contains(asked);
+  }
+
+  /** Forgets old askers for as long as the loop runs. */
+  void expireOn(SelectorLoop loop) {
+    previous = current;
+    current = ConcurrentHashMap.newKeySet();
+    loop.schedule(periodNanos, () -> expireOn(loop));
+  }
+}

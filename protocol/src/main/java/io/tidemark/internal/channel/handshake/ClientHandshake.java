@@ -1,0 +1,98 @@
+package io.tidemark.internal.channel.handshake;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.internal.channel.socket.FrameFormat;
+import io.tidemark.internal.channel.socket.FramedConnection;
+import io.tidemark.internal.channel.socket.TlsSession;
+import io.tidemark.internal.protocol.IdentityCheck;
+import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.security.SecuritySettings;
+import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+
+/**
+ * The greeting of the side that connects. It sends no request until the listener has proved who it
+ * is.
+ */
+public final class ClientHandshake implements FramedConnection.Handler {
+  private final FramedConnection connection;
+  private final MutualTls certificates;
+  private final ConnectionTarget target;
+  private final Consumer<FramedConnection> opened;
+  private final String secret;
+  private final FrameFormat.Hello hello;
+  private final IdentityCheck identity;
+  private NodeIdentity peer;
+  private SharedSecretProof proof;
+  private boolean greeted;
+
+  public ClientHandshake(
+      FramedConnection connection,
+      HandshakeCredentials own,
+      ConnectionTarget target,
+      Consumer<FramedConnection> opened) {
+    boolean isClient = target.port() == PortKind.CLIENT;
+    SecuritySettings.Login login = own.settings().login();
+    this.connection = connection;
+    this.certificates = own.certificates();
+    this.target = target;
+    this.identity = own.identity();
+    this.opened = opened;
+    this.secret = isClient ? login.secret() : own.settings().secret();
+    this.hello =
+        new FrameFormat.Hello(
+            target.port().toString(),
+            isClient ? login.user() : own.self(),
+            target.node(),
+            secret.isEmpty() ? "" : SharedSecretProof.nonce(),
+            own.versions(),
+            identity.self());
+    connection.speaks(own.versions().highest());
+  }
+
+  @Override
+  public void progressed() {
+    TlsSession tls = connection.tls();
+    if (greeted || tls != null && !tls.isEstablished()) {
+      return;
+    }
+    if (tls != null) {
+      String host = target.address().getHostString();
+      MutualTls.checkHost(tls.session(), host);
+      if (target.port() != PortKind.CLIENT) {
+        certificates.checkIsNode(tls.session(), host, true);
+      }
+    }
+    greeted = true;
+    connection.send(FrameFormat.hello(hello));
+  }
+
+  @Override
+  public void received(byte kind, ByteBuffer body) {
+    if (kind == FrameFormat.VERSIONS && greeted && proof == null) {
+      connection.speaks(hello.versions().agreeWith(FrameFormat.versions(body)));
+    } else if (kind == FrameFormat.CHALLENGE && proof == null) {
+      if (secret.isEmpty()) {
+        throw new IllegalArgumentException(
+            "the node wants a secret; set tidemark.security."
+                + (target.port() == PortKind.CLIENT ? "login" : "secret"));
+      }
+      proof = new SharedSecretProof(secret, hello, UTF_8.decode(body).toString());
+      connection.send(FrameFormat.of(FrameFormat.RESPONSE, proof.bytes(FrameFormat.RESPONSE)));
+    } else if (kind == FrameFormat.IDENTITY && greeted && peer == null) {
+      peer = NodeIdentity.decode(body);
+    } else if (kind == FrameFormat.WELCOME && greeted) {
+      if (proof != null) {
+        proof.check(kind, body);
+      } else if (!secret.isEmpty()) {
+        throw new IllegalArgumentException("the node has no secret, but this side has one");
+      }
+      if (connection.admit(peer, identity)) {
+        opened.accept(connection);
+      }
+    } else {
+      throw new IllegalArgumentException("a frame of kind " + kind + " is no part of a greeting");
+    }
+  }
+}

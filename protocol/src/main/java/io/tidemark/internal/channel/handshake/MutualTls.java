@@ -1,0 +1,150 @@
+package io.tidemark.internal.channel.handshake;
+
+import akka.actor.ExtendedActorSystem;
+import akka.remote.artery.tcp.SSLEngineProvider;
+import akka.remote.artery.tcp.SSLEngineProviderSetup;
+import io.tidemark.internal.channel.socket.TlsSession;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.util.Collection;
+import java.util.List;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+
+/**
+ * Mutual TLS 1.3 with the keys of Artery's engine provider. Each connection asks the provider
+ * again, so it gets rotated certificates as Artery does.
+ */
+public final class MutualTls {
+  private static final String PROVIDER = "akka.remote.artery.ssl.ssl-engine-provider";
+
+  /** The types of alternative names in RFC 5280. */
+  private static final Integer DNS_NAME = 2;
+
+  private static final Integer IP_ADDRESS = 7;
+
+  /** Java parses these without a look-up in the DNS, which could block. */
+  private static final Pattern LITERAL =
+      Pattern.compile(
+          "((25[0-5]|2[0-4]\\d|1?\\d?\\d)(\\.(?!$)|$)){4}|\\[?[0-9a-fA-F]*:[0-9a-fA-F:.]+]?");
+
+  private final SSLEngineProvider provider;
+
+  public MutualTls(ExtendedActorSystem system) {
+    this.provider =
+        system
+            .settings()
+            .setup()
+            .get(SSLEngineProviderSetup.class)
+            .map(setup -> setup.sslEngineProvider().apply(system))
+            .orElseGet(() -> configured(system));
+    // Unreadable keys must fail the start, not each connection.
+    provider.createClientSSLEngine("", 0);
+  }
+
+  private static SSLEngineProvider configured(ExtendedActorSystem system) {
+    String name = system.settings().config().getString(PROVIDER);
+    try {
+      return Class.forName(name, true, system.dynamicAccess().classLoader())
+          .asSubclass(SSLEngineProvider.class)
+          .getConstructor(akka.actor.ActorSystem.class)
+          .newInstance(system);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalArgumentException(PROVIDER + " is " + name + ", which cannot be created", e);
+    }
+  }
+
+  public TlsSession calling(InetSocketAddress peer) {
+    return new TlsSession(
+        () -> restricted(provider.createClientSSLEngine(peer.getHostString(), peer.getPort())));
+  }
+
+  TlsSession accepting(InetSocketAddress peer) {
+    return new TlsSession(() -> restricted(mutual(peer.getHostString(), peer.getPort())));
+  }
+
+  /** With Artery's own versions and ciphers. */
+  public TlsSession callingArtery(String host, int port) {
+    return new TlsSession(() -> provider.createClientSSLEngine(host, port));
+  }
+
+  public TlsSession acceptingArtery(String host, int port) {
+    return new TlsSession(() -> mutual(host, port));
+  }
+
+  private SSLEngine mutual(String host, int port) {
+    SSLEngine engine = provider.createServerSSLEngine(host, port);
+    engine.setNeedClientAuth(true);
+    return engine;
+  }
+
+  private static SSLEngine restricted(SSLEngine engine) {
+    SSLParameters parameters = engine.getSSLParameters();
+    parameters.setProtocols(new String[] {"TLSv1.3"});
+    parameters.setCipherSuites(new String[] {"TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384"});
+    // The greeting checks the hosts of nodes. A client's certificate names none.
+    parameters.setEndpointIdentificationAlgorithm("");
+    engine.setSSLParameters(parameters);
+    return engine;
+  }
+
+  /** The subject of the peer's certificate, as in {@code CN=billing,O=Shop}. */
+  static String subjectOf(SSLSession session) {
+    return certificateOf(session).getSubjectX500Principal().getName();
+  }
+
+  /** Checks that Artery would accept the peer as a node, too. */
+  public void checkIsNode(SSLSession session, String host, boolean isCaller) {
+    scala.Option<Throwable> refusal =
+        isCaller
+            ? provider.verifyClientSession(host, session)
+            : provider.verifyServerSession(host, session);
+    if (refusal.isDefined()) {
+      throw new IllegalArgumentException(
+          "the certificate of %s is not that of a node: %s"
+              .formatted(subjectOf(session), refusal.get().getMessage()));
+    }
+  }
+
+  /** Checks that the peer's certificate has the host among its alternative names. */
+  static void checkHost(SSLSession session, String host) {
+    try {
+      Collection<List<?>> names = certificateOf(session).getSubjectAlternativeNames();
+      for (List<?> name : names == null ? List.<List<?>>of() : names) {
+        if (matches(name.get(0), name.get(1).toString(), host)) {
+          return;
+        }
+      }
+    } catch (CertificateParsingException | UnknownHostException e) {
+      throw new IllegalArgumentException("cannot compare a certificate with " + host + ": " + e, e);
+    }
+    throw new IllegalArgumentException(
+        "the certificate of %s is not for %s; add this host to its subject alternative names"
+            .formatted(subjectOf(session), host));
+  }
+
+  public static boolean matches(Object type, String name, String host) throws UnknownHostException {
+    if (LITERAL.matcher(host).matches()) {
+      return type.equals(IP_ADDRESS)
+          && InetAddress.getByName(name).equals(InetAddress.getByName(host));
+    }
+    int dot = host.indexOf('.');
+    return type.equals(DNS_NAME)
+        && (name.equalsIgnoreCase(host)
+            || dot > 0 && name.equalsIgnoreCase("*" + host.substring(dot)));
+  }
+
+  private static X509Certificate certificateOf(SSLSession session) {
+    try {
+      return (X509Certificate) session.getPeerCertificates()[0];
+    } catch (SSLPeerUnverifiedException e) {
+      throw new IllegalArgumentException("the other side has no certificate", e);
+    }
+  }
+}

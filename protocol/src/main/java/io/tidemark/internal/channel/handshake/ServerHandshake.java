@@ -1,0 +1,113 @@
+package io.tidemark.internal.channel.handshake;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.internal.channel.socket.ActorRefTable;
+import io.tidemark.internal.channel.socket.FrameFormat;
+import io.tidemark.internal.channel.socket.FramedConnection;
+import io.tidemark.internal.channel.socket.PortListener;
+import io.tidemark.internal.protocol.NodeIdentity;
+import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLSession;
+
+/** The greeting of the side that accepts a connection. It finds out who the caller is. */
+public final class ServerHandshake implements FramedConnection.Handler {
+  /** The principal of a client when the node does not authenticate, as in Kafka. */
+  private static final String ANONYMOUS = "ANONYMOUS";
+
+  private final FramedConnection connection;
+  private final HandshakeCredentials own;
+  private final PortKind port;
+  private final Consumer<String> opened;
+  private SharedSecretProof proof;
+  private NodeIdentity peer;
+
+  /**
+   * @param opened receives the address of a node, or the name of a client
+   */
+  ServerHandshake(
+      FramedConnection connection,
+      HandshakeCredentials own,
+      PortKind port,
+      Consumer<String> opened) {
+    this.connection = connection;
+    this.own = own;
+    this.port = port;
+    this.opened = opened;
+  }
+
+  public static PortListener.Protocol protocol(HandshakeCredentials own, PortKind port) {
+    return new PortListener.Protocol(
+        peer -> own.certificates() == null ? null : own.certificates().accepting(peer),
+        (connection, authenticated) -> new ServerHandshake(connection, own, port, authenticated));
+  }
+
+  @Override
+  public void received(byte kind, ByteBuffer body) {
+    if (kind == FrameFormat.HELLO && proof == null) {
+      greeted(FrameFormat.hello(body));
+    } else if (kind == FrameFormat.RESPONSE && proof != null) {
+      proof.check(kind, body);
+      welcome(proof.hello().from(), proof.bytes(FrameFormat.WELCOME));
+    } else {
+      throw new IllegalArgumentException("the connection did not begin with a greeting");
+    }
+  }
+
+  private void greeted(FrameFormat.Hello hello) {
+    // Another node may have had this port before.
+    if (!hello.port().equals(port.toString())
+        || !hello.to().isEmpty() && !hello.to().equals(own.self())) {
+      throw new IllegalArgumentException(
+          "the greeting is for the %s port of '%s'".formatted(hello.port(), hello.to()));
+    }
+    if (hello.versions().highest() > own.versions().highest()
+        || hello.versions().highest() < own.versions().lowest()) {
+      connection.send(FrameFormat.versions(own.versions()));
+    }
+    connection.speaks(own.versions().agreeWith(hello.versions()));
+    peer = hello.identity();
+    if (connection.tls() != null) {
+      welcome(certified(hello, connection.tls().session()), new byte[0]);
+    } else if (own.settings().secret().isEmpty()) {
+      welcome(port == PortKind.CLIENT ? ANONYMOUS : hello.from(), new byte[0]);
+    } else {
+      proof = new SharedSecretProof(secretOf(hello.from()), hello, SharedSecretProof.nonce());
+      connection.send(FrameFormat.of(FrameFormat.CHALLENGE, proof.challenge().getBytes(UTF_8)));
+    }
+  }
+
+  private String certified(FrameFormat.Hello hello, SSLSession session) {
+    if (port == PortKind.CLIENT) {
+      return MutualTls.subjectOf(session);
+    }
+    String host = ActorRefTable.addressOf(hello.from()).getHost().orElseThrow();
+    own.certificates().checkIsNode(session, host, false);
+    MutualTls.checkHost(session, host);
+    return hello.from();
+  }
+
+  /** An unknown user gets a challenge, too, so that nobody can find out which users exist. */
+  private String secretOf(String caller) {
+    return port == PortKind.CLIENT
+        ? own.settings().users().getOrDefault(caller, SharedSecretProof.nonce())
+        : own.settings().secret();
+  }
+
+  private void welcome(String caller, byte[] ownProof) {
+    // A client checks the node itself, so that its errors can give the reason.
+    if (port != PortKind.CLIENT && !connection.admit(peer, own.identity())) {
+      return;
+    }
+    if (peer != null) {
+      NodeIdentity self = own.identity().self();
+      connection.send(
+          FrameFormat.of(
+              FrameFormat.IDENTITY, (port == PortKind.CLIENT ? self.forClient() : self).encode()));
+    }
+    connection.send(FrameFormat.of(FrameFormat.WELCOME, ownProof));
+    connection.presented(peer);
+    opened.accept(caller);
+  }
+}

@@ -1,0 +1,56 @@
+package io.tidemark.internal.channel.handshake;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.internal.channel.socket.FrameFormat;
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.security.SecureRandom;
+import java.util.HexFormat;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * Proves a shared secret without sending it. A proof covers random bytes of both sides, the names
+ * in the greeting, and its own direction. So it is useless on any other connection.
+ */
+record SharedSecretProof(String secret, FrameFormat.Hello hello, String challenge) {
+  private static final String ALGORITHM = "HmacSHA256";
+  private static final int NONCE_BYTES = 16;
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  static String nonce() {
+    byte[] bytes = new byte[NONCE_BYTES];
+    RANDOM.nextBytes(bytes);
+    return HexFormat.of().formatHex(bytes);
+  }
+
+  /**
+   * @param kind of the frame that carries it
+   */
+  byte[] bytes(byte kind) {
+    try {
+      Mac mac = Mac.getInstance(ALGORITHM);
+      mac.init(new SecretKeySpec(secret.getBytes(UTF_8), ALGORITHM));
+      mac.update(kind);
+      mac.update(FrameFormat.hello(hello).head());
+      return mac.doFinal(challenge.getBytes(UTF_8));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this Java has no " + ALGORITHM, e);
+    }
+  }
+
+  void check(byte kind, ByteBuffer received) {
+    if (!MessageDigest.isEqual(bytes(kind), FrameFormat.copy(received).array())) {
+      throw new IllegalArgumentException(
+          "the secret of '%s' differs between the two sides; check tidemark.security on both"
+              .formatted(hello.from()));
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "proof for " + hello;
+  }
+}

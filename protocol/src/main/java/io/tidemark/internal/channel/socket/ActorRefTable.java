@@ -1,0 +1,103 @@
+package io.tidemark.internal.channel.socket;
+
+import akka.actor.Address;
+import akka.actor.AddressFromURIString;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorRefResolver;
+import io.tidemark.internal.wire.WireMessages;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+
+/**
+ * The actor refs that one connection uses, by number. Each side counts the refs that it has sent,
+ * and sends each one in full only once.
+ *
+ * <p>Invariant: a ref is sent before any message that uses its number.
+ */
+public final class ActorRefTable implements WireMessages.Refs {
+  /**
+   * After this many refs, a new connection replaces the old one, because most of the refs belong to
+   * stopped actors by then.
+   */
+  public static final int MAX = 50_000;
+
+  private static final int MAX_PATH_BYTES = 1 << 10;
+
+  private final ActorRefResolver resolver;
+  private final List<Address> ends;
+  private final Consumer<FrameFormat.Frame> send;
+  private final Map<ActorRef<?>, Integer> sentRefs = new ConcurrentHashMap<>();
+  private final AtomicInteger next = new AtomicInteger();
+  private final List<ActorRef<?>> received = new ArrayList<>();
+
+  /**
+   * @param ends the two nodes; a connection accepts only refs of their actors
+   * @param send sends a frame after all earlier ones; any thread calls it
+   */
+  public ActorRefTable(
+      ActorRefResolver resolver, List<Address> ends, Consumer<FrameFormat.Frame> send) {
+    this.ends = ends;
+    this.resolver = resolver;
+    this.send = send;
+  }
+
+  public boolean isFull() {
+    return next.get() >= MAX;
+  }
+
+  @Override
+  public void put(ByteBuffer out, ActorRef<?> ref) {
+    Integer number = sentRefs.get(ref);
+    out.putInt(number != null ? number : tell(ref));
+  }
+
+  private synchronized int tell(ActorRef<?> ref) {
+    return sentRefs.computeIfAbsent(
+        ref,
+        it -> {
+          send.accept(FrameFormat.ref(resolver.toSerializationFormat(it)));
+          return next.getAndIncrement();
+        });
+  }
+
+  /** Only the reading thread calls this. */
+  public void received(ByteBuffer body) {
+    if (received.size() > MAX + 1_000) {
+      throw new IllegalArgumentException("the other side uses more than " + MAX + " refs");
+    }
+    if (body.remaining() > MAX_PATH_BYTES) {
+      throw new IllegalArgumentException("a ref has " + body.remaining() + " bytes");
+    }
+    String path = FrameFormat.ref(body);
+    if (!path.startsWith(ends.get(0) + "/") && !path.startsWith(ends.get(1) + "/")) {
+      throw new IllegalArgumentException("the ref " + path + " is of a third node");
+    }
+    received.add(resolver.resolveActorRef(path));
+  }
+
+  /**
+   * @throws IllegalArgumentException when the text is not the address of a node
+   */
+  public static Address addressOf(String text) {
+    scala.Option<Address> address = AddressFromURIString.unapply(text);
+    if (address.isEmpty() || address.get().hasLocalScope()) {
+      throw new IllegalArgumentException("'" + text + "' is not the address of a node");
+    }
+    return address.get();
+  }
+
+  @SuppressWarnings("unchecked")
+  @Override
+  public <T> ActorRef<T> get(ByteBuffer in) {
+    int number = in.getInt();
+    if (number < 0 || number >= received.size()) {
+      throw new IllegalArgumentException("the other side did not send ref number " + number);
+    }
+    return (ActorRef<T>) received.get(number);
+  }
+}

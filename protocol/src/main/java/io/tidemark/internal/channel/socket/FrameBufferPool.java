@@ -1,0 +1,56 @@
+package io.tidemark.internal.channel.socket;
+
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.record.encoding.ByteArrayPool;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Iterator;
+
+/**
+ * Arrays for large frames. Most receivers never return theirs, so an array is at most an eighth
+ * larger than its frame. Thread-safe.
+ */
+public final class FrameBufferPool implements ByteArrayPool {
+  /** Allocating smaller arrays costs less than keeping them. */
+  public static final int MIN_BYTES = 64 << 10;
+
+  private static final int MAX_FREE_BYTES = 8 << 20;
+
+  /** The newest is first, because it may still be in the processor's cache. */
+  private final Deque<byte[]> free = new ArrayDeque<>();
+
+  private final MemoryAccount memory;
+
+  public FrameBufferPool(MemoryAccount memory) {
+    this.memory = memory;
+  }
+
+  @Override
+  public byte[] take(int bytes) {
+    if (bytes < MIN_BYTES) {
+      return new byte[bytes];
+    }
+    int step = Integer.highestOneBit(bytes) / 8;
+    int size = (bytes + step - 1) / step * step;
+    synchronized (this) {
+      for (Iterator<byte[]> all = free.iterator(); all.hasNext(); ) {
+        byte[] array = all.next();
+        if (array.length == size) {
+          all.remove();
+          memory.add(-size);
+          return array;
+        }
+      }
+    }
+    return new byte[size];
+  }
+
+  @Override
+  public synchronized void give(byte[] array) {
+    free.addFirst(array);
+    memory.add(array.length);
+    while (memory.bytes() > Math.min(MAX_FREE_BYTES, memory.limit() / 4)) {
+      memory.add(-free.removeLast().length);
+    }
+  }
+}

@@ -1,0 +1,108 @@
+package io.tidemark.internal.channel.socket;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+
+/**
+ * Splits the data from one socket into frames. Each frame has its own buffer, which its messages
+ * share. That buffer grows with the bytes that the connection has received, not with the length
+ * that a frame declares. An idle connection has no buffer.
+ */
+final class FrameReader {
+  static final int BUFFER_BYTES = 256 << 10;
+
+  /** Empty after each read, so that all connections of a thread share it. */
+  private static final ThreadLocal<ByteBuffer> BUFFER =
+      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(BUFFER_BYTES));
+
+  /** Reads as a channel does. */
+  interface Source {
+    int read(ByteBuffer into) throws IOException;
+  }
+
+  private final Source socket;
+  private final ByteBuffer header = ByteBuffer.allocate(FrameFormat.LENGTH_BYTES);
+  private int maxFrameBytes;
+  private long received;
+  private IntFunction<byte[]> arrays = byte[]::new;
+  private volatile ByteBuffer frame;
+
+  /**
+   * @param maxFrameBytes maximum size of a frame, without its length field
+   */
+  FrameReader(Source socket, int maxFrameBytes) {
+    this.socket = socket;
+    this.maxFrameBytes = maxFrameBytes;
+  }
+
+  /** Changes the maximum size, from the next frame on. */
+  void allow(int frameBytes) {
+    maxFrameBytes = frameBytes;
+  }
+
+  /** From the next frame on. The arrays may be too large, and hold anything. */
+  void takeArraysFrom(IntFunction<byte[]> source) {
+    arrays = source;
+  }
+
+  /** The memory of an incomplete frame. Any thread may ask. */
+  int bufferedBytes() {
+    ByteBuffer incomplete = frame;
+    return incomplete == null ? 0 : incomplete.capacity();
+  }
+
+  /**
+   * Reads once, and returns whether more data is likely to wait.
+   *
+   * @throws EOFException when the other side has closed the connection
+   * @throws IllegalArgumentException when a length is out of range
+   */
+  boolean read(Consumer<ByteBuffer> receiver) throws IOException {
+    ByteBuffer buffer = readBytes(BUFFER_BYTES);
+    // TLS never fills the buffer.
+    boolean wasFull = buffer.remaining() >= BUFFER_BYTES * 3 / 4;
+    received += buffer.remaining();
+    while (takeFrame(buffer)) {
+      ByteBuffer whole = frame;
+      frame = null;
+      header.clear();
+      receiver.accept(whole.flip());
+    }
+    return wasFull;
+  }
+
+  /** Reads once, without regard to frames. The result is valid until this thread reads again. */
+  ByteBuffer readBytes(int most) throws IOException {
+    ByteBuffer buffer = BUFFER.get().clear().limit(most);
+    if (socket.read(buffer) < 0) {
+      throw new EOFException("the other side closed the connection");
+    }
+    return buffer.flip();
+  }
+
+  /** Returns whether a frame is whole now. */
+  private boolean takeFrame(ByteBuffer buffer) {
+    while (header.hasRemaining() && buffer.hasRemaining()) {
+      header.put(buffer.get());
+    }
+    if (header.hasRemaining()) {
+      return false;
+    }
+    int length = header.getInt(0);
+    if (length < 1 || length > maxFrameBytes) {
+      throw new IllegalArgumentException(
+          "a frame has " + length + " bytes; allowed: 1 to " + maxFrameBytes + " bytes");
+    }
+    int capacity = (int) Math.min(length, 2 * received);
+    if (frame == null) {
+      frame = ByteBuffer.wrap(arrays.apply(capacity)).slice(0, capacity);
+    } else if (frame.capacity() < length && frame.remaining() < buffer.remaining()) {
+      frame = ByteBuffer.allocate(capacity).put(frame.flip());
+    }
+    FrameFormat.move(buffer, frame);
+    return frame.position() == length;
+  }
+}

@@ -1,0 +1,120 @@
+package io.tidemark.internal.channel.socket;
+
+import io.tidemark.internal.security.ConnectionLimits;
+import io.tidemark.internal.security.RateLimitedLogger;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.slf4j.LoggerFactory;
+
+/** One open port. It limits its connections, and passes on only those that have authenticated. */
+public final class PortListener implements SelectorLoop.Selectable {
+  private static final int BACKLOG = 1_024;
+
+  /** After a failure, which often lasts: no file handles are left. */
+  private static final long PAUSE_NANOS = 100_000_000;
+
+  /**
+   * How the connections of a port begin.
+   *
+   * @param tls returns null for none
+   * @param greeting its second argument takes the caller's name, once that is proven
+   */
+  public record Protocol(
+      Function<InetSocketAddress, TlsSession> tls,
+      BiFunction<FramedConnection, Consumer<String>, FramedConnection.Handler> greeting) {}
+
+  private final RateLimitedLogger log =
+      new RateLimitedLogger(LoggerFactory.getLogger(PortListener.class));
+  private final String port;
+  private final SelectorLoop loop;
+  private final Protocol protocol;
+  private final ConnectionLimits<FramedConnection> limits;
+  private final ServerSocketChannel server;
+  private final SelectionKey key;
+  private volatile BiConsumer<FramedConnection, String> opened;
+
+  public PortListener(
+      String port,
+      InetSocketAddress address,
+      SelectorLoop loop,
+      Protocol protocol,
+      ConnectionLimits.Maximum maximum)
+      throws IOException {
+    this.port = port;
+    this.loop = loop;
+    this.protocol = protocol;
+    this.limits = new ConnectionLimits<>(maximum);
+    this.server = ServerSocketChannel.open();
+    try {
+      server.bind(address, BACKLOG);
+      this.key = loop.register(server, this);
+    } catch (IOException e) {
+      server.close();
+      throw e;
+    }
+  }
+
+  /** The port's number. */
+  public int number() {
+    return server.socket().getLocalPort();
+  }
+
+  /**
+   * Starts to accept connections.
+   *
+   * @param receiver gets each connection with the address of its node, or the name of its client.
+   *     It must end the greeting before it returns
+   */
+  public void accept(BiConsumer<FramedConnection, String> receiver) {
+    opened = receiver;
+    key.interestOps(SelectionKey.OP_ACCEPT);
+    loop.wakeUp();
+  }
+
+  @Override
+  public void ready(SelectionKey selected, long now) {
+    try {
+      SocketChannel socket = server.accept();
+      if (socket != null) {
+        greet(socket, (InetSocketAddress) socket.getRemoteAddress());
+      }
+    } catch (IOException e) {
+      log.warn(() -> "The %s port cannot accept a connection; retrying: %s".formatted(port, e));
+      key.interestOps(0);
+      loop.schedule(PAUSE_NANOS, () -> accept(opened));
+    }
+  }
+
+  private void greet(SocketChannel socket, InetSocketAddress peer) {
+    FramedConnection connection =
+        new FramedConnection(
+            socket,
+            protocol.tls().apply(peer),
+            fault ->
+                log.warn(
+                    () -> "Connection from %s to the %s port: %s".formatted(peer, port, fault)));
+    Optional<FramedConnection> surplus = limits.add(connection, peer.getAddress());
+    connection.closed().thenRun(() -> limits.remove(connection));
+    Consumer<String> authenticated =
+        caller -> {
+          limits.authenticated(connection);
+          opened.accept(connection, caller);
+        };
+    connection.join(loop);
+    connection.greet(protocol.greeting().apply(connection, authenticated), null);
+    surplus.ifPresent(it -> it.fail("too many connections; see tidemark.security.max-connections"));
+  }
+
+  @Override
+  public void close(String reason) {
+    SelectorLoop.closeQuietly(server);
+  }
+}

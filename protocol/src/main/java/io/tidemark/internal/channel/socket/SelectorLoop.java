@@ -1,0 +1,173 @@
+package io.tidemark.internal.channel.socket;
+
+import io.tidemark.internal.dispatch.Trampoline;
+import io.tidemark.internal.security.RateLimitedLogger;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.channels.SelectableChannel;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.NavigableSet;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A thread that waits for sockets and reads from them. It can also run the actors that receive the
+ * messages, as long as they are fast, see {@link Trampoline}.
+ */
+public final class SelectorLoop implements AutoCloseable {
+  private static final long TICK_NANOS = 1_000_000_000;
+  private static final long END_MILLIS = 3_000;
+
+  /** A socket of a loop. The loop calls it on its thread. */
+  interface Selectable {
+    void ready(SelectionKey key, long now);
+
+    /** Called once a second. */
+    default void tick(long now) {}
+
+    void close(String reason);
+  }
+
+  private record Timer(long at, long number, Runnable task) implements Comparable<Timer> {
+    @Override
+    public int compareTo(Timer other) {
+      return Long.signum(at == other.at ? number - other.number : at - other.at);
+    }
+  }
+
+  private final RateLimitedLogger errors =
+      new RateLimitedLogger(LoggerFactory.getLogger(SelectorLoop.class));
+  private final boolean runsActors;
+  private final Selector selector;
+  private final Thread thread;
+
+  /** Never empty, because it has the next tick. */
+  private final NavigableSet<Timer> timers = new ConcurrentSkipListSet<>();
+
+  private final AtomicLong timerNumbers = new AtomicLong();
+  private volatile boolean closed;
+
+  /**
+   * @param threads the actor system's thread factory, so that fatal errors are handled according to
+   *     its settings
+   * @param runsActors false where a slow message would delay the actors that wait for this thread
+   */
+  public SelectorLoop(ThreadFactory threads, String name, boolean runsActors) throws IOException {
+    this.runsActors = runsActors;
+    this.selector = Selector.open();
+    this.thread = threads.newThread(this::run);
+    schedule(TICK_NANOS, this::tick);
+    thread.setName(name);
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  /** Runs the task on this loop's thread, and returns an action that cancels it. */
+  public Runnable schedule(long delayNanos, Runnable task) {
+    Timer timer = new Timer(System.nanoTime() + delayNanos, timerNumbers.incrementAndGet(), task);
+    timers.add(timer);
+    wakeUp();
+    return () -> timers.remove(timer);
+  }
+
+  /** Adds a socket that waits for no event yet. Any thread may call it. */
+  synchronized SelectionKey register(SelectableChannel socket, Selectable owner)
+      throws IOException {
+    if (closed) {
+      throw new IOException("the actor system is terminating");
+    }
+    return socket.configureBlocking(false).register(selector, 0, owner);
+  }
+
+  /** Makes the thread see changed interests and closed sockets. */
+  void wakeUp() {
+    if (Thread.currentThread() != thread) {
+      selector.wakeup();
+    }
+  }
+
+  private void run() {
+    while (!closed) {
+      try {
+        selector.select(1 + runTimers() / 1_000_000);
+        if (runsActors) {
+          Trampoline.run(this::readyAll);
+        } else {
+          readyAll();
+        }
+      } catch (IOException | RuntimeException | Error e) {
+        // Keep running, because this thread serves all connections.
+        errors.warn(
+            () ->
+                "Error in thread %s, which keeps running: %s at %s"
+                    .formatted(thread.getName(), e, Arrays.toString(e.getStackTrace())));
+      }
+    }
+    selector.keys().forEach(key -> ownerOf(key).close("the actor system is terminating"));
+    closeQuietly(selector);
+  }
+
+  /** Returns the time until the next one. */
+  private long runTimers() {
+    while (true) {
+      Timer next = timers.first();
+      long left = next.at() - System.nanoTime();
+      if (left > 0) {
+        return left;
+      }
+      if (timers.remove(next)) {
+        next.task().run();
+      }
+    }
+  }
+
+  private void readyAll() {
+    for (Iterator<SelectionKey> keys = selector.selectedKeys().iterator(); keys.hasNext(); ) {
+      SelectionKey key = keys.next();
+      keys.remove();
+      ownerOf(key).ready(key, System.nanoTime());
+    }
+  }
+
+  private void tick() {
+    schedule(TICK_NANOS, this::tick);
+    long now = System.nanoTime();
+    for (SelectionKey key : selector.keys()) {
+      if (key.isValid()) {
+        ownerOf(key).tick(now);
+      }
+    }
+  }
+
+  private static Selectable ownerOf(SelectionKey key) {
+    return (Selectable) key.attachment();
+  }
+
+  static void closeQuietly(Closeable socket) {
+    try {
+      socket.close();
+    } catch (IOException e) {
+      LoggerFactory.getLogger(SelectorLoop.class)
+          .debug("cannot close {}: {}", socket, e.toString());
+    }
+  }
+
+  /** Waits until the sockets are closed, so that a new actor system can use the same ports. */
+  @Override
+  public void close() {
+    synchronized (this) {
+      closed = true;
+    }
+    selector.wakeup();
+    try {
+      thread.join(END_MILLIS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

@@ -1,0 +1,154 @@
+package io.tidemark.internal.channel.socket;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLEngineResult;
+import javax.net.ssl.SSLEngineResult.HandshakeStatus;
+import javax.net.ssl.SSLEngineResult.Status;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSession;
+
+/**
+ * Encrypts and decrypts the bytes of one connection. Reading drives the handshake, and later
+ * changes of keys. The messages that they produce go out with the next {@link #encrypt}.
+ */
+public final class TlsSession {
+  /** A handshake carries certificates, so it cannot keep to the limit of a greeting. */
+  private static final int MAX_HANDSHAKE_BYTES = 32 << 10;
+
+  /**
+   * On the heap, where the JDK's ciphers are fastest. Smaller than the buffer for plain bytes,
+   * because the engine wants room there even for a record that is incomplete.
+   */
+  private static final ThreadLocal<ByteBuffer> RECEIVED =
+      ThreadLocal.withInitial(
+          () -> ByteBuffer.allocate(FrameReader.BUFFER_BYTES - MAX_HANDSHAKE_BYTES));
+
+  private static final ThreadLocal<ByteBuffer> ENCRYPTED =
+      ThreadLocal.withInitial(
+          () -> ByteBuffer.allocate(FrameReader.BUFFER_BYTES + 2 * MAX_HANDSHAKE_BYTES));
+
+  private final Supplier<SSLEngine> engines;
+
+  /** Created for the first bytes, so that a silent stranger costs nothing. */
+  private SSLEngine engine;
+
+  private ByteBuffer incompleteRecord = ByteBuffer.allocate(0);
+  private volatile ByteBuffer output = ByteBuffer.allocate(0);
+  private int handshakeBytes;
+  private volatile boolean established;
+
+  public TlsSession(Supplier<SSLEngine> engines) {
+    this.engines = engines;
+  }
+
+  /** Starts the handshake. After it, this changes the keys, as the JDK does from time to time. */
+  public synchronized void begin() throws SSLException {
+    engine = engine == null ? engines.get() : engine;
+    engine.beginHandshake();
+    advance();
+  }
+
+  /** Returns whether the other side has ended TLS. */
+  boolean hasEnded() {
+    return established && engine.isInboundDone();
+  }
+
+  public boolean isEstablished() {
+    return established;
+  }
+
+  /** Returns whether TLS has messages of its own to send. */
+  boolean hasOutput() {
+    return output.hasRemaining();
+  }
+
+  public SSLSession session() {
+    return engine.getSession();
+  }
+
+  /**
+   * Reads as a channel does, and decrypts all complete records.
+   *
+   * @param plain has room for {@link FrameReader#BUFFER_BYTES}
+   */
+  int read(FrameReader.Source socket, ByteBuffer plain) throws IOException {
+    ByteBuffer received = RECEIVED.get().clear().put(incompleteRecord);
+    if (socket.read(received) < 0) {
+      return -1;
+    }
+    if (engine == null) {
+      begin();
+    }
+    received.flip();
+    boolean isWhole = true;
+    while (isWhole && received.hasRemaining()) {
+      isWhole = decrypt(received, plain);
+    }
+    incompleteRecord = FrameFormat.copy(received);
+    return plain.position();
+  }
+
+  /** Returns false when the next record is incomplete. */
+  private synchronized boolean decrypt(ByteBuffer received, ByteBuffer plain) throws IOException {
+    SSLEngineResult result = engine.unwrap(received, plain);
+    if (result.getStatus() == Status.BUFFER_UNDERFLOW) {
+      return false;
+    }
+    if (result.getStatus() == Status.CLOSED) {
+      if (plain.position() > 0) {
+        // These bytes are delivered first.
+        return false;
+      }
+      throw new EOFException("the other side ended TLS");
+    }
+    handshakeBytes += established ? 0 : result.bytesConsumed();
+    check(result);
+    advance();
+    return true;
+  }
+
+  private void advance() throws SSLException {
+    while (true) {
+      HandshakeStatus status = engine.getHandshakeStatus();
+      if (status == HandshakeStatus.NEED_TASK) {
+        engine.getDelegatedTask().run();
+      } else if (status == HandshakeStatus.NEED_WRAP) {
+        ByteBuffer all = ENCRYPTED.get().clear().put(output);
+        SSLEngineResult result = engine.wrap(ByteBuffer.allocate(0), all);
+        output = FrameFormat.copy(all.flip());
+        check(result);
+      } else {
+        return;
+      }
+    }
+  }
+
+  /** The result is valid until this thread uses a session again. */
+  synchronized ByteBuffer encrypt(ByteBuffer plain) throws SSLException {
+    ByteBuffer encrypted = ENCRYPTED.get().clear().put(output);
+    while (plain.hasRemaining()) {
+      SSLEngineResult result = engine.wrap(plain, encrypted);
+      check(result);
+      if (result.bytesProduced() == 0) {
+        throw new SSLException("TLS accepts no data: " + result);
+      }
+    }
+    return encrypted.flip();
+  }
+
+  private void check(SSLEngineResult result) throws SSLException {
+    if (result.getStatus() != Status.OK) {
+      throw new SSLException("TLS failed: " + result);
+    }
+    if (Math.max(handshakeBytes, output.remaining()) > MAX_HANDSHAKE_BYTES) {
+      throw new SSLException("the TLS handshake has more than " + MAX_HANDSHAKE_BYTES + " bytes");
+    }
+    if (result.getHandshakeStatus() == HandshakeStatus.FINISHED) {
+      established = true;
+    }
+  }
+}

@@ -1,0 +1,19 @@
+package io.tidemark.internal.protocol;
+
+import java.util.Collections;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+
+/** Copies what a client has sent. {@link Map#copyOf} takes quadratic time for colliding keys. */
+public final class CollisionSafeMaps {
+  private CollisionSafeMaps() {}
+
+  /**
+   * @throws NullPointerException for a null key or value
+   */
+  public static <V> Map<String, V> of(Map<String, V> map) {
+    map.values().forEach(Objects::requireNonNull);
+    return Collections.unmodifiableMap(new TreeMap<>(map));
+  }
+}

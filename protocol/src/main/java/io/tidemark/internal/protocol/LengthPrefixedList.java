@@ -1,0 +1,85 @@
+package io.tidemark.internal.protocol;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A list of byte strings in one buffer. Each has its length before it, in 32 bits. */
+public final class LengthPrefixedList {
+  public static final int MAX_COUNT = 2_000;
+  public static final ByteBuffer NONE = ByteBuffer.allocate(0).asReadOnlyBuffer();
+
+  private LengthPrefixedList() {}
+
+  /** The size of a part with its length. */
+  public static int bytesOf(ByteBuffer part) {
+    return Integer.BYTES + part.remaining();
+  }
+
+  public static ByteBuffer join(List<ByteBuffer> parts) {
+    return joinAfter(0, parts);
+  }
+
+  /** Leaves room for a header at the start of the buffer. */
+  public static ByteBuffer joinAfter(int headerBytes, List<ByteBuffer> parts) {
+    int bytes = headerBytes;
+    for (ByteBuffer part : parts) {
+      bytes += bytesOf(part);
+    }
+    ByteBuffer out = ByteBuffer.allocate(bytes);
+    int at = headerBytes;
+    for (ByteBuffer part : parts) {
+      out.putInt(at, part.remaining());
+      out.put(at + Integer.BYTES, part, part.position(), part.remaining());
+      at += bytesOf(part);
+    }
+    return out;
+  }
+
+  /**
+   * Returns views of the parts.
+   *
+   * @throws IllegalArgumentException when a length is wrong, or there are too many parts
+   */
+  public static List<ByteBuffer> split(ByteBuffer joined) {
+    List<ByteBuffer> parts = new ArrayList<>();
+    for (int at = joined.position(); at < joined.limit(); ) {
+      int left = joined.limit() - at - Integer.BYTES;
+      int length = left < 0 ? -1 : joined.getInt(at);
+      if (length < 0 || length > left || parts.size() == MAX_COUNT) {
+        throw new IllegalArgumentException(
+            "part %s has the length %s, with %s bytes left; allowed: %s parts that fit"
+                .formatted(parts.size() + 1, length, left, MAX_COUNT));
+      }
+      parts.add(joined.slice(at + Integer.BYTES, length));
+      at += Integer.BYTES + length;
+    }
+    return parts;
+  }
+
+  /** The number of parts in a buffer that {@link #split} accepts. */
+  public static int count(ByteBuffer joined) {
+    int count = 0;
+    for (int at = joined.position(); at < joined.limit(); at += Integer.BYTES + joined.getInt(at)) {
+      count++;
+    }
+    return count;
+  }
+
+  /** The first parts that fit together; at least one, if there is any. */
+  public static List<ByteBuffer> fitting(List<ByteBuffer> parts, int maxBytes) {
+    long bytes = 0;
+    for (int i = 0; i < parts.size(); i++) {
+      bytes += bytesOf(parts.get(i));
+      if (bytes > maxBytes && i > 0) {
+        return parts.subList(0, i);
+      }
+    }
+    return parts;
+  }
+
+  /** A copy that keeps no larger buffer in memory. */
+  public static ByteBuffer copyOf(ByteBuffer part) {
+    return ByteBuffer.allocate(part.remaining()).put(0, part, part.position(), part.remaining());
+  }
+}

@@ -1,0 +1,182 @@
+package io.tidemark.internal.protocol;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * Who sends a message or opens a connection. A copy of a directory has all the IDs of its original,
+ * so the identity also says where the node runs, and which voters its settings name.
+ *
+ * @param cluster null until the sender knows one
+ * @param generation of the controller quorum; each forced recovery begins a higher one
+ * @param restoredFrom null unless the cluster began from a backup
+ * @param id of the broker
+ * @param directory null for a client, and before the node has created it
+ * @param address {@code host:port} of the node's actor system; empty for a client
+ * @param voters the hash codes of the addresses in the node's setting, which fit into a greeting
+ * @param endOffset of the node's metadata log; {@link Long#MAX_VALUE} until it is recovered
+ * @param registered null if the node's metadata has no registration of its directory
+ */
+public record NodeIdentity(
+    UUID cluster,
+    long generation,
+    Restored restoredFrom,
+    int id,
+    UUID directory,
+    String address,
+    List<Integer> voters,
+    long endOffset,
+    Registered registered) {
+
+  /**
+   * A node's last registration in its own committed metadata. A copy that has run apart has one
+   * that the original cluster never had.
+   *
+   * @param epoch the offset of its record
+   * @param process the lower half of its incarnation
+   * @param address the hash code of its address
+   * @param until no other registration of the node follows below this offset
+   */
+  public record Registered(long epoch, long process, int address, long until) {}
+
+  /** As in the cluster's {@code Origin}. */
+  public record Restored(UUID root, long sinceMs) {
+    boolean succeeds(NodeIdentity known) {
+      Restored earlier = known.restoredFrom;
+      return root.equals(known.cluster)
+          || (earlier != null && root.equals(earlier.root) && sinceMs > earlier.sinceMs);
+    }
+  }
+
+  /** A client that has met no cluster yet. */
+  public static final NodeIdentity UNKNOWN =
+      new NodeIdentity(null, 0, null, -1, null, "", List.of(), 0);
+
+  /** The generation of a node that could learn of a recovery only after it has joined. */
+  public static final long ANY_GENERATION = -1;
+
+  private static final UUID NONE = new UUID(0, 0);
+  private static final int FIXED_BYTES =
+      3 * 16 + 6 * Long.BYTES + 2 * Integer.BYTES + 2 * Short.BYTES;
+
+  public NodeIdentity {
+    Objects.requireNonNull(address);
+    voters = List.copyOf(voters);
+  }
+
+  /** Of a sender without a registration. */
+  public NodeIdentity(
+      UUID cluster,
+      long generation,
+      Restored restoredFrom,
+      int id,
+      UUID directory,
+      String address,
+      List<Integer> voters,
+      long endOffset) {
+    this(cluster, generation, restoredFrom, id, directory, address, voters, endOffset, null);
+  }
+
+  public static List<Integer> hashesOf(List<String> voterAddresses) {
+    return voterAddresses.stream().map(String::hashCode).toList();
+  }
+
+  /** Whether the sender's settings have a voter at that address. */
+  public boolean names(String voterAddress) {
+    return voters.contains(voterAddress.hashCode());
+  }
+
+  public boolean belongsToNode() {
+    return !address.isEmpty();
+  }
+
+  /** What a client learns of this node, and then presents itself. */
+  public NodeIdentity forClient() {
+    return new NodeIdentity(cluster, generation, restoredFrom, -1, null, "", List.of(), 0);
+  }
+
+  public boolean hasHistoryOf(NodeIdentity other) {
+    return Objects.equals(cluster, other.cluster) && generation == other.generation;
+  }
+
+  /** Whether this is the known cluster, also after a forced recovery or a restore. */
+  public boolean continues(NodeIdentity known) {
+    return known.cluster == null
+        || (restoredFrom != null && restoredFrom.succeeds(known))
+        || (known.cluster.equals(cluster) && generation >= known.generation);
+  }
+
+  /** For log lines. */
+  public String history() {
+    return "cluster " + cluster + (generation > 0 ? " in generation " + generation : "");
+  }
+
+  public byte[] encode() {
+    byte[] text = address.getBytes(UTF_8);
+    ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES + text.length + Integer.BYTES * voters.size());
+    put(out, cluster).putLong(generation);
+    Restored restored = Objects.requireNonNullElse(restoredFrom, new Restored(NONE, 0));
+    put(out, restored.root).putLong(restored.sinceMs).putInt(id);
+    put(out, directory).putShort((short) text.length).put(text).putShort((short) voters.size());
+    voters.forEach(out::putInt);
+    Registered last = Objects.requireNonNullElse(registered, new Registered(0, 0, 0, 0));
+    out.putLong(endOffset).putLong(last.epoch).putLong(last.process);
+    return out.putInt(last.address).putLong(last.until).array();
+  }
+
+  public static NodeIdentity decode(ByteBuffer in) {
+    return new NodeIdentity(
+        uuid(in),
+        in.getLong(),
+        restored(in),
+        in.getInt(),
+        uuid(in),
+        text(in),
+        numbers(in),
+        in.getLong(),
+        registered(in));
+  }
+
+  private static Registered registered(ByteBuffer in) {
+    var last = new Registered(in.getLong(), in.getLong(), in.getInt(), in.getLong());
+    return last.until == 0 ? null : last;
+  }
+
+  private static ByteBuffer put(ByteBuffer out, UUID id) {
+    UUID value = id == null ? NONE : id;
+    return out.putLong(value.getMostSignificantBits()).putLong(value.getLeastSignificantBits());
+  }
+
+  private static UUID uuid(ByteBuffer in) {
+    UUID id = new UUID(in.getLong(), in.getLong());
+    return id.equals(NONE) ? null : id;
+  }
+
+  private static Restored restored(ByteBuffer in) {
+    Restored restored = new Restored(uuid(in), in.getLong());
+    return restored.root == null ? null : restored;
+  }
+
+  private static String text(ByteBuffer in) {
+    byte[] bytes = new byte[count(in)];
+    in.get(bytes);
+    return new String(bytes, UTF_8);
+  }
+
+  private static List<Integer> numbers(ByteBuffer in) {
+    return Stream.generate(in::getInt).limit(count(in)).toList();
+  }
+
+  private static int count(ByteBuffer in) {
+    int count = Short.toUnsignedInt(in.getShort());
+    if (count > in.remaining()) {
+      throw new IllegalArgumentException("the sender's identity is incomplete");
+    }
+    return count;
+  }
+}

@@ -1,0 +1,35 @@
+package io.tidemark.internal.protocol;
+
+import java.nio.charset.StandardCharsets;
+import java.util.UUID;
+
+/**
+ * Shows on which node a group member or a transactional producer runs. It is the first half of
+ * their random UUID, which coordinators store anyway. A false tag harms only its own client.
+ *
+ * @param bits a hash of the node's address
+ */
+public record NodeTag(long bits) {
+  /** The length of the first half in the text of a UUID. */
+  private static final int TEXT_LENGTH = 18;
+
+  /**
+   * @param address {@code host:port} of an actor system
+   */
+  public static NodeTag of(String address) {
+    return in(UUID.nameUUIDFromBytes(address.getBytes(StandardCharsets.UTF_8)));
+  }
+
+  public static NodeTag in(UUID instance) {
+    return new NodeTag(instance.getMostSignificantBits());
+  }
+
+  public UUID mark(UUID random) {
+    return new UUID(bits, random.getLeastSignificantBits());
+  }
+
+  /** Whether the ID is the text of a result of {@link #mark}. */
+  public boolean marks(String memberId) {
+    return memberId.regionMatches(0, new UUID(bits, 0).toString(), 0, TEXT_LENGTH);
+  }
+}

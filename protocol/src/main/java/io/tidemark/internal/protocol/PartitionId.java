@@ -1,0 +1,34 @@
+package io.tidemark.internal.protocol;
+
+import java.util.UUID;
+
+/**
+ * A partition of one particular creation of a topic.
+ *
+ * @param topicId new each time a topic with this name is created, so that old data is never used
+ *     for a new topic
+ * @param partition the partition's number, from 0
+ */
+public record PartitionId(UUID topicId, int partition) implements Comparable<PartitionId> {
+  public PartitionId {
+    if (topicId == null || partition < 0) {
+      throw new IllegalArgumentException(
+          "invalid partition: topic id " + topicId + ", number " + partition);
+    }
+  }
+
+  /** The log of the controller quorum. */
+  public static final PartitionId METADATA = new PartitionId(new UUID(0, 1), 0);
+
+  /** Hash maps need an order, or they take quadratic time for ids that a client lets collide. */
+  @Override
+  public int compareTo(PartitionId other) {
+    int byTopic = topicId.compareTo(other.topicId);
+    return byTopic != 0 ? byTopic : Integer.compare(partition, other.partition);
+  }
+
+  @Override
+  public String toString() {
+    return topicId + "-" + partition;
+  }
+}

@@ -1,0 +1,53 @@
+package io.tidemark.internal.protocol;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.Acl.Resource;
+import io.tidemark.common.ErrorCode;
+
+/**
+ * The operation and resource of a request, in the terms of Kafka's ACLs (KIP-11).
+ *
+ * @param name name of the topic or group; empty for the cluster, and for a topic that does not
+ *     exist
+ */
+public record RequiredPermission(Operation operation, Resource resource, String name) {
+
+  private static final int MAX_SHOWN_LENGTH = 250;
+
+  /** Requests between nodes. */
+  public static final RequiredPermission CLUSTER_ACTION = cluster(Operation.CLUSTER_ACTION);
+
+  /** The error code when the caller is not authorized. */
+  public ErrorCode denied() {
+    return switch (resource) {
+      case TOPIC -> ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+      case GROUP -> ErrorCode.GROUP_AUTHORIZATION_FAILED;
+      case TRANSACTIONAL_ID -> ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+      case CLUSTER -> ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+    };
+  }
+
+  public static RequiredPermission topic(Operation operation, String name) {
+    return new RequiredPermission(operation, Resource.TOPIC, name);
+  }
+
+  public static RequiredPermission group(Operation operation, String name) {
+    return new RequiredPermission(operation, Resource.GROUP, name);
+  }
+
+  public static RequiredPermission transactionalId(Operation operation, String name) {
+    return new RequiredPermission(operation, Resource.TRANSACTIONAL_ID, name);
+  }
+
+  public static RequiredPermission cluster(Operation operation) {
+    return new RequiredPermission(operation, Resource.CLUSTER, "");
+  }
+
+  /** A text for messages. */
+  @Override
+  public String toString() {
+    // A request can repeat a refusal for each of its entries, so it is short and cheap.
+    String shown = name.substring(0, Math.min(name.length(), MAX_SHOWN_LENGTH));
+    return operation + " " + resource + (name.isEmpty() ? "" : " '" + shown + "'");
+  }
+}

@@ -1,0 +1,8 @@
+package io.tidemark.internal.protocol;
+
+import io.tidemark.common.ErrorCode;
+
+/** The response to a {@code Request}. */
+public interface Response {
+  ErrorCode error();
+}

@@ -1,0 +1,50 @@
+package io.tidemark.internal.protocol;
+
+import java.nio.ByteBuffer;
+import java.util.function.IntToLongFunction;
+
+/**
+ * How long the leader may still start each command of a request (M22). These are durations, so the
+ * clocks of client and leader need not agree.
+ *
+ * @param ageMs how much of each time has passed since the request was made
+ * @param codes a byte for each command: milliseconds with 4 bits of exponent and 4 of mantissa,
+ *     rounded down. A command without one, or with more than 8 minutes, has no limit
+ */
+public record TimesLeft(int ageMs, ByteBuffer codes) {
+  public static final TimesLeft UNLIMITED = new TimesLeft(0, LengthPrefixedList.NONE);
+
+  private static final long MS = 1_000_000;
+  private static final int STEPS = 16;
+  private static final int NO_LIMIT = 0xff;
+
+  public TimesLeft {
+    if (codes.remaining() > LengthPrefixedList.MAX_COUNT) {
+      codes = codes.slice(codes.position(), LengthPrefixedList.MAX_COUNT);
+    }
+  }
+
+  public static TimesLeft of(int count, IntToLongFunction nanosOf) {
+    byte[] codes = new byte[count];
+    for (int i = 0; i < count; i++) {
+      long ms = Math.max(0, nanosOf.applyAsLong(i) + MS - 1) / MS;
+      int shift = Long.SIZE - Long.numberOfLeadingZeros(ms / (2 * STEPS));
+      codes[i] = (byte) Math.min(NO_LIMIT, (long) shift * STEPS + (ms >> shift));
+    }
+    return new TimesLeft(0, ByteBuffer.wrap(codes));
+  }
+
+  public TimesLeft after(long nanos) {
+    return new TimesLeft((int) Math.min(Integer.MAX_VALUE, ageMs + nanos / MS), codes);
+  }
+
+  /** Returns whether a command's time is over, so many nanoseconds after its arrival. */
+  public boolean isOver(int index, long nanos) {
+    int code =
+        index < codes.remaining()
+            ? Byte.toUnsignedInt(codes.get(codes.position() + index))
+            : NO_LIMIT;
+    int shift = Math.max(0, code / STEPS - 1);
+    return code != NO_LIMIT && ageMs + nanos / MS >= ((code - shift * STEPS) << shift);
+  }
+}

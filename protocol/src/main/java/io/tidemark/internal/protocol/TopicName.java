@@ -1,0 +1,65 @@
+package io.tidemark.internal.protocol;
+
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/** The rules for topic names, which are the same as Kafka's. */
+public final class TopicName {
+  private static final Pattern ALLOWED = Pattern.compile("[a-zA-Z0-9._-]{1,249}");
+
+  /** The internal topic of consumer groups. */
+  public static final String GROUPS = "__consumer_offsets";
+
+  /** The internal topic of transactions. */
+  public static final String TRANSACTIONS = "__transaction_state";
+
+  /**
+   * The topics of all kinds of coordinators. A broker creates each one when a client asks for it.
+   */
+  public static final Set<String> INTERNAL = Set.of(GROUPS, TRANSACTIONS);
+
+  /** Each type of machine has a topic, whose name is this and the type's name. */
+  public static final String MACHINES = "__machines.";
+
+  public static final String LOCKS = MACHINES + "locks";
+
+  /** The topic of the default replicated journal. Others add a dot and their name. */
+  public static final String JOURNAL = "__journal";
+
+  private TopicName() {}
+
+  public static boolean isOfMachines(String name) {
+    return name != null && name.startsWith(MACHINES);
+  }
+
+  public static boolean isOfJournal(String name) {
+    return name != null && (name.equals(JOURNAL) || name.startsWith(JOURNAL + "."));
+  }
+
+  /** Returns whether only coordinators write to the topic. */
+  public static boolean isInternal(String name) {
+    return name != null && INTERNAL.contains(name) || hasStandbys(name);
+  }
+
+  /**
+   * Returns whether each replica of the topic has a hot standby. Such a topic is internal, but the
+   * nodes that host it create it.
+   */
+  public static boolean hasStandbys(String name) {
+    return isOfMachines(name) || isOfJournal(name);
+  }
+
+  /**
+   * Describes why a name is invalid and what is allowed; null for a valid name.
+   *
+   * @param name may be null
+   */
+  public static String problemOf(String name) {
+    boolean isAllowed =
+        name != null && ALLOWED.matcher(name).matches() && !name.equals(".") && !name.equals("..");
+    return isAllowed
+        ? null
+        : "invalid topic name '%s'; allowed: 1 to 249 of a-z, A-Z, 0-9, '.', '_', '-', but not '.' or '..'"
+            .formatted(name);
+  }
+}

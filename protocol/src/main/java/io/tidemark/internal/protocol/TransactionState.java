@@ -1,0 +1,41 @@
+package io.tidemark.internal.protocol;
+
+/** The state of a transactional id at its coordinator. */
+public enum TransactionState {
+  EMPTY,
+  ONGOING,
+  PREPARE_COMMIT,
+  PREPARE_ABORT,
+  COMPLETE_COMMIT,
+  COMPLETE_ABORT;
+
+  /** Returns whether the result is decided, and its markers are being written. */
+  public boolean isPrepared() {
+    return this == PREPARE_COMMIT || this == PREPARE_ABORT;
+  }
+
+  public boolean isIdle() {
+    return this != ONGOING && !isPrepared();
+  }
+
+  /** Returns whether the last transaction was decided with this result. */
+  public boolean isDecided(boolean commit) {
+    return commit
+        ? this == PREPARE_COMMIT || this == COMPLETE_COMMIT
+        : this == PREPARE_ABORT || this == COMPLETE_ABORT;
+  }
+
+  /**
+   * The legal transitions. A client may abort without an open transaction, because it cannot know
+   * which of its writes arrived.
+   */
+  public boolean mayBecome(TransactionState next) {
+    return switch (next) {
+      case EMPTY -> isIdle();
+      case ONGOING, PREPARE_ABORT -> !isPrepared();
+      case PREPARE_COMMIT -> this == ONGOING;
+      case COMPLETE_COMMIT -> this == PREPARE_COMMIT;
+      case COMPLETE_ABORT -> this == PREPARE_ABORT;
+    };
+  }
+}

@@ -1,0 +1,31 @@
+package io.tidemark.internal.protocol;
+
+import io.tidemark.common.Acl.Operation;
+
+/**
+ * A producer in one transaction.
+ *
+ * @param legacy whether it is a Kafka client from before KIP-890. Such a client adds its partitions
+ *     itself, and keeps its epoch after a transaction
+ */
+public record TransactionalProducer(
+    String transactionalId, long producerId, short epoch, boolean legacy) {
+  /** Maximum length of a transactional id. */
+  public static final int MAX_ID_LENGTH = 249;
+
+  /**
+   * @throws IllegalArgumentException when the id is empty or too long
+   */
+  public TransactionalProducer {
+    if (transactionalId.isEmpty() || transactionalId.length() > MAX_ID_LENGTH) {
+      throw new IllegalArgumentException(
+          "the transactional id has %s characters; allowed: 1 to %s"
+              .formatted(transactionalId.length(), MAX_ID_LENGTH));
+    }
+  }
+
+  /** The operation to authorize for each of its writes. */
+  public RequiredPermission access() {
+    return RequiredPermission.transactionalId(Operation.WRITE, transactionalId);
+  }
+}

@@ -1,0 +1,94 @@
+package io.tidemark.internal.protocol.codec;
+
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.ObjectWriter;
+import com.fasterxml.jackson.databind.exc.InvalidTypeIdException;
+import com.fasterxml.jackson.dataformat.cbor.CBORGenerator;
+import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Map;
+
+/**
+ * Encodes the records of the internal logs: a version byte, then CBOR. When reading, no field may
+ * be missing or null, except an {@link OptionalField}. Unknown fields of a later release are
+ * skipped. Records that are written as arrays get new fields at the end.
+ */
+public final class CborCodec<T> {
+  private static final byte VERSION = 1;
+
+  private final String kind;
+  private final ObjectReader reader;
+  private final ObjectWriter writer;
+
+  /**
+   * @param kind name of the record type for errors, as in "a metadata record"
+   * @param shapes Jackson annotations for the classes, by class
+   */
+  public CborCodec(String kind, Class<T> type, Map<Class<?>, Class<?>> shapes) {
+    CBORMapper.Builder mapper =
+        CBORMapper.builder(CborTagCheck.factory())
+
+            // Half a surrogate pair in a client's string must not stop the writer of the log.
+            .enable(CBORGenerator.Feature.LENIENT_UTF_ENCODING)
+            .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+            .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
+            .annotationIntrospector(new StoredRecordIntrospector())
+            .defaultSetterInfo(JsonSetter.Value.forContentNulls(Nulls.FAIL));
+    shapes.forEach(mapper::addMixIn);
+    this.kind = kind;
+    this.reader = mapper.build().readerFor(type);
+    this.writer = mapper.build().writerFor(type);
+  }
+
+  public byte[] encode(T record) {
+    try {
+      byte[] body = writer.writeValueAsBytes(record);
+      byte[] bytes = new byte[1 + body.length];
+      bytes[0] = VERSION;
+      System.arraycopy(body, 0, bytes, 1, body.length);
+      return bytes;
+    } catch (JsonProcessingException e) {
+      throw new IllegalArgumentException("cannot write " + record, e);
+    }
+  }
+
+  /**
+   * @throws NewerFormatException when only a later release can read it
+   * @throws IllegalArgumentException when the bytes are not a record of this type
+   */
+  public T decode(byte[] bytes) {
+    if (bytes.length == 0) {
+      throw new IllegalArgumentException("an empty " + kind + " record");
+    }
+    NewerFormatException.check(kind + " record", bytes[0], VERSION);
+    T record;
+    try {
+      CborTagCheck.check(ByteBuffer.wrap(bytes, 1, bytes.length - 1));
+      record = reader.readValue(bytes, 1, bytes.length - 1);
+    } catch (InvalidTypeIdException e) {
+      throw e.getTypeId() == null
+          ? new IllegalArgumentException(notARecord(bytes), e)
+          : NewerFormatException.ofKind(kind + " record", e.getTypeId());
+    } catch (IOException | IllegalArgumentException e) {
+      throw new IllegalArgumentException(notARecord(bytes), e);
+    }
+    if (record == null) { // a CBOR null
+      throw new IllegalArgumentException(notARecord(bytes));
+    }
+    return record;
+  }
+
+  private String notARecord(byte[] bytes) {
+    return "not a %s record: %s"
+        .formatted(kind, Arrays.toString(Arrays.copyOf(bytes, Math.min(16, bytes.length))));
+  }
+}

@@ -1,0 +1,40 @@
+package io.tidemark.internal.protocol.codec;
+
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.databind.cfg.MapperConfig;
+import com.fasterxml.jackson.databind.introspect.Annotated;
+import com.fasterxml.jackson.databind.introspect.AnnotatedConstructor;
+import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
+import com.fasterxml.jackson.databind.introspect.AnnotatedParameter;
+import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
+
+/**
+ * Configures Jackson to create records with their canonical constructors, and to allow only {@link
+ * OptionalField}s to be missing. Jackson's own support for records has no default values.
+ */
+final class StoredRecordIntrospector extends JacksonAnnotationIntrospector {
+  private static final long serialVersionUID = 1L;
+
+  @Override
+  public Boolean hasRequiredMarker(AnnotatedMember member) {
+    return !member.hasAnnotation(OptionalField.class);
+  }
+
+  @Override
+  public JsonCreator.Mode findCreatorAnnotation(MapperConfig<?> config, Annotated creator) {
+    boolean canonical =
+        creator instanceof AnnotatedConstructor constructor
+            && constructor.getDeclaringClass().isRecord()
+            && constructor.getParameterCount()
+                == constructor.getDeclaringClass().getRecordComponents().length;
+    return canonical ? JsonCreator.Mode.PROPERTIES : super.findCreatorAnnotation(config, creator);
+  }
+
+  @Override
+  public String findImplicitPropertyName(AnnotatedMember member) {
+    return member instanceof AnnotatedParameter parameter
+            && parameter.getDeclaringClass().isRecord()
+        ? parameter.getDeclaringClass().getRecordComponents()[parameter.getIndex()].getName()
+        : super.findImplicitPropertyName(member);
+  }
+}

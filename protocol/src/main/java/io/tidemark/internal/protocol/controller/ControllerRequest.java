@@ -1,0 +1,682 @@
+package io.tidemark.internal.protocol.controller;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.tidemark.common.Acl;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.Backup;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.CollisionSafeMaps;
+import io.tidemark.internal.protocol.MayBeNull;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Request;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.codec.OptionalField;
+import io.tidemark.internal.protocol.metadata.BackupTask;
+import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.metadata.SettingsOwner;
+import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.internal.version.SinceFeatureLevel;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/** Requests from brokers and clients to the active controller. */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+@JsonSubTypes({
+  @JsonSubTypes.Type(value = ControllerRequest.RegisterBroker.class, name = "register-broker"),
+  @JsonSubTypes.Type(value = ControllerRequest.UnregisterBroker.class, name = "unregister-broker"),
+  @JsonSubTypes.Type(value = ControllerRequest.Heartbeat.class, name = "heartbeat"),
+  @JsonSubTypes.Type(value = ControllerRequest.BrokerDied.class, name = "broker-died"),
+  @JsonSubTypes.Type(value = ControllerRequest.ConfirmSession.class, name = "confirm-session"),
+  @JsonSubTypes.Type(value = ControllerRequest.RevokeLease.class, name = "revoke-lease"),
+  @JsonSubTypes.Type(value = ControllerRequest.ReportReplicas.class, name = "report-replicas"),
+  @JsonSubTypes.Type(value = ControllerRequest.StepAside.class, name = "step-aside"),
+  @JsonSubTypes.Type(value = ControllerRequest.ResignController.class, name = "resign-controller"),
+  @JsonSubTypes.Type(value = ControllerRequest.CreateTopic.class, name = "create-topic"),
+  @JsonSubTypes.Type(
+      value = ControllerRequest.CreateInternalTopic.class,
+      name = "create-internal-topic"),
+  @JsonSubTypes.Type(value = ControllerRequest.AlterPartition.class, name = "alter-partition"),
+  @JsonSubTypes.Type(value = ControllerRequest.AlterPartitions.class, name = "alter-partitions"),
+  @JsonSubTypes.Type(
+      value = ControllerRequest.AlterPartitionReassignment.class,
+      name = "alter-partition-reassignment"),
+  @JsonSubTypes.Type(value = ControllerRequest.AddVoter.class, name = "add-voter"),
+  @JsonSubTypes.Type(value = ControllerRequest.DeleteTopic.class, name = "delete-topic"),
+  @JsonSubTypes.Type(value = ControllerRequest.CreatePartitions.class, name = "create-partitions"),
+  @JsonSubTypes.Type(
+      value = ControllerRequest.AlterTopicConfigs.class,
+      name = "alter-topic-configs"),
+  @JsonSubTypes.Type(
+      value = ControllerRequest.DescribeTopicConfigs.class,
+      name = "describe-topic-configs"),
+  @JsonSubTypes.Type(value = ControllerRequest.ElectLeader.class, name = "elect-leader"),
+  @JsonSubTypes.Type(value = ControllerRequest.DrainBroker.class, name = "drain-broker"),
+  @JsonSubTypes.Type(value = ControllerRequest.ActivateBroker.class, name = "activate-broker"),
+  @JsonSubTypes.Type(value = ControllerRequest.ReportDisk.class, name = "report-disk"),
+  @JsonSubTypes.Type(value = ControllerRequest.RaiseLevel.class, name = "raise-level"),
+  @JsonSubTypes.Type(value = ControllerRequest.UnpinTopic.class, name = "unpin-topic"),
+  @JsonSubTypes.Type(value = ControllerRequest.AlterSettings.class, name = "alter-settings"),
+  @JsonSubTypes.Type(value = ControllerRequest.DescribeQuorum.class, name = "describe-quorum"),
+  @JsonSubTypes.Type(value = ControllerRequest.RemoveVoter.class, name = "remove-voter"),
+  @JsonSubTypes.Type(value = ControllerRequest.InitProducerId.class, name = "init-producer-id"),
+  @JsonSubTypes.Type(value = ControllerRequest.AlterAcls.class, name = "alter-acls"),
+  @JsonSubTypes.Type(value = ControllerRequest.ListAcls.class, name = "list-acls"),
+  @JsonSubTypes.Type(value = ControllerRequest.RunBackupTask.class, name = "run-backup-task"),
+  @JsonSubTypes.Type(value = ControllerRequest.DescribeBackups.class, name = "describe-backups"),
+  @JsonSubTypes.Type(value = ControllerRequest.FinishRestore.class, name = "finish-restore"),
+  @JsonSubTypes.Type(value = ControllerRequest.HostState.class, name = "host-state"),
+  @JsonSubTypes.Type(
+      value = ControllerRequest.RemoveMachineType.class,
+      name = "remove-machine-type")
+})
+public sealed interface ControllerRequest extends Request<ControllerResponse> {
+
+  /** The operation to authorize. */
+  RequiredPermission access();
+
+  /** Returns whether the controller only checks the request, and changes nothing. */
+  default boolean validateOnly() {
+    return false;
+  }
+
+  @Override
+  default ControllerResponse refused(ErrorCode error, String reason) {
+    return new ControllerResponse.Failed(error, reason);
+  }
+
+  /**
+   * Registers a broker whose process has started (KIP-631).
+   *
+   * @param incarnation a new ID for each start of the process
+   * @param clusterId the cluster to which the directory's data belongs; null when it has none yet
+   * @param address {@code host:port} of its actor system
+   * @param livenessPort a port that is open while the process lives; 0 for none
+   * @param maxMessageBytes maximum message size of its transport
+   * @param clean whether all acknowledged writes are certainly still there since the last run
+   * @param lost partitions whose replicas' logs have disappeared from the directory since the last
+   *     run
+   * @param kafkaAddress {@code host:port} for Kafka's clients, empty when it takes none
+   * @param clientPort the port for Tidemark's clients, on the host of its address; 0 for none
+   * @param withoutStorage whether its directory ends with its process
+   * @param metadataOffset how much of the metadata log the broker has applied. It replaces only a
+   *     registration that it has read, so a late request of a dead process replaces no live one
+   * @param version with the two levels, its {@link BuildVersion}
+   * @param restore counts only in a new cluster
+   */
+  record RegisterBroker(
+      int brokerId,
+      UUID incarnation,
+      UUID directoryId,
+      @MayBeNull UUID clusterId,
+      String address,
+      int livenessPort,
+      String rack,
+      int maxMessageBytes,
+      boolean clean,
+      List<PartitionId> lost,
+      @OptionalField String kafkaAddress,
+      @OptionalField int clientPort,
+      @OptionalField boolean withoutStorage,
+      long metadataOffset,
+      @OptionalField String version,
+      @OptionalField int minLevel,
+      @OptionalField int maxLevel,
+      RestoreOrder restore)
+      implements ControllerRequest {
+
+    public BuildVersion build() {
+      return new BuildVersion(version, minLevel, maxLevel);
+    }
+
+    /** The same request, sent when the broker has applied this much metadata. */
+    public RegisterBroker at(long offset) {
+      return new RegisterBroker(
+          brokerId,
+          incarnation,
+          directoryId,
+          clusterId,
+          address,
+          livenessPort,
+          rack,
+          maxMessageBytes,
+          clean,
+          lost,
+          kafkaAddress,
+          clientPort,
+          withoutStorage,
+          offset,
+          version,
+          minLevel,
+          maxLevel,
+          restore);
+    }
+
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.CLUSTER_ACTION;
+    }
+  }
+
+  /**
+   * @param metadataOffset how much of the metadata log the broker has applied
+   * @param wantShutdown whether it requests a controlled shutdown: it wants to hand over its
+   *     leaderships
+   * @param loaded partitions whose hot standbys on this broker could lead at once
+   */
+  record Heartbeat(
+      int brokerId,
+      long brokerEpoch,
+      long metadataOffset,
+      boolean wantShutdown,
+      @OptionalField List<PartitionId> loaded,
+      ClockReading clock)
+      implements ControllerRequest {
+
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.CLUSTER_ACTION;
+    }
+  }
+
+  /** Reports that another node saw the end of this broker's process. */
+  record BrokerDied(int brokerId, UUID incarnation) implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.CLUSTER_ACTION;
+    }
+  }
+
+  /**
+   * Asks for proof that the quorum considers this incarnation alive. It is needed for work that
+   * only one node may do. A heartbeat is not a proof, because a replaced controller may still
+   * answer it.
+   */
+  record ConfirmSession(int brokerId, UUID incarnation) implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.CLUSTER_ACTION;
+    }
+  }
+
+  /**
+   * Ends a broker's session lease for good, so that other nodes may take over its work.
+   *
+   * @param heirId a broker that stays in service
+   * @param metadataOffset the sender decided on the metadata below this offset. The controller
+   *     refuses if either broker, or the controller itself, has changed since
+   */
+  record RevokeLease(int brokerId, int heirId, long metadataOffset) implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.CLUSTER_ACTION;
+    }
+  }
+
+  /**
+   * Takes offline each replica that this broker leads, if another replica is in sync. The broker's
+   * disk hangs, is slow or is full. {@link ReportReplicas} takes them online again.
+   *
+   * @param keepsMinInsync whether a replica stays if the ISR would fall below min ISR without it
+   */
+  record StepAside(int brokerId, long brokerEpoch, boolean keepsMinInsync)
+      implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.CLUSTER_ACTION;
+    }
+  }
+
+  /** Makes the controller resign if it runs on this broker, whose disk hangs. */
+  record ResignController(int brokerId) implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.CLUSTER_ACTION;
+    }
+  }
+
+  /**
+   * Reports replicas whose logs have failed, or work again (KIP-112, KIP-858). Each list has at
+   * most {@link #MAX_REPLICAS}.
+   *
+   * @param damaged replicas with unreadable records; they are restored from other replicas after
+   *     the controller has removed them from ISR and ELR
+   */
+  record ReportReplicas(
+      int brokerId,
+      long brokerEpoch,
+      List<PartitionId> offline,
+      List<PartitionId> damaged,
+      List<PartitionId> online)
+      implements ControllerRequest {
+    public static final int MAX_REPLICAS = 500;
+
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.CLUSTER_ACTION;
+    }
+  }
+
+  /**
+   * @param topicId chosen by the client, and new for each creation; the controller recognises a
+   *     retry by it
+   * @param replicationFactor from 1; or 0 for as many of the wanted replicas as there are nodes
+   * @param configs settings of the topic by name, see {@code TopicConfig}
+   * @param assignment the replicas of each partition; empty lets the controller choose
+   * @param wantedReplicas the topic grows to so many replicas with the cluster; 0 for no more
+   */
+  record CreateTopic(
+      UUID topicId,
+      String name,
+      int partitions,
+      int replicationFactor,
+      Map<String, String> configs,
+      @OptionalField List<List<Integer>> assignment,
+      @OptionalField boolean validateOnly,
+      @OptionalField int wantedReplicas)
+      implements ControllerRequest {
+    public CreateTopic {
+      assignment = assignment.stream().map(List::copyOf).toList();
+    }
+
+    /** A topic whose replicas the controller places. */
+    public CreateTopic(
+        UUID topicId,
+        String name,
+        int partitions,
+        int replicationFactor,
+        Map<String, String> configs) {
+      this(topicId, name, partitions, replicationFactor, configs, List.of(), false);
+    }
+
+    /** A topic that wants no more replicas than it gets at first. */
+    public CreateTopic(
+        UUID topicId,
+        String name,
+        int partitions,
+        int replicationFactor,
+        Map<String, String> configs,
+        List<List<Integer>> assignment,
+        boolean validateOnly) {
+      this(topicId, name, partitions, replicationFactor, configs, assignment, validateOnly, 0);
+    }
+
+    public CreateTopic growingTo(int wanted) {
+      return withReplicas(replicationFactor, wanted);
+    }
+
+    public CreateTopic withReplicas(int initial, int wanted) {
+      return new CreateTopic(
+          topicId, name, partitions, initial, configs, assignment, validateOnly, wanted);
+    }
+
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.topic(Operation.CREATE, name);
+    }
+  }
+
+  /**
+   * Creates an internal topic if it does not exist.
+   *
+   * @param topicId chosen by the client; used if the topic does not exist yet
+   * @param brokers expected number of brokers; the creation waits until enough of them are
+   *     registered for all replicas
+   */
+  record CreateInternalTopic(String name, UUID topicId, int partitions, int brokers)
+      implements ControllerRequest {
+    /** Can never change in a cluster, because it decides which coordinator an id has. */
+    public static final int PARTITIONS = 8;
+
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.CLUSTER_ACTION;
+    }
+  }
+
+  /**
+   * A leader's proposal for a new ISR (KIP-497, KIP-903).
+   *
+   * @param brokerEpoch incarnation of the leader
+   * @param isr the proposed members, each with the incarnation of its last fetch
+   */
+  record AlterPartition(
+      PartitionId partition,
+      int leaderId,
+      long brokerEpoch,
+      int leaderEpoch,
+      int partitionEpoch,
+      List<IsrMember> isr,
+      boolean recovering)
+      implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.CLUSTER_ACTION;
+    }
+  }
+
+  /**
+   * The proposals of one broker's leaders. The controller decides each one by itself, and commits
+   * all changes together.
+   *
+   * @param proposals at most {@link #MAX_PROPOSALS}
+   */
+  record AlterPartitions(List<AlterPartition> proposals) implements ControllerRequest {
+    /** The request and its answer then fit into Artery's default frame. */
+    public static final int MAX_PROPOSALS = 400;
+
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.CLUSTER_ACTION;
+    }
+  }
+
+  /** A proposed member of the ISR. */
+  record IsrMember(int brokerId, long brokerEpoch) {}
+
+  /**
+   * Moves a partition to other brokers (KIP-455). The answer comes when the move has started; the
+   * partition's state shows its progress.
+   *
+   * @param topic name of the topic, because only the controller may know the ID of a new topic
+   * @param replicas the target brokers with the preferred leader first; null cancels the current
+   *     reassignment
+   */
+  record AlterPartitionReassignment(String topic, int partition, @MayBeNull List<Integer> replicas)
+      implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.cluster(Operation.ALTER);
+    }
+  }
+
+  /** Deletes a topic. With its ID, a late retry cannot delete a newer topic of the same name. */
+  record DeleteTopic(String topic, UUID topicId) implements ControllerRequest {
+    public DeleteTopic {
+      Objects.requireNonNull(topicId, "topicId");
+    }
+
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.topic(Operation.DELETE, topic);
+    }
+  }
+
+  /**
+   * Adds partitions to a topic (KIP-195).
+   *
+   * @param count the new total
+   * @param assignment the replicas of each new partition; empty lets the controller choose
+   */
+  record CreatePartitions(
+      String topic, int count, List<List<Integer>> assignment, boolean validateOnly)
+      implements ControllerRequest {
+    public CreatePartitions {
+      assignment = assignment.stream().map(List::copyOf).toList();
+    }
+
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.topic(Operation.ALTER, topic);
+    }
+  }
+
+  /**
+   * Changes settings of a topic (KIP-339).
+   *
+   * @param reset settings that get their defaults again, unless they are also in {@code set}
+   */
+  record AlterTopicConfigs(
+      String topic, Map<String, String> set, List<String> reset, boolean validateOnly)
+      implements ControllerRequest {
+    public AlterTopicConfigs {
+      set = CollisionSafeMaps.of(set);
+      reset = List.copyOf(reset);
+    }
+
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.topic(Operation.ALTER_CONFIGS, topic);
+    }
+  }
+
+  /** Requests the settings of a topic. */
+  record DescribeTopicConfigs(String topic) implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.topic(Operation.DESCRIBE_CONFIGS, topic);
+    }
+  }
+
+  /**
+   * Elects a partition's leader (KIP-460). It also succeeds when no election is needed.
+   *
+   * @param unclean true gives a partition without a leader any live replica; false elects the first
+   *     replica
+   */
+  record ElectLeader(String topic, int partition, boolean unclean) implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.cluster(Operation.ALTER);
+    }
+  }
+
+  /** Moves a broker's replicas and its vote to other brokers, and gives it no new ones. */
+  record DrainBroker(int brokerId) implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.cluster(Operation.ALTER);
+    }
+  }
+
+  /** Undoes {@link DrainBroker}. */
+  record ActivateBroker(int brokerId) implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.cluster(Operation.ALTER);
+    }
+  }
+
+  /** Reports how full a broker's disk is. */
+  record ReportDisk(int brokerId, NodeState.Disk disk) implements ControllerRequest {
+    public ReportDisk {
+      Objects.requireNonNull(disk, "disk");
+    }
+
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.CLUSTER_ACTION;
+    }
+  }
+
+  /** Lets the controller move the topic's replicas for balance, although an operator chose them. */
+  record UnpinTopic(String topic) implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.cluster(Operation.ALTER);
+    }
+  }
+
+  /**
+   * Changes settings of brokers, quotas or credentials (KIP-226, KIP-546, KIP-554).
+   *
+   * @param reset settings to remove, unless they are also in {@code set}
+   */
+  @SinceFeatureLevel(2)
+  record AlterSettings(
+      SettingsOwner owner, Map<String, String> set, List<String> reset, boolean validateOnly)
+      implements ControllerRequest {
+    /** While it is {@code true} for all brokers, the controller starts no moves of its own. */
+    public static final String MOVES_PAUSED = "tidemark.moves.paused";
+
+    public AlterSettings {
+      Objects.requireNonNull(owner, "owner");
+      set = CollisionSafeMaps.of(set);
+      reset = List.copyOf(reset);
+    }
+
+    public static AlterSettings pauseMoves(boolean paused) {
+      Map<String, String> set = paused ? Map.of(MOVES_PAUSED, "true") : Map.of();
+      return new AlterSettings(SettingsOwner.ALL_BROKERS, set, List.of(MOVES_PAUSED), false);
+    }
+
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.cluster(
+          owner.kind() == SettingsOwner.Kind.SCRAM ? Operation.ALTER : Operation.ALTER_CONFIGS);
+    }
+
+    /** Without the values, which may be credentials. */
+    @Override
+    public String toString() {
+      return "AlterSettings[owner=%s, set=%s, reset=%s]"
+          .formatted(owner, new TreeSet<>(set.keySet()), reset);
+    }
+  }
+
+  /** Raises the cluster's feature level to the highest one that all nodes support (KIP-778). */
+  record RaiseLevel() implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.cluster(Operation.ALTER);
+    }
+  }
+
+  /** Requests the state of the controller quorum. */
+  record DescribeQuorum() implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.cluster(Operation.DESCRIBE);
+    }
+  }
+
+  /** Removes the registration of a broker that has stopped for good, and has no replicas. */
+  record UnregisterBroker(int brokerId) implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.cluster(Operation.ALTER);
+    }
+  }
+
+  /** Makes a registered broker a voter in the controller quorum (KIP-853). */
+  record AddVoter(int brokerId) implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.cluster(Operation.ALTER);
+    }
+  }
+
+  /** Removes a voter from the controller quorum (KIP-853). */
+  record RemoveVoter(int brokerId) implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.cluster(Operation.ALTER);
+    }
+  }
+
+  /** Requests a producer ID that was never used before. */
+  record InitProducerId() implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.cluster(Operation.IDEMPOTENT_WRITE);
+    }
+  }
+
+  /** Creates and deletes access rules in one step, at most {@link Acl#MAX_PER_MESSAGE}. */
+  record AlterAcls(List<Acl> create, List<Acl> delete) implements ControllerRequest {
+    public AlterAcls {
+      create = List.copyOf(create);
+      delete = List.copyOf(delete);
+    }
+
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.cluster(Operation.ALTER);
+    }
+  }
+
+  /**
+   * Lists access rules in their order.
+   *
+   * @param after the last rule of the previous answer; null for the first request
+   */
+  record ListAcls(@MayBeNull Acl after) implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.cluster(Operation.DESCRIBE);
+    }
+  }
+
+  /**
+   * Starts a task, or asks how far it has come. The answer comes at once.
+   *
+   * @param id the same in all requests of one call
+   * @param after the last backup of the previous answers; null for none
+   */
+  record RunBackupTask(UUID id, BackupTask task, @MayBeNull Backup after)
+      implements ControllerRequest {
+    public RunBackupTask {
+      Objects.requireNonNull(id, "id");
+      Objects.requireNonNull(task, "task");
+    }
+
+    /**
+     * A URL lets the nodes read any place, so only the cluster's own list needs no more than
+     * DESCRIBE.
+     */
+    @Override
+    public RequiredPermission access() {
+      boolean describes = task.kind() == BackupTask.Kind.LIST && task.url().isEmpty();
+      return RequiredPermission.cluster(describes ? Operation.DESCRIBE : Operation.ALTER);
+    }
+  }
+
+  /** Requests the state of the continuous backup. */
+  record DescribeBackups() implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.cluster(Operation.DESCRIBE);
+    }
+  }
+
+  /** Lets retention, compaction and the expiry of groups run again after a restore. */
+  record FinishRestore() implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.cluster(Operation.ALTER);
+    }
+  }
+
+  /**
+   * Declares that a node runs a type of machine, or the journal. It creates the topic, unless it
+   * exists.
+   *
+   * @param topic counts only for a new topic, which gets the settings as its defaults
+   */
+  record HostState(CreateTopic topic, Hosting.Host host) implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.CLUSTER_ACTION;
+    }
+  }
+
+  /**
+   * Deletes the topic of a type that no node runs. The ID protects a newer type from a late retry.
+   */
+  record RemoveMachineType(String type, UUID topicId) implements ControllerRequest {
+    public RemoveMachineType {
+      Objects.requireNonNull(topicId, "topicId");
+    }
+
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.topic(Operation.DELETE, TopicName.MACHINES + type);
+    }
+  }
+}

@@ -1,0 +1,103 @@
+package io.tidemark.internal.protocol.controller;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.tidemark.common.Acl;
+import io.tidemark.common.Backup;
+import io.tidemark.common.BackupCheck;
+import io.tidemark.common.BackupProgress;
+import io.tidemark.common.BackupStatus;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.common.QuorumDescription;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Response;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/** Answers of the active controller. They are sent after the facts in them are committed. */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+@JsonSubTypes({
+  @JsonSubTypes.Type(value = ControllerResponse.Failed.class, name = "failed"),
+  @JsonSubTypes.Type(value = ControllerResponse.BrokerRegistered.class, name = "broker-registered"),
+  @JsonSubTypes.Type(value = ControllerResponse.HeartbeatAnswered.class, name = "heartbeat"),
+  @JsonSubTypes.Type(value = ControllerResponse.SessionConfirmed.class, name = "session-confirmed"),
+  @JsonSubTypes.Type(value = ControllerResponse.LevelRaised.class, name = "level-raised"),
+  @JsonSubTypes.Type(value = ControllerResponse.Done.class, name = "done"),
+  @JsonSubTypes.Type(value = ControllerResponse.TopicConfigs.class, name = "topic-configs"),
+  @JsonSubTypes.Type(value = ControllerResponse.QuorumDescribed.class, name = "quorum-described"),
+  @JsonSubTypes.Type(value = ControllerResponse.TopicCreated.class, name = "topic-created"),
+  @JsonSubTypes.Type(value = ControllerResponse.PartitionAltered.class, name = "partition-altered"),
+  @JsonSubTypes.Type(
+      value = ControllerResponse.PartitionsAltered.class,
+      name = "partitions-altered"),
+  @JsonSubTypes.Type(value = ControllerResponse.ProducerIdGiven.class, name = "producer-id"),
+  @JsonSubTypes.Type(value = ControllerResponse.AclsListed.class, name = "acls-listed"),
+  @JsonSubTypes.Type(value = ControllerResponse.BackupTaskState.class, name = "backup-task-state"),
+  @JsonSubTypes.Type(value = ControllerResponse.BackupsDescribed.class, name = "backups-described")
+})
+public sealed interface ControllerResponse extends Response {
+
+  /** Answer to any request that failed; {@code message} says why and what to do. */
+  record Failed(ErrorCode error, String message) implements ControllerResponse {}
+
+  /**
+   * @param brokerEpoch offset of the registration in the metadata log
+   */
+  record BrokerRegistered(ErrorCode error, long brokerEpoch) implements ControllerResponse {}
+
+  record HeartbeatAnswered(ErrorCode error, boolean fenced, boolean mayShutdown, MedianTime time)
+      implements ControllerResponse {}
+
+  /**
+   * Guarantees that no controller fences the broker for a missing heartbeat within {@code
+   * timeoutMs} after the request was sent.
+   */
+  record SessionConfirmed(ErrorCode error, long timeoutMs) implements ControllerResponse {}
+
+  record Done(ErrorCode error) implements ControllerResponse {}
+
+  /**
+   * @param level the cluster's feature level now; it may have had it before
+   */
+  record LevelRaised(ErrorCode error, int level) implements ControllerResponse {}
+
+  record TopicCreated(ErrorCode error, UUID topicId) implements ControllerResponse {}
+
+  /** The settings of a topic, with its defaults. */
+  record TopicConfigs(ErrorCode error, Map<String, String> configs) implements ControllerResponse {}
+
+  record QuorumDescribed(ErrorCode error, QuorumDescription quorum) implements ControllerResponse {}
+
+  record PartitionAltered(ErrorCode error, PartitionId partition, PartitionState state)
+      implements ControllerResponse {}
+
+  /**
+   * @param answers one for each proposal, in their order
+   */
+  record PartitionsAltered(ErrorCode error, List<ControllerResponse> answers)
+      implements ControllerResponse {}
+
+  record ProducerIdGiven(ErrorCode error, long producerId) implements ControllerResponse {}
+
+  /**
+   * @param acls fewer than {@link Acl#MAX_PER_MESSAGE} when there are no more
+   */
+  record AclsListed(ErrorCode error, List<Acl> acls) implements ControllerResponse {}
+
+  /**
+   * @param done false while the task runs, or has more backups to list
+   * @param backups the one that was taken or restored, or the next ones of a list
+   * @param check the result of a check that is done; otherwise null
+   */
+  record BackupTaskState(
+      ErrorCode error,
+      boolean done,
+      BackupProgress progress,
+      List<Backup> backups,
+      BackupCheck check)
+      implements ControllerResponse {}
+
+  record BackupsDescribed(ErrorCode error, BackupStatus status) implements ControllerResponse {}
+}

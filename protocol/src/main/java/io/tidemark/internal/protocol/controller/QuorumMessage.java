@@ -1,0 +1,93 @@
+package io.tidemark.internal.protocol.controller;
+
+import io.tidemark.common.ErrorCode;
+import java.util.UUID;
+
+/** Messages between quorum members, in addition to fetches (KIP-595, KIP-853, KIP-996). */
+public sealed interface QuorumMessage {
+
+  /**
+   * A request for a vote.
+   *
+   * @param epoch the candidate's epoch; in a pre-vote, its current epoch
+   * @param candidateDirectory the candidate's directory
+   * @param voter the voter that receives the request
+   * @param voterDirectory the voter's directory; a member with another directory has no vote
+   * @param lastEpoch epoch of the last record in the candidate's log
+   * @param endOffset the candidate's log end offset
+   * @param preVote whether this is a pre-vote, which asks for the result without changing it
+   */
+  record VoteRequest(
+      int epoch,
+      int candidateId,
+      UUID candidateDirectory,
+      int voter,
+      UUID voterDirectory,
+      int lastEpoch,
+      long endOffset,
+      boolean preVote)
+      implements QuorumMessage {}
+
+  /**
+   * @param epoch epoch of the member that answers
+   * @param leaderId the leader that it knows; −1 for none
+   */
+  record VoteResponse(
+      ErrorCode error, int voter, int epoch, int leaderId, boolean granted, boolean preVote)
+      implements QuorumMessage {}
+
+  /**
+   * A new leader's message to a voter that has not fetched from it yet.
+   *
+   * @param voterDirectory the voter's directory, because another cluster may use its address now
+   */
+  record BeginQuorumEpoch(int epoch, int leaderId, UUID voterDirectory) implements QuorumMessage {}
+
+  /**
+   * A leader's message that it resigns.
+   *
+   * @param voterDirectory the receiver's directory
+   * @param successors the voters in the order in which they should stand for election
+   */
+  record EndQuorumEpoch(
+      int epoch, int leaderId, UUID voterDirectory, java.util.List<Integer> successors)
+      implements QuorumMessage {}
+
+  /**
+   * Asks for the voters and the leader. A member sends it when it does not know them.
+   *
+   * @param blank whether the sender's directory has never been part of a quorum
+   * @param invites whether the sender leads after a forced recovery, so that the receiver should
+   *     ask it too; none of the voters that the receiver knows may know the sender
+   */
+  record HelloRequest(int id, UUID directoryId, String address, boolean blank, boolean invites)
+      implements QuorumMessage {
+    public HelloRequest(int id, UUID directoryId, String address, boolean blank) {
+      this(id, directoryId, address, blank, false);
+    }
+  }
+
+  /**
+   * @param blank whether the answering member's directory has never been part of a quorum
+   * @param voters the quorum's voters; empty when unknown
+   * @param leaderId −1 when unknown
+   */
+  record HelloResponse(
+      int id,
+      UUID directoryId,
+      String address,
+      boolean blank,
+      java.util.List<io.tidemark.internal.log.Voter> voters,
+      int leaderId,
+      int epoch)
+      implements QuorumMessage {}
+
+  /**
+   * The least that a member must have to take part in the sender's quorum.
+   *
+   * @param generation the sender's; each forced recovery of the quorum begins a higher one
+   * @param directoryId the directory to which the offset applies; null for none
+   * @param endOffset this directory's log has had all records below it
+   */
+  record Expectation(long generation, UUID directoryId, long endOffset) {}
+}

@@ -1,0 +1,56 @@
+package io.tidemark.internal.protocol.group;
+
+import java.util.UUID;
+
+/**
+ * IDs for members of Kafka's classic protocol. The ID of a static member (KIP-345) ends with its
+ * instance ID, so each of its requests shows which member it has replaced, or has replaced it.
+ */
+public final class ClassicMemberIds {
+  /** The longest ID without an instance ID. It also limits the IDs of native members. */
+  static final int MAX_LENGTH = 128;
+
+  private static final char INSTANCE = '#';
+  private static final int MAX_PREFIX_LENGTH = 64;
+
+  private ClassicMemberIds() {}
+
+  /**
+   * A new ID. As in Kafka, it begins with the client's ID, by which assignors sort the members.
+   *
+   * @param instanceId null unless the member is static
+   */
+  public static String classic(String clientId, UUID unique, String instanceId) {
+    String prefix = clientId.substring(0, Math.min(clientId.length(), MAX_PREFIX_LENGTH));
+    return prefix.replaceAll("[^\\w.-]", "_")
+        + "-"
+        + unique
+        + (instanceId == null ? "" : ofInstance(instanceId));
+  }
+
+  /** Names a static member, whichever process it currently is. */
+  public static String ofInstance(String instanceId) {
+    return INSTANCE + instanceId;
+  }
+
+  /** The ID in a request that may name a static member by its instance alone. */
+  public static String orInstance(String memberId, String instanceId) {
+    return memberId.isEmpty() && instanceId != null ? ofInstance(instanceId) : memberId;
+  }
+
+  /** Whether it is a result of {@link #ofInstance}. */
+  public static boolean isInstance(String memberId) {
+    return memberId.indexOf(INSTANCE) == 0;
+  }
+
+  /** Null for a member that is not static. */
+  public static String instanceOf(String memberId) {
+    int at = memberId.indexOf(INSTANCE);
+    return at < 0 ? null : memberId.substring(at + 1);
+  }
+
+  /** The part of an ID that stays the same when a static member restarts. */
+  public static String lasting(String memberId) {
+    return memberId.substring(Math.max(0, memberId.indexOf(INSTANCE)));
+  }
+}

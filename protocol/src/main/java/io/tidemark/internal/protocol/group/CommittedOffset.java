@@ -1,0 +1,34 @@
+package io.tidemark.internal.protocol.group;
+
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.codec.OptionalField;
+
+/**
+ * The committed position of a group in a partition.
+ *
+ * @param offset offset of the first record that is not processed yet
+ * @param leaderEpoch leader epoch of the last processed record; −1 when unknown (KIP-320)
+ * @param metadata what the consumer has noted beside the offset; empty for nothing
+ */
+public record CommittedOffset(
+    PartitionId partition, long offset, int leaderEpoch, @OptionalField String metadata) {
+
+  /** One with nothing noted beside it. */
+  public CommittedOffset(PartitionId partition, long offset, int leaderEpoch) {
+    this(partition, offset, leaderEpoch, "");
+  }
+
+  /**
+   * Returns whether this position is further in the same partition. A higher leader epoch wins, not
+   * a higher offset: after an unclean leader election, the log may end below the committed offset.
+   */
+  public boolean isBeyond(CommittedOffset other) {
+    return leaderEpoch == other.leaderEpoch
+        ? offset > other.offset
+        : leaderEpoch > other.leaderEpoch;
+  }
+
+  public static CommittedOffset further(CommittedOffset one, CommittedOffset other) {
+    return other.isBeyond(one) ? other : one;
+  }
+}

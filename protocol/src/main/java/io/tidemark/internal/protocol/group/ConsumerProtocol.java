@@ -1,0 +1,112 @@
+package io.tidemark.internal.protocol.group;
+
+import io.tidemark.internal.protocol.EncodedStringSize;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Reads and writes the subscriptions and assignments of Kafka's classic consumers. The reader
+ * allocates nothing in advance, so its cost follows the bytes, and not the counts that they claim.
+ */
+public final class ConsumerProtocol {
+  /** The protocol type of groups whose members use these formats. */
+  public static final String TYPE = "consumer";
+
+  /** More than any group accepts. */
+  private static final int MAX_BYTES = 1 << 20;
+
+  /**
+   * @param topics sorted
+   * @param owned the partitions that a cooperative consumer still reads while it joins (KIP-429)
+   */
+  public record Subscription(List<String> topics, Map<String, List<Integer>> owned) {}
+
+  private ConsumerProtocol() {}
+
+  /** Empty when the bytes are no subscription. */
+  public static Optional<Subscription> subscription(ByteBuffer metadata) {
+    if (metadata.remaining() > MAX_BYTES) {
+      return Optional.empty();
+    }
+    ByteBuffer in = metadata.duplicate();
+    try {
+      short version = in.getShort();
+      Set<String> topics = new TreeSet<>();
+      for (int left = in.getInt(); left > 0; left--) {
+        topics.add(string(in));
+      }
+      return Optional.of(new Subscription(List.copyOf(topics), version < 1 ? Map.of() : owned(in)));
+    } catch (BufferUnderflowException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** Some clients name a newer version than they write. Those own nothing while they join. */
+  private static Map<String, List<Integer>> owned(ByteBuffer in) {
+    try {
+      take(in, Math.max(0, in.getInt())); // the assignor's own data
+      return partitions(in);
+    } catch (BufferUnderflowException e) {
+      return Map.of();
+    }
+  }
+
+  /** Partition numbers by topic; none when the bytes are no assignment. */
+  public static Map<String, List<Integer>> assignment(ByteBuffer assignment) {
+    ByteBuffer in = assignment.duplicate();
+    try {
+      in.getShort();
+      return partitions(in);
+    } catch (BufferUnderflowException e) {
+      return Map.of();
+    }
+  }
+
+  private static Map<String, List<Integer>> partitions(ByteBuffer in) {
+    Map<String, List<Integer>> all = new TreeMap<>();
+    for (int topics = in.getInt(); topics > 0; topics--) {
+      List<Integer> numbers = all.computeIfAbsent(string(in), name -> new ArrayList<>());
+      for (int left = in.getInt(); left > 0; left--) {
+        numbers.add(in.getInt());
+      }
+    }
+    return all;
+  }
+
+  private static String string(ByteBuffer in) {
+    return StandardCharsets.UTF_8.decode(take(in, Short.toUnsignedInt(in.getShort()))).toString();
+  }
+
+  private static ByteBuffer take(ByteBuffer in, int bytes) {
+    if (bytes > in.remaining()) {
+      throw new BufferUnderflowException();
+    }
+    ByteBuffer taken = in.slice(in.position(), bytes);
+    in.position(in.position() + bytes);
+    return taken;
+  }
+
+  /** Encodes an assignment in version 0, which all clients read. */
+  public static ByteBuffer encodeAssignment(Map<String, List<Integer>> partitions) {
+    int bytes = 10;
+    for (var topic : partitions.entrySet()) {
+      bytes += 6 + EncodedStringSize.of(topic.getKey()) + 4 * topic.getValue().size();
+    }
+    ByteBuffer out = ByteBuffer.allocate(bytes).putShort((short) 0).putInt(partitions.size());
+    partitions.forEach(
+        (topic, numbers) -> {
+          byte[] name = topic.getBytes(StandardCharsets.UTF_8);
+          out.putShort((short) name.length).put(name).putInt(numbers.size());
+          numbers.forEach(out::putInt);
+        });
+    return out.putInt(-1).flip();
+  }
+}

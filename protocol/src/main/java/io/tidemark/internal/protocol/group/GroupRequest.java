@@ -1,0 +1,374 @@
+package io.tidemark.internal.protocol.group;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.tidemark.common.Acl;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.CollisionSafeMaps;
+import io.tidemark.internal.protocol.MayBeNull;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Request;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.codec.OptionalField;
+import io.tidemark.internal.protocol.replica.WriteMarkerRequest;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/** Requests from the members of a consumer group to its coordinator. */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+@JsonSubTypes({
+  @JsonSubTypes.Type(value = GroupRequest.Heartbeat.class, name = "heartbeat"),
+  @JsonSubTypes.Type(value = GroupRequest.ListGroups.class, name = "list-groups"),
+  @JsonSubTypes.Type(
+      value = GroupRequest.CommitInTransaction.class,
+      name = "commit-in-transaction"),
+  @JsonSubTypes.Type(value = GroupRequest.WriteMarker.class, name = "write-marker"),
+  @JsonSubTypes.Type(value = GroupRequest.DescribeProducers.class, name = "describe-producers"),
+  @JsonSubTypes.Type(value = GroupRequest.Leave.class, name = "leave"),
+  @JsonSubTypes.Type(value = GroupRequest.JoinGroup.class, name = "join-group"),
+  @JsonSubTypes.Type(value = GroupRequest.SyncGroup.class, name = "sync-group"),
+  @JsonSubTypes.Type(value = GroupRequest.ClassicHeartbeat.class, name = "classic-heartbeat"),
+  @JsonSubTypes.Type(value = GroupRequest.ReserveMemberId.class, name = "reserve-member-id"),
+  @JsonSubTypes.Type(value = GroupRequest.RemoveMember.class, name = "remove-member"),
+  @JsonSubTypes.Type(value = GroupRequest.ConsumerHeartbeat.class, name = "consumer-heartbeat"),
+  @JsonSubTypes.Type(value = GroupRequest.PatternMatched.class, name = "pattern-matched"),
+  @JsonSubTypes.Type(value = GroupRequest.DescribeGroup.class, name = "describe-group"),
+  @JsonSubTypes.Type(value = GroupRequest.DeleteGroup.class, name = "delete-group"),
+  @JsonSubTypes.Type(value = GroupRequest.DeleteOffsets.class, name = "delete-offsets"),
+  @JsonSubTypes.Type(value = GroupRequest.CommitOffsets.class, name = "commit-offsets"),
+  @JsonSubTypes.Type(value = GroupRequest.FetchOffsets.class, name = "fetch-offsets")
+})
+public sealed interface GroupRequest extends Request<GroupResponse> {
+
+  String groupId();
+
+  /** The operation to authorize. */
+  default RequiredPermission access() {
+    return RequiredPermission.group(Acl.Operation.READ, groupId());
+  }
+
+  @Override
+  default GroupResponse refused(ErrorCode error, String reason) {
+    return new GroupResponse.Failed(error, reason);
+  }
+
+  /**
+   * A member's heartbeat. With it, a member also joins the group, reports what it reads, and
+   * receives its assignment (after KIP-848).
+   *
+   * @param memberId chosen by the member, and new after each restart
+   * @param generation the generation that the member knows; {@link #JOIN} to join
+   * @param version the assignment's version that the member applies; 0 for none
+   * @param held the partitions that the member still reads, including those that it is revoking; it
+   *     has revoked all others of this version's assignment
+   * @param topics the topics that the member wants to read
+   * @param sessionTimeoutMs the member counts as dead after this time without a heartbeat
+   */
+  record Heartbeat(
+      String groupId,
+      String memberId,
+      int generation,
+      long version,
+      List<PartitionId> held,
+      List<String> topics,
+      int sessionTimeoutMs)
+      implements GroupRequest {
+    public static final int JOIN = 0;
+  }
+
+  /** Leaves the group, after the member has stopped reading. */
+  record Leave(String groupId, String memberId) implements GroupRequest {
+    public Leave {
+      Objects.requireNonNull(memberId, "memberId");
+    }
+  }
+
+  /**
+   * @param memberId empty for a consumer that selects its partitions itself; accepted only while
+   *     the group has no members
+   * @param generation 0 for a consumer that is not a member
+   * @param version the assignment's version that the member applies. A version from before a
+   *     fail-over may be outdated and is rejected
+   * @param sequence increases with each commit of a member; an outdated commit is ignored
+   * @param instanceId the group.instance.id of one of Kafka's clients; empty for none
+   * @param legacy whether the version of Kafka's request lacks the errors of KIP-848
+   */
+  record CommitOffsets(
+      String groupId,
+      String memberId,
+      int generation,
+      long version,
+      long sequence,
+      List<CommittedOffset> offsets,
+      @OptionalField String instanceId,
+      @OptionalField boolean legacy)
+      implements GroupRequest {
+    private static final long NO_VERSION = -1;
+    private static final long FIRST_SEQUENCE = -1;
+
+    public CommitOffsets {
+      instanceId = Objects.requireNonNullElse(instanceId, "");
+    }
+
+    /** A commit of a native client. */
+    public CommitOffsets(
+        String groupId,
+        String memberId,
+        int generation,
+        long version,
+        long sequence,
+        List<CommittedOffset> offsets) {
+      this(groupId, memberId, generation, version, sequence, offsets, "", false);
+    }
+
+    /**
+     * A commit of one of Kafka's clients. Those have no versions, and their connection orders their
+     * commits. They may commit a negative offset, which stands for none.
+     *
+     * @param generation the generation of a classic member, or the epoch of KIP-848
+     */
+    public static CommitOffsets ofKafka(
+        String groupId, String memberId, int generation, List<CommittedOffset> offsets) {
+      return new CommitOffsets(groupId, memberId, generation, NO_VERSION, 0, offsets);
+    }
+
+    /**
+     * Where a group begins in a topic. It needs no membership, and has no effect if the group has
+     * an offset in that topic.
+     */
+    public static CommitOffsets first(String groupId, List<CommittedOffset> offsets) {
+      return new CommitOffsets(groupId, "", 0, 0, FIRST_SEQUENCE, offsets);
+    }
+
+    /** Whether {@link #first} has made it. */
+    public boolean beginsTopic() {
+      return sequence == FIRST_SEQUENCE;
+    }
+
+    /** Whether {@link #ofKafka} has made it. */
+    public boolean fromKafka() {
+      return version == NO_VERSION;
+    }
+
+    public CommitOffsets with(List<CommittedOffset> others) {
+      return new CommitOffsets(
+          groupId, memberId, generation, version, sequence, others, instanceId, legacy);
+    }
+
+    public CommitOffsets sentBy(String instance, boolean legacyVersion) {
+      return new CommitOffsets(
+          groupId, memberId, generation, version, sequence, offsets, instance, legacyVersion);
+    }
+  }
+
+  /** Stores offsets that count when the producer's transaction commits (KIP-447). */
+  record CommitInTransaction(CommitOffsets commit, TransactionalProducer producer)
+      implements GroupRequest {
+    public CommitInTransaction {
+      Objects.requireNonNull(commit, "commit");
+      Objects.requireNonNull(producer, "producer");
+    }
+
+    @Override
+    public String groupId() {
+      return commit.groupId();
+    }
+  }
+
+  /** Requests the transactions that have offsets in one partition of the internal topic. */
+  record DescribeProducers(int partition) implements GroupRequest {
+    @Override
+    public String groupId() {
+      return TopicName.GROUPS;
+    }
+
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.topic(Operation.READ, TopicName.GROUPS);
+    }
+  }
+
+  /** Ends a transaction for all groups of a coordinator. */
+  record WriteMarker(WriteMarkerRequest request) implements GroupRequest {
+    @Override
+    public String groupId() {
+      return "";
+    }
+
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.CLUSTER_ACTION;
+    }
+  }
+
+  /**
+   * A client's request on its way from the broker's entrance to the coordinator. It never leaves
+   * its process, so it has no name on the wire.
+   *
+   * @param principal the number of the client's principal
+   */
+  record OfPrincipal(int principal, GroupRequest request) implements GroupRequest {
+    @Override
+    public String groupId() {
+      return request.groupId();
+    }
+
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.CLUSTER_ACTION;
+    }
+  }
+
+  /** Requests the group's committed offsets. */
+  record FetchOffsets(String groupId) implements GroupRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.group(Acl.Operation.DESCRIBE, groupId);
+    }
+  }
+
+  /**
+   * Requests one page of a coordinator's groups. A client gets neither their members nor their
+   * offsets.
+   *
+   * @param partition the coordinator's partition of the internal topic
+   * @param groupId the last group of the previous page; empty for the first page
+   */
+  record ListGroups(int partition, String groupId) implements GroupRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.cluster(Operation.DESCRIBE);
+    }
+  }
+
+  /**
+   * Joins a group by Kafka's classic protocol. The answer comes when all classic members have
+   * joined.
+   *
+   * @param isNew whether the member's ID is used for the first time, and was not reserved
+   * @param protocolType the kind of work, such as {@code connect}
+   */
+  record JoinGroup(String groupId, boolean isNew, String protocolType, ClassicMembership member)
+      implements GroupRequest {
+    public JoinGroup {
+      Objects.requireNonNull(protocolType, "protocolType");
+      Objects.requireNonNull(member, "member");
+    }
+  }
+
+  /**
+   * Requests a member's assignment after it has joined.
+   *
+   * @param assignments by member ID; only the group's leader sends them
+   */
+  record SyncGroup(
+      String groupId, String memberId, int generation, Map<String, ByteBuffer> assignments)
+      implements GroupRequest {
+    public SyncGroup {
+      Objects.requireNonNull(memberId, "memberId");
+      assignments = CollisionSafeMaps.of(assignments);
+    }
+  }
+
+  /** The heartbeat of a member that has sent {@link JoinGroup}. */
+  record ClassicHeartbeat(String groupId, String memberId, int generation) implements GroupRequest {
+    public ClassicHeartbeat {
+      Objects.requireNonNull(memberId, "memberId");
+    }
+  }
+
+  /**
+   * Lets one {@link JoinGroup} use this ID. A client that never gets an answer then leaves no
+   * member behind (KIP-394).
+   */
+  record ReserveMemberId(String groupId, String memberId) implements GroupRequest {
+    public ReserveMemberId {
+      if (memberId.length() > ClassicMemberIds.MAX_LENGTH) {
+        throw new IllegalArgumentException("a member id of " + memberId.length() + " characters");
+      }
+    }
+  }
+
+  /**
+   * A classic member leaves, or an operator removes a member. An unknown member is an error.
+   *
+   * @param memberId may name a static member by {@link ClassicMemberIds#ofInstance}
+   */
+  record RemoveMember(String groupId, String memberId) implements GroupRequest {
+    public RemoveMember {
+      Objects.requireNonNull(memberId, "memberId");
+    }
+  }
+
+  /**
+   * The heartbeat of a consumer of KIP-848.
+   *
+   * @param epoch the member epoch that it knows, or one of the constants
+   * @param owned the partitions that it reads; null when they have not changed
+   */
+  record ConsumerHeartbeat(
+      String groupId,
+      ConsumerMembership member,
+      int epoch,
+      @MayBeNull List<PartitionId> owned,
+      int sessionTimeoutMs)
+      implements GroupRequest {
+    public static final int JOIN = 0;
+    public static final int LEAVE = -1;
+
+    /** A static member stops, and expects to be back within its session. */
+    public static final int LEAVE_STATIC = -2;
+
+    public ConsumerHeartbeat {
+      Objects.requireNonNull(member, "member");
+    }
+  }
+
+  /**
+   * Sets the topics that match a consumer's regular expression. The port finds them, because they
+   * depend on the consumer's ACLs.
+   *
+   * @param matchedAt the offset of the metadata in which it has found them
+   */
+  record PatternMatched(
+      String groupId, String memberId, String pattern, List<String> topics, long matchedAt)
+      implements GroupRequest {
+    public PatternMatched {
+      Objects.requireNonNull(memberId, "memberId");
+      topics = List.copyOf(topics);
+    }
+  }
+
+  /** Requests the group's state and members. */
+  record DescribeGroup(String groupId) implements GroupRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.group(Operation.DESCRIBE, groupId);
+    }
+  }
+
+  /** Deletes a group without members, and its offsets. */
+  record DeleteGroup(String groupId) implements GroupRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.group(Operation.DELETE, groupId);
+    }
+  }
+
+  /** Deletes offsets in topics that no member reads (KIP-496). */
+  record DeleteOffsets(String groupId, List<PartitionId> partitions) implements GroupRequest {
+    public DeleteOffsets {
+      partitions = List.copyOf(partitions);
+    }
+
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.group(Operation.DELETE, groupId);
+    }
+  }
+}

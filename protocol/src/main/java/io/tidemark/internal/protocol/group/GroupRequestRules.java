@@ -1,0 +1,115 @@
+package io.tidemark.internal.protocol.group;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.EncodedStringSize;
+import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
+import io.tidemark.internal.protocol.group.GroupRequest.Heartbeat;
+
+/** Finds the partition for a group's requests, and validates requests. */
+public final class GroupRequestRules {
+  /** The groups of outboxes begin with it. Their offsets never expire. */
+  public static final String OUTBOX_PREFIX = "tidemark-outbox-";
+
+  /** The longest string in Kafka's protocol. */
+  private static final int MAX_ID_BYTES = Short.MAX_VALUE;
+
+  private static final int MAX_TOPICS = 1_000;
+  static final int MAX_PARTITIONS = 10_000;
+
+  /** As Kafka's {@code offset.metadata.max.bytes}. */
+  private static final int MAX_METADATA_LENGTH = 4_096;
+
+  /** With a shorter timeout, a pause of a healthy member would look like its death. */
+  public static final int MIN_SESSION_TIMEOUT_MS = 1_000;
+
+  public static final int MAX_SESSION_TIMEOUT_MS = 300_000;
+
+  /** As Kafka's {@code group.max.session.timeout.ms}. */
+  public static final int MAX_CLASSIC_SESSION_TIMEOUT_MS = 1_800_000;
+
+  private GroupRequestRules() {}
+
+  /** The partition of the internal topic whose leader coordinates this group. */
+  public static int partitionOf(String groupId, int partitions) {
+    return Math.floorMod(groupId.hashCode(), partitions);
+  }
+
+  /** The partition of the internal topic whose leader answers this request. */
+  public static int partitionFor(GroupRequest request, int partitions) {
+    return request instanceof GroupRequest.ListGroups list
+        ? list.partition()
+        : partitionOf(request.groupId(), partitions);
+  }
+
+  /** Null when the request has a valid group ID, or needs none. */
+  public static GroupResponse refuseId(GroupRequest request) {
+    String id = request.groupId();
+    return id != null
+            && EncodedStringSize.of(id) <= MAX_ID_BYTES
+            && !(id.isEmpty() && needsId(request))
+        ? null
+        : request.refused(
+            ErrorCode.INVALID_GROUP_ID,
+            "invalid group id '%.300s'; allowed: 1 to %s bytes".formatted(id, MAX_ID_BYTES));
+  }
+
+  /** Old clients of Kafka's keep offsets in the group with the empty ID, which has no members. */
+  private static boolean needsId(GroupRequest request) {
+    return request instanceof CommitOffsets commit
+        ? !commit.fromKafka()
+        : request.access().operation() == Operation.READ;
+  }
+
+  /** Describes why the request is invalid; null for a valid one. */
+  public static String faultOf(Heartbeat heartbeat) {
+    String id = heartbeat.memberId();
+    if (id == null || id.isEmpty() || id.length() > ClassicMemberIds.MAX_LENGTH) {
+      return "invalid member id '%s'; allowed: 1 to %s characters"
+          .formatted(id, ClassicMemberIds.MAX_LENGTH);
+    }
+    if (heartbeat.topics() == null
+        || heartbeat.topics().isEmpty()
+        || heartbeat.topics().size() > MAX_TOPICS) {
+      return "member '%s' must subscribe to between 1 and %s topics".formatted(id, MAX_TOPICS);
+    }
+    if (heartbeat.held() == null || heartbeat.held().size() > MAX_PARTITIONS) {
+      return "the heartbeat of member '%s' must list the partitions that it holds, at most %s"
+          .formatted(id, MAX_PARTITIONS);
+    }
+    return faultOfSession(heartbeat.sessionTimeoutMs());
+  }
+
+  /** Describes why the session timeout is invalid; null for a valid one. */
+  public static String faultOfSession(int timeout) {
+    return faultOfSession(timeout, MAX_SESSION_TIMEOUT_MS);
+  }
+
+  /** The same with another maximum. */
+  public static String faultOfSession(int timeout, int maxMs) {
+    if (timeout < MIN_SESSION_TIMEOUT_MS || timeout > maxMs) {
+      return "invalid session timeout of %s ms; allowed: %s to %s"
+          .formatted(timeout, MIN_SESSION_TIMEOUT_MS, maxMs);
+    }
+    return null;
+  }
+
+  /** Describes why the request is invalid; null for a valid one. */
+  public static String faultOf(CommitOffsets commit) {
+    if (commit.memberId() == null
+        || commit.offsets() == null
+        || commit.offsets().size() > MAX_PARTITIONS) {
+      return "a commit must have a member id and between 1 and %s offsets"
+          .formatted(MAX_PARTITIONS);
+    }
+    for (CommittedOffset offset : commit.offsets()) {
+      if (offset.partition() == null
+          || (offset.offset() < 0 && !commit.fromKafka())
+          || offset.metadata().length() > MAX_METADATA_LENGTH) {
+        return "a commit of %s; allowed: offsets from 0, and up to %s characters beside each"
+            .formatted(offset, MAX_METADATA_LENGTH);
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,180 @@
+package io.tidemark.internal.protocol.group;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.GroupState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.replica.DescribeProducersResponse;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+
+/** Answers of a group coordinator. They are sent after the facts in them are committed. */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+@JsonSubTypes({
+  @JsonSubTypes.Type(value = GroupResponse.Failed.class, name = "failed"),
+  @JsonSubTypes.Type(value = GroupResponse.Assigned.class, name = "assigned"),
+  @JsonSubTypes.Type(value = GroupResponse.GroupsListed.class, name = "groups-listed"),
+  @JsonSubTypes.Type(value = GroupResponse.Done.class, name = "done"),
+  @JsonSubTypes.Type(value = GroupResponse.ProducersDescribed.class, name = "producers-described"),
+  @JsonSubTypes.Type(value = GroupResponse.Joined.class, name = "joined"),
+  @JsonSubTypes.Type(value = GroupResponse.Synced.class, name = "synced"),
+  @JsonSubTypes.Type(value = GroupResponse.ConsumerAssigned.class, name = "consumer-assigned"),
+  @JsonSubTypes.Type(value = GroupResponse.GroupDescribed.class, name = "group-described"),
+  @JsonSubTypes.Type(value = GroupResponse.OffsetsFetched.class, name = "offsets-fetched")
+})
+public sealed interface GroupResponse extends Response {
+
+  default GroupResponse forNativeClient() {
+    return this;
+  }
+
+  /** Answer to any request that failed; {@code message} says why and what to do. */
+  record Failed(ErrorCode error, String message) implements GroupResponse {}
+
+  /**
+   * Answer to a heartbeat. With ILLEGAL_GENERATION, the heartbeat had an older generation and
+   * changed nothing; the other fields contain the current state.
+   *
+   * @param version increases with each change of the member's assignment, even across a fail-over
+   * @param partitions the partitions that the member may read; it must revoke all others. Null when
+   *     the member already has this version
+   * @param settled whether the member's assignment is complete and no partition moves from or to it
+   */
+  record Assigned(
+      ErrorCode error,
+      int generation,
+      long version,
+      List<AssignedPartition> partitions,
+      boolean settled)
+      implements GroupResponse {}
+
+  /**
+   * @param topic name of the topic
+   * @param offset the group's committed offset; −1 for none
+   * @param leaderEpoch leader epoch of the commit
+   */
+  record AssignedPartition(PartitionId partition, String topic, long offset, int leaderEpoch) {}
+
+  record Done(ErrorCode error) implements GroupResponse {}
+
+  record ProducersDescribed(
+      ErrorCode error, List<DescribeProducersResponse.ActiveProducer> producers)
+      implements GroupResponse {}
+
+  /**
+   * @param offsets the offsets of all partitions for which the group has committed one
+   * @param unstable partitions whose offsets an open transaction may still change
+   */
+  record OffsetsFetched(ErrorCode error, List<CommittedOffset> offsets, List<PartitionId> unstable)
+      implements GroupResponse {}
+
+  /**
+   * @param groups sorted by ID
+   * @param more whether another page follows
+   */
+  record GroupsListed(ErrorCode error, List<ListedGroup> groups, boolean more)
+      implements GroupResponse {
+    /** The same groups without members and offsets. */
+    public GroupsListed withoutDetails() {
+      return new GroupsListed(
+          error,
+          groups.stream()
+              .map(
+                  it ->
+                      new ListedGroup(
+                          it.id(),
+                          List.of(),
+                          List.of(),
+                          it.state(),
+                          it.protocolType(),
+                          it.consumerEpoch()))
+              .toList(),
+          more);
+    }
+  }
+
+  /**
+   * A group with its members and its committed offsets, without their metadata.
+   *
+   * @param consumerEpoch see {@link GroupDescribed}
+   */
+  record ListedGroup(
+      String id,
+      List<ListedMember> members,
+      List<CommittedOffset> offsets,
+      GroupState state,
+      String protocolType,
+      int consumerEpoch) {}
+
+  /** A member with the partitions that it reads. */
+  record ListedMember(String id, List<PartitionId> partitions) {}
+
+  /**
+   * @param leaderId {@link #NO_LEADER} when the coordinator assigns
+   * @param members the metadata of each member, by ID; only the leader gets them
+   * @param skipAssignment whether the last assignment stays valid (KIP-814)
+   */
+  record Joined(
+      ErrorCode error,
+      int generation,
+      String protocol,
+      String leaderId,
+      Map<String, ByteBuffer> members,
+      boolean skipAssignment)
+      implements GroupResponse {
+    public static final String NO_LEADER = "tidemark";
+  }
+
+  record Synced(ErrorCode error, ByteBuffer assignment) implements GroupResponse {}
+
+  /**
+   * Answer to the heartbeat of a consumer of KIP-848.
+   *
+   * @param partitions its assignment in this epoch; null when it already has it
+   * @param settled whether no partition moves from or to it
+   * @param pattern its regular expression; empty for none
+   * @param matchedAt as in the last {@code PatternMatched} for this expression; −1 for none
+   */
+  record ConsumerAssigned(
+      ErrorCode error,
+      int epoch,
+      List<PartitionId> partitions,
+      boolean settled,
+      String pattern,
+      long matchedAt)
+      implements GroupResponse {}
+
+  /**
+   * @param protocol the assignor's name; empty without members
+   * @param members all members; the next two lists have more about Kafka's
+   * @param consumerEpoch the highest member epoch; 0 unless it is a group of KIP-848
+   */
+  record GroupDescribed(
+      ErrorCode error,
+      GroupState state,
+      String protocolType,
+      String protocol,
+      List<ListedMember> members,
+      List<ClassicMembership.Assigned> classicMembers,
+      List<DescribedConsumer> consumers,
+      int consumerEpoch)
+      implements GroupResponse {
+
+    /** Only Kafka's port needs the subscriptions, and those of a large group fit into no frame. */
+    @Override
+    public GroupResponse forNativeClient() {
+      return new GroupDescribed(
+          error, state, protocolType, protocol, members, List.of(), List.of(), consumerEpoch);
+    }
+  }
+
+  /**
+   * A consumer of KIP-848.
+   *
+   * @param target its partitions after all moves
+   */
+  record DescribedConsumer(ConsumerMembership member, int epoch, List<PartitionId> target) {}
+}

@@ -1,0 +1,42 @@
+package io.tidemark.internal.protocol.metadata;
+
+import io.tidemark.internal.protocol.MayBeNull;
+import java.util.Objects;
+import java.util.UUID;
+
+/**
+ * Work on backups that takes longer than one request.
+ *
+ * @param url the store; empty for the cluster's own
+ * @param clusterId whose backup to restore; null when the store leaves no choice
+ * @param timeMs restores the last backup at or before this time, in ms since the epoch
+ * @param topic the only topic to restore; empty for the whole cluster
+ * @param newName the name of its copy
+ */
+public record BackupTask(
+    Kind kind, String url, @MayBeNull UUID clusterId, long timeMs, String topic, String newName) {
+
+  private static final int MAX_TEXT = 2_000;
+
+  /** What to do. */
+  public enum Kind {
+    TAKE,
+    LIST,
+    VERIFY,
+    RESTORE,
+    CANCEL_RESTORE
+  }
+
+  public BackupTask {
+    Objects.requireNonNull(kind, "kind");
+    if (url.length() + topic.length() + newName.length() > MAX_TEXT) {
+      throw new IllegalArgumentException(
+          "the URL and the names of topics have more than %s characters".formatted(MAX_TEXT));
+    }
+  }
+
+  /** A task that restores nothing. */
+  public BackupTask(Kind kind, String url) {
+    this(kind, url, null, Long.MAX_VALUE, "", "");
+  }
+}

@@ -1,0 +1,38 @@
+package io.tidemark.internal.protocol.metadata;
+
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Who runs the state of a topic with standbys, and what their code declares. It outlasts the topic.
+ *
+ * @param removals how often a topic of this name was removed
+ * @param newest the longest times that the highest version has ever declared. So neither a
+ *     roll-back nor an outage shortens them
+ * @param hosts those whose processes are no longer registered stay until the next change
+ */
+public record Hosting(int removals, Retention newest, List<Host> hosts) {
+  public static final Hosting NONE = new Hosting(0, Retention.NONE, List.of());
+
+  /** The revisions of one more topic would not fit into a long. */
+  public static final int MAX_REMOVALS = Short.MAX_VALUE;
+
+  private static final int OFFSET_BITS = 48;
+
+  /** A process that has started the state. */
+  public record Host(int brokerId, UUID incarnation, Retention retention) {}
+
+  public Hosting {
+    hosts = List.copyOf(hosts);
+  }
+
+  /** The times that apply. */
+  public Retention retention() {
+    return hosts.stream().map(Host::retention).reduce(newest, Retention::max);
+  }
+
+  /** With this added, a revision is above all those of removed topics of this name. */
+  public long firstRevision() {
+    return (long) removals << OFFSET_BITS;
+  }
+}

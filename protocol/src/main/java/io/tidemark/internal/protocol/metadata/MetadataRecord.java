@@ -1,0 +1,203 @@
+package io.tidemark.internal.protocol.metadata;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import io.tidemark.common.Acl;
+import io.tidemark.common.BackupStatus;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.codec.OptionalField;
+import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.internal.version.FeatureLevel;
+import io.tidemark.internal.version.SinceFeatureLevel;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/** The records of the metadata log. Applying them in order gives the {@code MetadataImage}. */
+public sealed interface MetadataRecord {
+
+  /**
+   * The first record of each leader epoch. When it is committed, all records before it are
+   * committed too (Raft §8).
+   */
+  record LeaderStarted(int leaderId, int epoch) implements MetadataRecord {}
+
+  /** A new broker, which is fenced at first. Its broker epoch is this record's offset. */
+  record BrokerRegistered(
+      int brokerId,
+      UUID incarnation,
+      UUID directoryId,
+      String address,
+      int livenessPort,
+      String rack,
+      int maxMessageBytes,
+      @OptionalField String kafkaAddress,
+      @OptionalField int clientPort,
+      @OptionalField @JsonInclude(Include.NON_DEFAULT) String version,
+      @OptionalField @JsonInclude(Include.NON_DEFAULT) int minLevel,
+      @OptionalField @JsonInclude(Include.NON_DEFAULT) int maxLevel)
+      implements MetadataRecord {
+
+    public BuildVersion build() {
+      return new BuildVersion(version, minLevel, maxLevel);
+    }
+  }
+
+  /**
+   * @param expired whether the broker's session timed out; otherwise its process was reported dead,
+   *     or another process has taken its ID
+   */
+  record BrokerFenced(int brokerId, long brokerEpoch, @OptionalField boolean expired)
+      implements MetadataRecord {}
+
+  record BrokerUnfenced(int brokerId, long brokerEpoch) implements MetadataRecord {}
+
+  /** The broker is handing over its leaderships, and gets no new ones until it registers again. */
+  record BrokerShuttingDown(int brokerId, long brokerEpoch) implements MetadataRecord {}
+
+  /** Other nodes take over the broker's entities. It gets no lease until it registers again. */
+  record LeaseRevoked(int brokerId, long brokerEpoch) implements MetadataRecord {}
+
+  /** An operator has removed the broker. It was fenced, and had no replicas. */
+  record BrokerUnregistered(int brokerId, long brokerEpoch) implements MetadataRecord {}
+
+  /** A broker in a snapshot, which replaces its registration and all later changes. */
+  record BrokerSnapshot(
+      int brokerId,
+      long brokerEpoch,
+      UUID incarnation,
+      UUID directoryId,
+      String address,
+      int livenessPort,
+      String rack,
+      int maxMessageBytes,
+      boolean fenced,
+      boolean shuttingDown,
+      @OptionalField boolean interrupted,
+      @OptionalField boolean expired,
+      @OptionalField String kafkaAddress,
+      @OptionalField int clientPort,
+      @OptionalField boolean revoked,
+      @OptionalField @JsonInclude(Include.NON_DEFAULT) String version,
+      @OptionalField @JsonInclude(Include.NON_DEFAULT) int minLevel,
+      @OptionalField @JsonInclude(Include.NON_DEFAULT) int maxLevel)
+      implements MetadataRecord {
+    public BuildVersion build() {
+      return new BuildVersion(version, minLevel, maxLevel);
+    }
+  }
+
+  /**
+   * @param configs the topic's own settings
+   * @param defaults the controller's defaults at that time
+   */
+  record TopicCreated(
+      String name,
+      UUID topicId,
+      Map<String, String> configs,
+      @OptionalField Map<String, String> defaults,
+      ReplicaCount replicas)
+      implements MetadataRecord {
+    public TopicCreated {
+      configs = Map.copyOf(configs);
+      defaults = Map.copyOf(defaults);
+    }
+
+    /** A topic with the built-in defaults. */
+    public TopicCreated(String name, UUID topicId, Map<String, String> configs) {
+      this(name, topicId, configs, Map.of(), ReplicaCount.FIXED);
+    }
+  }
+
+  /** Replaces a topic's own settings. */
+  record TopicConfigured(UUID topicId, Map<String, String> configs) implements MetadataRecord {
+    public TopicConfigured {
+      configs = Map.copyOf(configs);
+    }
+  }
+
+  /** Removes a topic with its partitions. A snapshot has this record without the topic. */
+  record TopicDeleted(UUID topicId) implements MetadataRecord {}
+
+  /** The complete new state of a new or changed partition. */
+  record PartitionChanged(PartitionId partition, PartitionState state) implements MetadataRecord {}
+
+  /**
+   * From here on, the formats of this level may be used (KIP-778). It is the first record of a
+   * snapshot, so that an older build stops before a record that it does not know.
+   */
+  record FeatureLevelSet(FeatureLevel level) implements MetadataRecord {}
+
+  /** The cluster's ID in a snapshot. In the log, it comes from the first registration. */
+  record ClusterNamed(UUID clusterId) implements MetadataRecord {}
+
+  /**
+   * Changes nothing. When it is committed, its controller is known to have been the active one when
+   * it was written.
+   */
+  record NoOperation() implements MetadataRecord {}
+
+  /** All producer IDs below {@code next} are already assigned. */
+  record ProducerIdsGiven(long next) implements MetadataRecord {}
+
+  record AclCreated(Acl acl) implements MetadataRecord {}
+
+  record AclDeleted(Acl acl) implements MetadataRecord {}
+
+  /** The complete new state of a registered broker's node. */
+  record NodeChanged(int brokerId, NodeState state) implements MetadataRecord {}
+
+  /** Replaces all earlier records of its kind. */
+  record DirectoriesSeen(List<DirectorySeen> directories) implements MetadataRecord {
+    public DirectoriesSeen {
+      directories = List.copyOf(directories);
+    }
+  }
+
+  /** This directory has flushed all metadata below the offset, and that metadata is committed. */
+  record DirectorySeen(UUID directoryId, long offset) {}
+
+  /** Replaces all settings of one owner. */
+  @SinceFeatureLevel(2)
+  record SettingsChanged(SettingsOwner owner, Map<String, String> values)
+      implements MetadataRecord {
+    public SettingsChanged {
+      values = Map.copyOf(values);
+    }
+
+    /** Without the values, which may be credentials. */
+    @Override
+    public String toString() {
+      return "SettingsChanged[owner=%s, names=%s]".formatted(owner, new TreeSet<>(values.keySet()));
+    }
+  }
+
+  /** An operator has made this broker the only voter, because most voters were lost. */
+  record QuorumRecovered(int brokerId) implements MetadataRecord {}
+
+  /** The new state of the continuous backup. */
+  record BackupsChanged(BackupStatus status) implements MetadataRecord {}
+
+  /** The cluster's new right to its folder in the store. */
+  record StoreWriterChanged(StoreWriter writer) implements MetadataRecord {}
+
+  /** The new state of the restore. In the phase NONE, no topic counts as restored any more. */
+  record RestoreChanged(RestoreState restore) implements MetadataRecord {}
+
+  /** A node of a new cluster has started with this order, which may be none. */
+  record RestoreOrdered(int brokerId, RestoreOrder order) implements MetadataRecord {}
+
+  record OriginChanged(Origin origin) implements MetadataRecord {}
+
+  /**
+   * The topic comes from a backup.
+   *
+   * @param filling whether its replicas still read that backup
+   */
+  record TopicRestored(UUID topicId, boolean filling) implements MetadataRecord {}
+
+  /** Replaces the earlier records of its kind for this topic name. */
+  record HostingChanged(String topic, Hosting hosting) implements MetadataRecord {}
+}

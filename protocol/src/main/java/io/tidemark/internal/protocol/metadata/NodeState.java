@@ -1,0 +1,77 @@
+package io.tidemark.internal.protocol.metadata;
+
+/**
+ * The part of a node's state that outlasts its restarts.
+ *
+ * @param lost whether the node has been down for so long that other nodes take its replicas and its
+ *     vote
+ * @param takesVoteOf the voter whose place this node is to take; its own ID after it lost its vote
+ *     with its directory; {@link #NOBODY} otherwise
+ */
+public record NodeState(Mode mode, boolean lost, Disk disk, int takesVoteOf, Vote vote) {
+  public static final int NOBODY = -1;
+  public static final NodeState ACTIVE =
+      new NodeState(Mode.ACTIVE, false, Disk.FREE, NOBODY, Vote.USUAL);
+
+  /** Only an active node gets replicas and votes (KIP-1066). */
+  public enum Mode {
+    ACTIVE,
+    /** An operator wants to remove the node. */
+    DRAINING,
+    /** The node has no lasting disk. */
+    NO_STORAGE
+  }
+
+  /** Why the node has a vote, or has none. */
+  public enum Vote {
+    USUAL,
+    /**
+     * The controller has added it when the cluster grew. So a drain may shrink the quorum again.
+     */
+    GROWN,
+    /** An operator has removed it. The quorum does not grow by itself while this node stays. */
+    REMOVED
+  }
+
+  /** How much of the node's disk is used. */
+  public enum Disk {
+    FREE,
+    /** No replica moves to this disk. */
+    CROWDED,
+    /** Replicas move away from this disk. */
+    FULL;
+
+    /** The gap between the two limits keeps a replica from moving back and forth. */
+    public static Disk of(int usedPercent, int limitPercent) {
+      if (usedPercent <= limitPercent) {
+        return FREE;
+      }
+      return 2 * usedPercent > limitPercent + 100 ? FULL : CROWDED;
+    }
+  }
+
+  /** Returns whether the node's replicas and vote stay where they are. */
+  public boolean stays() {
+    return mode == Mode.ACTIVE && !lost;
+  }
+
+  public NodeState with(Mode other) {
+    return new NodeState(other, lost, disk, takesVoteOf, vote);
+  }
+
+  public NodeState with(Disk other) {
+    return new NodeState(mode, lost, other, takesVoteOf, vote);
+  }
+
+  public NodeState with(Vote other) {
+    return new NodeState(mode, lost, disk, takesVoteOf, other);
+  }
+
+  public NodeState withLost(boolean isLost) {
+    return new NodeState(mode, isLost, disk, takesVoteOf, vote);
+  }
+
+  public NodeState takingVoteOf(int voter) {
+    return new NodeState(mode, lost, disk, voter, vote);
+  }
+}

@@ -1,0 +1,40 @@
+package io.tidemark.internal.protocol.metadata;
+
+import io.tidemark.common.Backup;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Where a restored cluster comes from. Its backups have it, too, for the next restore.
+ *
+ * @param root the first of its ancestors
+ * @param parent the cluster whose backup was restored
+ * @param sinceMs when, in ms since the epoch
+ * @param replaced the last backup, at that time, of each cluster with this root
+ * @param order the nodes' settings at that time
+ * @param rehearsal whether timers, jobs and outboxes still wait for the operator
+ */
+public record Origin(
+    UUID root,
+    UUID parent,
+    long sinceMs,
+    List<Backup> replaced,
+    RestoreOrder order,
+    boolean rehearsal) {
+  /** Of a cluster that was never restored. */
+  public static final Origin NONE =
+      new Origin(
+          RestoreOrder.NO_CLUSTER, RestoreOrder.NO_CLUSTER, 0, List.of(), RestoreOrder.NONE, false);
+
+  public Origin {
+    replaced = List.copyOf(replaced);
+  }
+
+  public boolean exists() {
+    return !equals(NONE);
+  }
+
+  public Origin with(RestoreOrder newOrder, boolean isRehearsal) {
+    return new Origin(root, parent, sinceMs, replaced, newOrder, isRehearsal);
+  }
+}

@@ -1,0 +1,32 @@
+package io.tidemark.internal.protocol.metadata;
+
+import io.tidemark.common.PartitionState;
+
+/**
+ * How many replicas a topic's partitions are meant to have, unless an operator has pinned them.
+ *
+ * @param initial their number at the topic's creation; a drain never leaves fewer
+ * @param wanted the controller adds replicas up to this number, when there are nodes for them
+ */
+public record ReplicaCount(int initial, int wanted) {
+  /** The fewest replicas, and the fewest voters, with which any one node may fail. */
+  public static final int SAFE = 3;
+
+  /** Each partition keeps the number that it has. */
+  public static final ReplicaCount FIXED = new ReplicaCount(Integer.MAX_VALUE, 0);
+
+  /** How many replicas the partition still lacks after its running move. */
+  public int missingIn(PartitionState state) {
+    return state.pinned() ? 0 : Math.max(0, wanted - targetSize(state));
+  }
+
+  /** The fewest replicas that a drain may leave to the partition. */
+  public int fewestIn(PartitionState state) {
+    int present = targetSize(state);
+    return state.pinned() || present > wanted ? present : Math.min(initial, present);
+  }
+
+  private static int targetSize(PartitionState state) {
+    return state.replicas().size() - state.removing().size();
+  }
+}

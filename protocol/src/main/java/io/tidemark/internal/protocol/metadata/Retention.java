@@ -1,0 +1,18 @@
+package io.tidemark.internal.protocol.metadata;
+
+/**
+ * How long a release of the application wants a type's data to be kept, at least.
+ *
+ * @param version the type's version in that release
+ */
+public record Retention(int version, long eventsMs, long idempotencyMs) {
+  public static final Retention NONE = new Retention(0, 0, 0);
+
+  /** Satisfies both. */
+  public Retention max(Retention other) {
+    return new Retention(
+        Math.max(version, other.version),
+        Math.max(eventsMs, other.eventsMs),
+        Math.max(idempotencyMs, other.idempotencyMs));
+  }
+}

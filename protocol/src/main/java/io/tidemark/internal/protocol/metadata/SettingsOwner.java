@@ -1,0 +1,31 @@
+package io.tidemark.internal.protocol.metadata;
+
+import java.util.Objects;
+
+/**
+ * Names a set of settings that can change at run time.
+ *
+ * @param name a broker's ID or a user's name; empty for the default of all brokers or users
+ */
+public record SettingsOwner(Kind kind, String name) {
+  public static final SettingsOwner ALL_BROKERS = new SettingsOwner(Kind.BROKER, "");
+  public static final SettingsOwner ALL_USERS = new SettingsOwner(Kind.QUOTA, "");
+
+  /** What the settings are about. */
+  public enum Kind {
+    BROKER,
+    /** A user's quotas. */
+    QUOTA,
+    /** A user's SCRAM credentials, by mechanism. */
+    SCRAM
+  }
+
+  public SettingsOwner {
+    Objects.requireNonNull(kind, "kind");
+    Objects.requireNonNull(name, "name");
+  }
+
+  public static SettingsOwner broker(int id) {
+    return new SettingsOwner(Kind.BROKER, String.valueOf(id));
+  }
+}

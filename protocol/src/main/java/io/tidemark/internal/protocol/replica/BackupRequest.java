@@ -1,0 +1,59 @@
+package io.tidemark.internal.protocol.replica;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+
+/**
+ * The controller's request to a replica during a backup or a restore.
+ *
+ * @param value the limit of a hold in ms, or the offset of an upload
+ */
+public record BackupRequest(PartitionId partition, int leaderEpoch, Kind kind, long value)
+    implements ReplicaRequest<BackupResponse> {
+
+  /** What the replica does before it answers with its offsets. */
+  public enum Kind {
+    /** The leader does nothing. */
+    DESCRIBE('d'),
+    /** The leader stops its high watermark. Appends and replication continue. */
+    HOLD('h'),
+    /** The leader answers with its epochs, too, and then ends the hold. */
+    RELEASE('r'),
+    /** The leader uploads its records below an offset as soon as it may. */
+    UPLOAD('u'),
+    /** A replica that reads a backup answers without an error when it has all of it. */
+    RESTORED('f');
+
+    private final byte code;
+
+    Kind(char code) {
+      this.code = (byte) code;
+    }
+
+    public byte code() {
+      return code;
+    }
+
+    public static Kind of(byte code) {
+      for (Kind kind : values()) {
+        if (kind.code == code) {
+          return kind;
+        }
+      }
+      throw NewerFormatException.ofKind("backup request", code);
+    }
+  }
+
+  @Override
+  public RequiredPermission access(String topic) {
+    return RequiredPermission.CLUSTER_ACTION;
+  }
+
+  @Override
+  public BackupResponse refused(ErrorCode error, CurrentLeader currentLeader, String reason) {
+    return BackupResponse.of(error, reason, 0);
+  }
+}

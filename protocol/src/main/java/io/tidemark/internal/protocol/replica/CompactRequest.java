@@ -1,0 +1,26 @@
+package io.tidemark.internal.protocol.replica;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+
+/**
+ * Asks one replica, leader or follower, to clean its own log now. The answer comes when the pass
+ * has ended, which can take minutes. Only a pass that began after the log's last record answers it.
+ *
+ * @param leaderEpoch not checked, because every replica cleans by itself
+ */
+public record CompactRequest(PartitionId partition, int leaderEpoch)
+    implements ReplicaRequest<CompactResponse> {
+  @Override
+  public RequiredPermission access(String topic) {
+    return RequiredPermission.topic(Operation.ALTER, topic);
+  }
+
+  @Override
+  public CompactResponse refused(ErrorCode error, CurrentLeader currentLeader, String reason) {
+    return new CompactResponse(error, reason, 0, 0, currentLeader);
+  }
+}

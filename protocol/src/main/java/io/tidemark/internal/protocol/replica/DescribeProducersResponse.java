@@ -1,0 +1,39 @@
+package io.tidemark.internal.protocol.replica;
+
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonPropertyOrder;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.producer.LogTransactions;
+import io.tidemark.internal.log.producer.ProducerStates;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The producers of a partition. */
+public record DescribeProducersResponse(ErrorCode error, List<ActiveProducer> producers)
+    implements ReplicaResponse {
+  /**
+   * @param coordinatorEpoch of its last marker; −1 for none
+   * @param openFrom first offset of its open transaction; −1 for none
+   */
+  @JsonFormat(shape = JsonFormat.Shape.ARRAY)
+  @JsonPropertyOrder({"id", "epoch", "lastSequence", "coordinatorEpoch", "openFrom"})
+  public record ActiveProducer(
+      long id, short epoch, int lastSequence, int coordinatorEpoch, long openFrom) {}
+
+  public static DescribeProducersResponse of(ProducerStates states) {
+    LogTransactions transactions = states.transactions();
+    List<ActiveProducer> all = new ArrayList<>();
+    states
+        .asMap()
+        .forEach(
+            (id, batches) ->
+                all.add(
+                    new ActiveProducer(
+                        id,
+                        states.epochOf(id),
+                        batches.get(batches.size() - 1).lastSequence(),
+                        transactions.markerOf(id).coordinatorEpoch(),
+                        transactions.isOpen(id) ? transactions.openOf(id).firstOffset() : -1)));
+    return new DescribeProducersResponse(ErrorCode.NONE, all);
+  }
+}

@@ -1,0 +1,276 @@
+package io.tidemark.internal.protocol.replica;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.CompactionState;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.record.FileRegion;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * @param highWatermark of the answering replica; −1 on an error
+ * @param lastStableOffset all transactions that began below it have ended; −1 on an error
+ * @param logStartOffset −1 on an error
+ * @param diverging where the two logs diverge; null when they do not (KIP-595)
+ * @param currentLeader the leader that the answering replica knows, so that the client can switch
+ *     to it (KIP-951)
+ * @param abortedTransactions those with batches in this answer, for a reader of committed records
+ * @param preferredReadReplica a closer replica for the reader; −1 for none (KIP-392)
+ * @param records whole v2 batches; must never be written to
+ * @param regions the batches in their files, instead of {@code records}; only for a request with
+ *     {@code zeroCopy}. The client receives them as {@code records}
+ * @param cleaned the cleaned part of the log that the records come from
+ * @param archived the part of the log in the object store; only for followers
+ */
+public record FetchResponse(
+    ErrorCode error,
+    long highWatermark,
+    long lastStableOffset,
+    long logStartOffset,
+    Diverging diverging,
+    CurrentLeader currentLeader,
+    List<AbortedTransaction> abortedTransactions,
+    int preferredReadReplica,
+    ByteBuffer records,
+    List<FileRegion> regions,
+    Cleaned cleaned,
+    Archived archived)
+    implements ReplicaResponse {
+
+  /** An answer with its records in memory. */
+  public FetchResponse(
+      ErrorCode error,
+      long highWatermark,
+      long lastStableOffset,
+      long logStartOffset,
+      Diverging diverging,
+      CurrentLeader currentLeader,
+      List<AbortedTransaction> abortedTransactions,
+      int preferredReadReplica,
+      ByteBuffer records) {
+    this(
+        error,
+        highWatermark,
+        lastStableOffset,
+        logStartOffset,
+        diverging,
+        currentLeader,
+        abortedTransactions,
+        preferredReadReplica,
+        records,
+        List.of(),
+        Cleaned.NONE,
+        Archived.NONE);
+  }
+
+  /**
+   * Identifies the cleaned part of a replica's log. A reader that is below its high watermark may
+   * have missed removed records, and the part changes with each pass.
+   *
+   * @param highWatermark the cleaned high watermark; 0 for a log that was never cleaned
+   * @param pass comparable only with other answers of the same replica
+   * @param tombstonesRemovedBelow a reader at or above this offset has missed no deletion
+   * @param end no record below this offset is replaced by another one below it; 0 when unknown
+   */
+  public record Cleaned(long highWatermark, long pass, long tombstonesRemovedBelow, long end) {
+    public static final Cleaned NONE = new Cleaned(0, 0, 0, 0);
+
+    static Cleaned of(CompactionState part) {
+      return part.highWatermark() == 0
+          ? NONE
+          : new Cleaned(
+              part.highWatermark(),
+              part.pass(),
+              part.range().tombstonesRemovedBelow(),
+              part.range().firstDirty());
+    }
+  }
+
+  /**
+   * The part of a leader's log that is in the object store.
+   *
+   * @param offset the archived offset; a cleaning pass relies only on the records below it
+   * @param stableOffset the last stable offset of a log that ends there
+   * @param localStartOffset the leader has the records below it only in the store; 0 for none
+   * @param lastRemoteEpoch the epoch of the last such record; −1 for none
+   */
+  public record Archived(
+      long offset, long stableOffset, long localStartOffset, int lastRemoteEpoch) {
+    /** Without a store, nothing waits for an upload. */
+    public static final Archived NONE = new Archived(Long.MAX_VALUE, Long.MAX_VALUE, 0, -1);
+
+    public static final Archived UNKNOWN = new Archived(0, 0, 0, -1);
+
+    /** With the local start of this log. */
+    public Archived in(LogState log) {
+      long local = log.hasRemotePart() ? log.localStartOffset() : 0;
+      return local == localStartOffset
+          ? this
+          : new Archived(offset, stableOffset, local, log.epochs().epochAt(local - 1));
+    }
+  }
+
+  /** The end of the highest epoch that both logs may have in common. */
+  public record Diverging(int epoch, long endOffset) {}
+
+  /** A partition's leader; −1 when it is unknown. */
+  public record CurrentLeader(int leaderId, int leaderEpoch) {
+    public static final CurrentLeader UNKNOWN = new CurrentLeader(-1, -1);
+  }
+
+  public record AbortedTransaction(long producerId, long firstOffset) {}
+
+  private static final ByteBuffer NO_RECORDS = ByteBuffer.allocate(0);
+
+  public static FetchResponse failed(ErrorCode error, int leaderId, int leaderEpoch) {
+    return new FetchResponse(
+        error,
+        -1,
+        -1,
+        -1,
+        null,
+        new CurrentLeader(leaderId, leaderEpoch),
+        List.of(),
+        -1,
+        NO_RECORDS);
+  }
+
+  public static FetchResponse of(
+      long highWatermark, long logStartOffset, int leaderId, int leaderEpoch) {
+    return new FetchResponse(
+        ErrorCode.NONE,
+        highWatermark,
+        highWatermark,
+        logStartOffset,
+        null,
+        new CurrentLeader(leaderId, leaderEpoch),
+        List.of(),
+        -1,
+        NO_RECORDS);
+  }
+
+  /** An answer without records, with the offsets of this log. */
+  public static FetchResponse of(LogState log, long highWatermark, CurrentLeader leader) {
+    return new FetchResponse(
+        ErrorCode.NONE,
+        highWatermark,
+        log.lastStableOffset(highWatermark),
+        log.startOffset(),
+        null,
+        leader,
+        List.of(),
+        -1,
+        NO_RECORDS,
+        List.of(),
+        Cleaned.of(log.cleaning()),
+        Archived.NONE);
+  }
+
+  public FetchResponse with(Cleaned part) {
+    return new FetchResponse(
+        error,
+        highWatermark,
+        lastStableOffset,
+        logStartOffset,
+        diverging,
+        currentLeader,
+        abortedTransactions,
+        preferredReadReplica,
+        records,
+        regions,
+        part,
+        archived);
+  }
+
+  public FetchResponse with(Archived part) {
+    return part.equals(archived)
+        ? this
+        : new FetchResponse(
+            error,
+            highWatermark,
+            lastStableOffset,
+            logStartOffset,
+            diverging,
+            currentLeader,
+            abortedTransactions,
+            preferredReadReplica,
+            records,
+            regions,
+            cleaned,
+            part);
+  }
+
+  public FetchResponse divergingAt(int epoch, long endOffset) {
+    return new FetchResponse(
+        error,
+        highWatermark,
+        lastStableOffset,
+        logStartOffset,
+        new Diverging(epoch, endOffset),
+        currentLeader,
+        abortedTransactions,
+        preferredReadReplica,
+        records,
+        regions,
+        cleaned,
+        archived);
+  }
+
+  /** Returns the answer with a closer replica for the reader. */
+  public FetchResponse preferring(int replica) {
+    return new FetchResponse(
+        error,
+        highWatermark,
+        lastStableOffset,
+        logStartOffset,
+        diverging,
+        currentLeader,
+        abortedTransactions,
+        replica,
+        records,
+        regions,
+        cleaned,
+        archived);
+  }
+
+  public FetchResponse withRecords(ByteBuffer newRecords) {
+    return withRecords(newRecords, abortedTransactions);
+  }
+
+  public FetchResponse withRecords(ByteBuffer newRecords, List<AbortedTransaction> aborted) {
+    return new FetchResponse(
+        error,
+        highWatermark,
+        lastStableOffset,
+        logStartOffset,
+        diverging,
+        currentLeader,
+        aborted,
+        preferredReadReplica,
+        newRecords,
+        List.of(),
+        cleaned,
+        archived);
+  }
+
+  public FetchResponse withRegions(List<FileRegion> stored) {
+    return new FetchResponse(
+        error,
+        highWatermark,
+        lastStableOffset,
+        logStartOffset,
+        diverging,
+        currentLeader,
+        abortedTransactions,
+        preferredReadReplica,
+        NO_RECORDS,
+        stored,
+        cleaned,
+        archived);
+  }
+
+  /** The size of the batches, wherever they are. */
+  public int sizeInBytes() {
+    return records.remaining() + FileRegion.bytesOf(regions);
+  }
+}

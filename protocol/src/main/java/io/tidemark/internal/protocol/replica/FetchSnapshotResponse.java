@@ -1,0 +1,49 @@
+package io.tidemark.internal.protocol.replica;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * @param currentLeader the leader that the answering member knows
+ * @param snapshotEnd end offset of this snapshot; −1 on an error
+ * @param snapshotEpoch −1 on an error
+ * @param voters the voters at the end of the snapshot
+ * @param size size of the whole snapshot in bytes
+ * @param position position of these bytes in the snapshot
+ * @param bytes must never be written to
+ */
+public record FetchSnapshotResponse(
+    ErrorCode error,
+    CurrentLeader currentLeader,
+    long snapshotEnd,
+    int snapshotEpoch,
+    List<Voter> voters,
+    long size,
+    long position,
+    ByteBuffer bytes)
+    implements ReplicaResponse {
+
+  public FetchSnapshotResponse {
+    voters = List.copyOf(voters);
+  }
+
+  public FetchSnapshotResponse withBytes(ByteBuffer newBytes) {
+    return new FetchSnapshotResponse(
+        error, currentLeader, snapshotEnd, snapshotEpoch, voters, size, position, newBytes);
+  }
+
+  public static FetchSnapshotResponse failed(ErrorCode error, int leaderId, int leaderEpoch) {
+    return new FetchSnapshotResponse(
+        error,
+        new CurrentLeader(leaderId, leaderEpoch),
+        -1,
+        -1,
+        List.of(),
+        0,
+        0,
+        ByteBuffer.allocate(0));
+  }
+}

@@ -1,0 +1,36 @@
+package io.tidemark.internal.protocol.replica;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.producer.EarlierProducers;
+
+/**
+ * @param epoch the highest epoch in the leader's log that is not above the requested one; −1 for
+ *     none
+ * @param endOffset the end offset of that epoch; −1 for none
+ * @param logStartOffset the leader's log start offset
+ * @param logEndOffset the leader's log end offset
+ * @param producers unknown unless {@link OffsetsForLeaderEpochRequest#PRODUCERS} asked for them
+ */
+public record OffsetsForLeaderEpochResponse(
+    ErrorCode error,
+    int epoch,
+    long endOffset,
+    long logStartOffset,
+    long logEndOffset,
+    EarlierProducers producers)
+    implements ReplicaResponse {
+
+  public OffsetsForLeaderEpochResponse(
+      ErrorCode error, int epoch, long endOffset, long logStartOffset, long logEndOffset) {
+    this(error, epoch, endOffset, logStartOffset, logEndOffset, EarlierProducers.UNKNOWN);
+  }
+
+  public OffsetsForLeaderEpochResponse with(EarlierProducers all) {
+    return new OffsetsForLeaderEpochResponse(
+        error, epoch, endOffset, logStartOffset, logEndOffset, all);
+  }
+
+  public static OffsetsForLeaderEpochResponse failed(ErrorCode error) {
+    return new OffsetsForLeaderEpochResponse(error, -1, -1, -1, -1);
+  }
+}

@@ -1,0 +1,134 @@
+package io.tidemark.internal.protocol.replica;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.TimesLeft;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import java.nio.ByteBuffer;
+
+/**
+ * Calls to the replicated state of a partition, such as its machines (M5, M8). Each replica passes
+ * them to its standby.
+ *
+ * @param session for commands, the offset of the session's first record; for VERSION, the broker
+ * @param secret chosen by the client that opens the session, so that no other one can use it
+ * @param first the number of the first command, from 0; for VERSION, the version
+ * @param position for commands, the client needs no reply below this number any more; for reads,
+ *     the replica must have applied all records below this offset
+ * @param calls see {@code LengthPrefixedList}
+ */
+public record SessionRequest(
+    PartitionId partition,
+    Kind kind,
+    long session,
+    long secret,
+    long first,
+    long position,
+    TimesLeft timesLeft,
+    ByteBuffer calls)
+    implements ForwardedRequest<SessionResponse> {
+
+  /** A session ends after this time without a request (M7). */
+  public static final long SESSION_TIMEOUT_NANOS = 60_000_000_000L;
+
+  /** An idle session may keep replies of this size. More are worth a request and a record. */
+  public static final int IDLE_REPLY_BYTES = 16 << 10;
+
+  /** A watch without a change is answered after this time. */
+  public static final long WATCH_NANOS = 3_000_000_000L;
+
+  /** A client, and a replica, refuses a new watch of a partition while it has so many. */
+  public static final int MAX_WATCHES = 20_000;
+
+  public static final String TOO_MANY_WATCHES =
+      "its partition already has %s watches on one node. Share watches, or use more partitions"
+          .formatted(MAX_WATCHES);
+
+  /** What the calls are. */
+  public enum Kind {
+    /** Opens a session, without calls. */
+    OPEN('o'),
+    /** Commands for the leader. A request without any keeps the session alive. */
+    COMMANDS('c'),
+    /** Linearizable queries. */
+    READ('r'),
+    /** Queries that wait only for the position. */
+    READ_LOCAL('l'),
+    /** One linearizable query, whose answer waits for a change at or above the position. */
+    WATCH('w'),
+    /** A replica reports the version of its code to the leader (M17). */
+    VERSION('v'),
+    /** One question of another replica's state, which waits for the position (M15). */
+    PEER('p'),
+    /** Messages of another partition's state for the leader, as one call (E2). */
+    DELIVER('d');
+
+    private final byte code;
+
+    Kind(char code) {
+      this.code = (byte) code;
+    }
+
+    public byte code() {
+      return code;
+    }
+
+    public static Kind of(byte code) {
+      for (Kind kind : values()) {
+        if (kind.code == code) {
+          return kind;
+        }
+      }
+      throw NewerFormatException.ofKind("session request", code);
+    }
+  }
+
+  /** For calls without time limits. */
+  public SessionRequest(
+      PartitionId partition,
+      Kind kind,
+      long session,
+      long secret,
+      long first,
+      long position,
+      ByteBuffer calls) {
+    this(partition, kind, session, secret, first, position, TimesLeft.UNLIMITED, calls);
+  }
+
+  /** The same request after it has waited for so many nanoseconds. */
+  public SessionRequest after(long nanos) {
+    return new SessionRequest(
+        partition, kind, session, secret, first, position, timesLeft.after(nanos), calls);
+  }
+
+  public SessionRequest withCalls(ByteBuffer others) {
+    return new SessionRequest(partition, kind, session, secret, first, position, timesLeft, others);
+  }
+
+  @Override
+  public int leaderEpoch() {
+    return -1;
+  }
+
+  @Override
+  public RequiredPermission access(String topic) {
+    return switch (kind) {
+      // An event names the serializer and the class that the nodes use to read it.
+      case OPEN, COMMANDS ->
+          TopicName.isOfJournal(topic)
+              ? RequiredPermission.CLUSTER_ACTION
+              : RequiredPermission.topic(Operation.WRITE, topic);
+      case READ, READ_LOCAL, WATCH -> RequiredPermission.topic(Operation.READ, topic);
+      case VERSION, PEER, DELIVER -> RequiredPermission.CLUSTER_ACTION;
+    };
+  }
+
+  @Override
+  public SessionResponse refused(
+      ErrorCode error, FetchResponse.CurrentLeader currentLeader, String reason) {
+    return SessionResponse.failed(error, reason);
+  }
+}

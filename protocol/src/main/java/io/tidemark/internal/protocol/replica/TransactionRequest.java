@@ -1,0 +1,139 @@
+package io.tidemark.internal.protocol.replica;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Request;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.codec.OptionalField;
+import io.tidemark.internal.record.ProducerIds;
+import java.util.List;
+import java.util.UUID;
+
+/** Requests to a transaction coordinator (KIP-98, KIP-360, KIP-664, KIP-890). */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+@JsonSubTypes({
+  @JsonSubTypes.Type(value = TransactionRequest.InitProducer.class, name = "init-producer"),
+  @JsonSubTypes.Type(value = TransactionRequest.AddPartitions.class, name = "add-partitions"),
+  @JsonSubTypes.Type(value = TransactionRequest.EndTransaction.class, name = "end-transaction"),
+  @JsonSubTypes.Type(
+      value = TransactionRequest.DescribeTransaction.class,
+      name = "describe-transaction"),
+  @JsonSubTypes.Type(value = TransactionRequest.ListTransactions.class, name = "list-transactions")
+})
+public sealed interface TransactionRequest extends Request<TransactionResponse> {
+  String transactionalId();
+
+  /** The partition of the internal topic whose leader handles this request. */
+  default int partitionOf(int partitions) {
+    return Math.floorMod(transactionalId().hashCode(), partitions);
+  }
+
+  /** The operation to authorize. */
+  default RequiredPermission access() {
+    return RequiredPermission.transactionalId(Operation.WRITE, transactionalId());
+  }
+
+  @Override
+  default TransactionResponse refused(ErrorCode error, String reason) {
+    return new TransactionResponse.Failed(error, reason);
+  }
+
+  /**
+   * Fences all earlier producers with this id, and aborts their open transaction.
+   *
+   * @param producer its producer ID is −1 for a new instance. Otherwise the instance asks for its
+   *     next epoch
+   * @param instance identifies repetitions of the request
+   * @param owner describes the instance in the errors of those that it fences
+   * @param principal the number of the client's principal; the broker sets it
+   */
+  record InitProducer(
+      TransactionalProducer producer,
+      int timeoutMs,
+      UUID instance,
+      String owner,
+      @OptionalField int principal)
+      implements TransactionRequest {
+    public static final int MAX_TIMEOUT_MS = 15 * 60_000;
+
+    public InitProducer(
+        TransactionalProducer producer, int timeoutMs, UUID instance, String owner) {
+      this(producer, timeoutMs, instance, owner, ProducerIds.NO_PRINCIPAL);
+    }
+
+    public InitProducer by(int caller) {
+      return new InitProducer(producer, timeoutMs, instance, owner, caller);
+    }
+
+    @Override
+    public String transactionalId() {
+      return producer.transactionalId();
+    }
+  }
+
+  /**
+   * Adds partitions to the open transaction, or opens one. Only brokers may send it, after they
+   * have authorized the write.
+   *
+   * @param verifyOnly whether only to check that the partitions are part of the transaction
+   */
+  record AddPartitions(
+      TransactionalProducer producer, List<PartitionId> partitions, boolean verifyOnly)
+      implements TransactionRequest {
+    /** The request of a leader that gets the first write of a transaction. */
+    public static AddPartitions before(TransactionalProducer producer, PartitionId written) {
+      return new AddPartitions(producer, List.of(written), producer.legacy());
+    }
+
+    @Override
+    public String transactionalId() {
+      return producer.transactionalId();
+    }
+
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.CLUSTER_ACTION;
+    }
+  }
+
+  /**
+   * Commits or aborts. The answer comes when the decision is durable, before the markers are
+   * written.
+   */
+  record EndTransaction(TransactionalProducer producer, boolean commit)
+      implements TransactionRequest {
+    @Override
+    public String transactionalId() {
+      return producer.transactionalId();
+    }
+  }
+
+  record DescribeTransaction(String transactionalId) implements TransactionRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.transactionalId(Operation.DESCRIBE, transactionalId);
+    }
+  }
+
+  /** Describes all ids of one partition of the internal topic. Only brokers may send it. */
+  record ListTransactions(int partition) implements TransactionRequest {
+    @Override
+    public String transactionalId() {
+      return "";
+    }
+
+    @Override
+    public int partitionOf(int partitions) {
+      return partition;
+    }
+
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.CLUSTER_ACTION;
+    }
+  }
+}

@@ -1,0 +1,57 @@
+package io.tidemark.internal.protocol.replica;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TransactionState;
+import java.util.List;
+
+/** Answers of a transaction coordinator. They are sent after the facts in them are committed. */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+@JsonSubTypes({
+  @JsonSubTypes.Type(value = TransactionResponse.Failed.class, name = "failed"),
+  @JsonSubTypes.Type(value = TransactionResponse.Accepted.class, name = "accepted"),
+  @JsonSubTypes.Type(value = TransactionResponse.Described.class, name = "described")
+})
+public sealed interface TransactionResponse extends ReplicaResponse {
+  /** The request failed; {@code message} says why and what to do. */
+  record Failed(ErrorCode error, String message) implements TransactionResponse {
+    /**
+     * The error for a write whose partition was not added. A fenced write is not final: the
+     * producer aborts, and then learns whether it was replaced or has timed out.
+     *
+     * @param retry the error that makes the producer repeat the write
+     */
+    public ErrorCode errorOfWrite(ErrorCode retry) {
+      if (error.isRetriable()) {
+        return retry;
+      }
+      return error == ErrorCode.PRODUCER_FENCED ? ErrorCode.INVALID_PRODUCER_EPOCH : error;
+    }
+  }
+
+  /**
+   * The request succeeded. The producer uses this ID and epoch from now on.
+   *
+   * @param transaction the number of the id's latest transaction, from 1
+   */
+  record Accepted(
+      ErrorCode error, long producerId, short producerEpoch, int coordinatorEpoch, long transaction)
+      implements TransactionResponse {}
+
+  record Described(ErrorCode error, List<Description> transactions)
+      implements TransactionResponse {}
+
+  /**
+   * @param startedMs when the last transaction began, in ms since the epoch; −1 for none
+   */
+  record Description(
+      String transactionalId,
+      long producerId,
+      short producerEpoch,
+      TransactionState state,
+      int timeoutMs,
+      long startedMs,
+      List<PartitionId> partitions) {}
+}

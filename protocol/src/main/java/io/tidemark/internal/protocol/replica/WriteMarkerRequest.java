@@ -1,0 +1,36 @@
+package io.tidemark.internal.protocol.replica;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.record.TransactionMarker;
+
+/**
+ * Ends a transaction in one partition. The answer comes when the marker is committed.
+ *
+ * @param legacy whether the marker has the epoch of its transaction, and not the next one
+ */
+public record WriteMarkerRequest(PartitionId partition, TransactionMarker marker, boolean legacy)
+    implements ReplicaRequest<ProduceResponse> {
+  /** Returns whether the marker may end a transaction of this producer epoch (KIP-890). */
+  public boolean mayEnd(short producerEpoch) {
+    return marker.producerEpoch() > producerEpoch
+        || (legacy && marker.producerEpoch() == producerEpoch);
+  }
+
+  @Override
+  public int leaderEpoch() {
+    return -1;
+  }
+
+  @Override
+  public RequiredPermission access(String topic) {
+    return RequiredPermission.CLUSTER_ACTION;
+  }
+
+  @Override
+  public ProduceResponse refused(ErrorCode error, CurrentLeader leader, String reason) {
+    return ProduceResponse.failed(error, leader.leaderId(), leader.leaderEpoch(), reason);
+  }
+}

@@ -1,0 +1,28 @@
+package io.tidemark.internal.retry;
+
+/** A wait that doubles with each failure, up to a limit. */
+public final class Backoff {
+  private final long first;
+  private final long limit;
+  private long last;
+
+  public Backoff(long first, long limit) {
+    this.first = first;
+    this.limit = limit;
+  }
+
+  /** Counts a failure, and returns the wait after it. */
+  public long next() {
+    last = last > limit / 2 ? limit : Math.min(limit, Math.max(first, 2 * last));
+    return last;
+  }
+
+  /** The wait after the last failure; 0 without one. */
+  public long last() {
+    return last;
+  }
+
+  public void reset() {
+    last = 0;
+  }
+}

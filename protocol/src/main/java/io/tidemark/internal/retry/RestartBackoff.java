@@ -1,0 +1,24 @@
+package io.tidemark.internal.retry;
+
+import java.time.Duration;
+import java.util.Optional;
+
+/** The pauses of an owner that restarts its child: from a second to a minute, and then no more. */
+public final class RestartBackoff {
+  private static final long LAST_NANOS = Duration.ofMinutes(1).toNanos();
+
+  private final Backoff pauses = new Backoff(Duration.ofSeconds(1).toNanos(), LAST_NANOS);
+  private long restartedAt;
+
+  /** Empty if restarts do not help. The count begins again after a minute without a failure. */
+  public Optional<Duration> pauseAfterFailure(long nowNanos) {
+    if (nowNanos - restartedAt > LAST_NANOS) {
+      pauses.reset();
+    }
+    if (pauses.last() == LAST_NANOS) {
+      return Optional.empty();
+    }
+    restartedAt = nowNanos + pauses.next();
+    return Optional.of(Duration.ofNanos(pauses.last()));
+  }
+}

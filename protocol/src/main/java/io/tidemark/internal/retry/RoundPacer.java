@@ -1,0 +1,122 @@
+package io.tidemark.internal.retry;
+
+import static io.tidemark.internal.retry.RetryState.NEVER;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/**
+ * Decides when the next round starts: a request, an append or a check that serves all waiting calls
+ * (M25). A round costs about the same whatever it carries. So rounds are few and full while
+ * processors are the limit, and overlap while the network is. Times are in nanoseconds.
+ *
+ * <p>Invariant: it decides only about time. No guarantee depends on it.
+ */
+public final class RoundPacer {
+  private static final long MIN_GAP_NANOS = 500_000;
+  private static final long BUSY_NANOS = 1_000_000_000;
+
+  private final RoundPacerSettings pacing;
+  private final RoundTripEstimator times = new RoundTripEstimator();
+  private final AdaptiveLinger gathering;
+
+  /** The starts of the rounds under way, oldest first. */
+  private final Deque<Long> starts = new ArrayDeque<>();
+
+  private long dueAt = NEVER;
+  private long busyUntil;
+
+  public RoundPacer(RoundPacerSettings pacing) {
+    this.pacing = pacing;
+    this.gathering = new AdaptiveLinger(pacing.fewestGathered());
+  }
+
+  /**
+   * Starts a round if it is due. Otherwise ask again after a call or an answer, and at {@link
+   * #nextDeadline}.
+   *
+   * @param calls how many wait
+   * @param hasFullSize whether their bytes fill a round
+   */
+  public boolean tryStart(int calls, boolean hasFullSize, long now) {
+    dueAt = dueAt(calls, hasFullSize || calls >= pacing.fullCalls(), now);
+    if (now < dueAt) {
+      return false;
+    }
+    dueAt = NEVER;
+    gathering.started(calls, now);
+    starts.add(now);
+    return true;
+  }
+
+  private long dueAt(int calls, boolean isFull, long now) {
+    if (starts.isEmpty()) {
+      return isFull ? now : gathering.dueAt(calls, 2 * times.usual(), now);
+    }
+    // More than two rounds do not help a receiver that is busy, or has stopped answering.
+    boolean isBusy = now < busyUntil || now - starts.peek() > 2 * times.usual();
+    if (starts.size() >= Math.min(pacing.maxRounds(), isBusy ? 2 : Integer.MAX_VALUE)) {
+      return NEVER;
+    }
+    if ((isFull || now < busyUntil) && starts.size() == 1) {
+      return now;
+    }
+    return mayOverlap() ? starts.peekLast() + gapNanos() : NEVER;
+  }
+
+  /**
+   * On busy processors even the shortest round trip is long, and more rounds would keep it so. A
+   * network differs in that it explains a good part of the usual time.
+   */
+  private boolean mayOverlap() {
+    return pacing.farNanos() == 0 || (isFar() && 3 * times.least() >= times.usual());
+  }
+
+  /** Spreads the rounds evenly. Time above the least is spent in queues, which two rounds fill. */
+  private long gapNanos() {
+    long even = times.usual() / pacing.maxRounds();
+    return Math.max(Math.max(MIN_GAP_NANOS, even), (times.usual() - times.least()) / 2);
+  }
+
+  /** Returns whether the round trips so far were long enough for rounds to overlap. */
+  public boolean isFar() {
+    return times.least() >= pacing.farNanos();
+  }
+
+  /**
+   * A round has succeeded. One that this pacer has not started is ignored.
+   *
+   * @param replies how many callers get a reply, and may call again
+   * @param waiting how many other calls wait for the next round
+   */
+  public void ended(long startedAt, int replies, int waiting, long now) {
+    if (starts.remove(startedAt)) {
+      times.round(Math.max(0, now - startedAt), now);
+      gathering.answered(replies, waiting, now);
+    }
+  }
+
+  /** The receiver has answered only a part of a round, so it is the limit. */
+  public void receiverIsBusy(long now) {
+    busyUntil = now + BUSY_NANOS;
+  }
+
+  /** A round has failed or was cancelled, so its time says nothing. */
+  public void dropped(long startedAt) {
+    starts.remove(startedAt);
+  }
+
+  public void droppedAll() {
+    starts.clear();
+  }
+
+  /** A message without work has gone the way of a round, and has returned. */
+  public void probed(long sentAt, long now) {
+    times.roundTrip(Math.max(0, now - sentAt), now);
+  }
+
+  /** When a round that was refused is due; {@link RetryState#NEVER} if only an answer helps. */
+  public long nextDeadline(long now) {
+    return dueAt > now ? dueAt : NEVER;
+  }
+}

@@ -1,0 +1,7 @@
+/**
+ * Decides when a request is retried, and when the next batch of requests (a round) starts. All
+ * attempts of a request share one ID, so a late response still counts. The classes are pure and not
+ * thread-safe; times are monotonic, not negative, and in the caller's unit. Start with {@code
+ * RetryState} and {@code RoundPacer}.
+ */
+package io.tidemark.internal.retry;

@@ -1,0 +1,101 @@
+package io.tidemark.internal.security;
+
+import io.tidemark.internal.memory.MemoryAccount;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Bounds the memory of all connections of a port for clients. Thread-safe.
+ *
+ * <p>The broker frees the memory of a request when it answers, so waiting helps: the port reads
+ * nothing from a principal that has too many. Only a client frees incomplete requests and unread
+ * answers. When they take too much, the principal that holds most loses a connection.
+ */
+public final class ClientMemoryLimiter {
+  /** A connection. */
+  public interface Holder {
+    String principal();
+
+    /** 0 when it is closed. */
+    long bufferedBytes();
+
+    void evict();
+  }
+
+  private final MemoryAccount memory;
+  private final long least;
+  private final Map<String, Long> requestBytesOf = new ConcurrentHashMap<>();
+  private final AtomicLong requestBytes = new AtomicLong();
+
+  /** As last seen, without those that held nothing. */
+  private final Map<Holder, Long> buffered = new HashMap<>();
+
+  private long bufferedBytes;
+
+  /**
+   * @param memory its limit is for buffers, and again for requests; a principal's may take half
+   * @param least the limit is never lower
+   */
+  public ClientMemoryLimiter(MemoryAccount memory, long least) {
+    this.memory = memory;
+    this.least = least;
+  }
+
+  private long limit() {
+    return Math.max(least, memory.limit());
+  }
+
+  public void addRequests(String principal, long bytes) {
+    requestBytes.addAndGet(bytes);
+    memory.add(bytes);
+    requestBytesOf.merge(principal, bytes, (one, other) -> one + other == 0 ? null : one + other);
+  }
+
+  public boolean acceptsRequests(String principal) {
+    return requestBytes.get() < limit() && requestBytesOf.getOrDefault(principal, 0L) < limit() / 2;
+  }
+
+  /** Counts the records of answers that are not complete yet. */
+  public void addGathered(long bytes) {
+    memory.add(bytes);
+  }
+
+  /** The other half is for the smallest answers, so that many readers cost nobody a connection. */
+  public long roomForAnswers() {
+    return limit() / 2 - memory.bytes();
+  }
+
+  public synchronized void buffersChanged(Holder holder) {
+    update(holder);
+    if (bufferedBytes > limit()) {
+      List.copyOf(buffered.keySet()).forEach(this::update);
+    }
+    while (bufferedBytes > limit()) {
+      Holder largest = largest();
+      largest.evict();
+      update(largest);
+    }
+  }
+
+  private void update(Holder holder) {
+    long now = holder.bufferedBytes();
+    Long before = now == 0 ? buffered.remove(holder) : buffered.put(holder, now);
+    long change = now - (before == null ? 0 : before);
+    bufferedBytes += change;
+    memory.add(change);
+  }
+
+  private Holder largest() {
+    Map<String, Long> byPrincipal = new HashMap<>();
+    buffered.forEach((holder, bytes) -> byPrincipal.merge(holder.principal(), bytes, Long::sum));
+    return Collections.max(
+        buffered.keySet(),
+        Comparator.<Holder>comparingLong(it -> byPrincipal.get(it.principal()))
+            .thenComparingLong(buffered::get));
+  }
+}

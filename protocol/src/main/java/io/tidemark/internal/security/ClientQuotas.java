@@ -1,0 +1,115 @@
+package io.tidemark.internal.security;
+
+import com.typesafe.config.Config;
+import io.tidemark.common.Acl;
+import io.tidemark.internal.settings.SettingsReader;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The quotas of a broker's clients, from {@code tidemark.security.quotas} and from changes at run
+ * time. A user's own rate comes before the default; then a changed rate before a configured one.
+ * Thread-safe.
+ */
+public final class ClientQuotas {
+  /** Kafka's names of the quotas that can change at run time. */
+  public static final String BYTES_IN = "producer_byte_rate";
+
+  public static final String BYTES_OUT = "consumer_byte_rate";
+
+  private static final String PATH = "tidemark.security.quotas";
+  private static final String PRINCIPAL = "principal";
+
+  /** Further principals share one quota, so that the memory is bounded. */
+  private static final int MAX_PRINCIPALS = 100_000;
+
+  private final PrincipalQuota.Rates usual;
+  private final Map<String, PrincipalQuota> quotas = new ConcurrentHashMap<>();
+
+  /** By user and Kafka's name of the rate; the empty user is the default. */
+  private final Map<String, Map<String, Long>> configured = new HashMap<>();
+
+  private final Map<String, Long> requests = new HashMap<>();
+  private Map<String, Map<String, String>> changed = Map.of();
+
+  /**
+   * @throws IllegalArgumentException with the path, the value and the allowed values
+   */
+  public ClientQuotas(Config config) {
+    this.usual = rates(new SettingsReader(config), PATH);
+    configured.put("", byteRatesOf(usual));
+    Config defaults = config.getConfig(PATH);
+    String path = PATH + ".overrides";
+    for (Config override : config.getConfigList(path)) {
+      SettingsReader read = new SettingsReader(override.withFallback(defaults).atPath(path));
+      if (!defaults.root().keySet().containsAll(override.withoutPath(PRINCIPAL).root().keySet())) {
+        read.fail(path, override.root().keySet(), "principal, bytes-in, bytes-out, requests");
+      }
+      String principal = SecuritySettings.principal(read, path, read.text(path + "." + PRINCIPAL));
+      PrincipalQuota.Rates rates = rates(read, path);
+      Map<String, Long> own = new HashMap<>(byteRatesOf(rates));
+      own.keySet()
+          .removeIf(name -> !override.hasPath(name.equals(BYTES_IN) ? "bytes-in" : "bytes-out"));
+      configured.put(userOf(principal), own);
+      requests.put(userOf(principal), rates.requests());
+      of(principal);
+    }
+  }
+
+  private static PrincipalQuota.Rates rates(SettingsReader read, String path) {
+    return new PrincipalQuota.Rates(
+        read.bytes(path + ".bytes-in", 0, 1L << 40),
+        read.bytes(path + ".bytes-out", 0, 1L << 40),
+        read.number(path + ".requests", 0, 100_000_000));
+  }
+
+  private static Map<String, Long> byteRatesOf(PrincipalQuota.Rates rates) {
+    return Map.of(BYTES_IN, rates.bytesIn(), BYTES_OUT, rates.bytesOut());
+  }
+
+  private static String userOf(String principal) {
+    return principal.startsWith(Acl.USER) ? principal.substring(Acl.USER.length()) : "";
+  }
+
+  /**
+   * @param principal with {@code User:}
+   */
+  public PrincipalQuota of(String principal) {
+    PrincipalQuota known = quotas.get(principal);
+    return known != null ? known : add(principal);
+  }
+
+  private synchronized PrincipalQuota add(String principal) {
+    return quotas.computeIfAbsent(
+        quotas.size() < MAX_PRINCIPALS ? principal : "",
+        it -> new PrincipalQuota(ratesOf(userOf(it)), System.nanoTime()));
+  }
+
+  /**
+   * @param rates all that were set at run time, by user and name; the empty user is the default
+   */
+  public synchronized void change(Map<String, Map<String, String>> rates) {
+    if (!rates.equals(changed)) {
+      changed = rates;
+      long now = System.nanoTime();
+      quotas.forEach((principal, quota) -> quota.change(ratesOf(userOf(principal)), now));
+    }
+  }
+
+  private PrincipalQuota.Rates ratesOf(String user) {
+    return new PrincipalQuota.Rates(
+        rateOf(user, BYTES_IN),
+        rateOf(user, BYTES_OUT),
+        requests.getOrDefault(user, usual.requests()));
+  }
+
+  private long rateOf(String user, String name) {
+    String set = changed.getOrDefault(user, Map.of()).get(name);
+    Long own = set != null ? Long.valueOf(set) : configured.getOrDefault(user, Map.of()).get(name);
+    if (own != null) {
+      return own;
+    }
+    return user.isEmpty() ? 0 : rateOf("", name);
+  }
+}

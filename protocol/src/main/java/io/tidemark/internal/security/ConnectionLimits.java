@@ -1,0 +1,93 @@
+package io.tidemark.internal.security;
+
+import com.typesafe.config.Config;
+import io.tidemark.internal.settings.SettingsReader;
+import java.net.InetAddress;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Limits the connections of one port, in all and per address. Thread-safe.
+ *
+ * <p>At a limit, a new connection replaces one that has not authenticated yet: the oldest of the
+ * address that has most of them. So idle strangers lock nobody out.
+ *
+ * @param <C> a connection
+ */
+public final class ConnectionLimits<C> {
+  /** Maximum size of a message before authentication. */
+  public static final int GREETING_BYTES = 1 << 10;
+
+  /** The time that a connection has to authenticate. */
+  public static final long GREETING_NANOS = 3_000_000_000L;
+
+  /** Each of them may hold the memory of a TLS handshake. */
+  static final int MAX_UNAUTHENTICATED = 128;
+
+  /** Maximum numbers of connections on one port. */
+  public record Maximum(int total, int perAddress) {
+    /**
+     * @param path of the block with the settings
+     */
+    public static Maximum from(Config config, String path) {
+      SettingsReader read = new SettingsReader(config);
+      return new Maximum(
+          read.number(path + ".max-connections", 1, 100_000),
+          read.number(path + ".max-connections-per-address", 1, 100_000));
+    }
+  }
+
+  private final Maximum maximum;
+  private final Map<C, InetAddress> all = new HashMap<>();
+  private final Map<InetAddress, Integer> counts = new HashMap<>();
+
+  /** The oldest first; no set is empty. */
+  private final Map<InetAddress, Set<C>> unauthenticated = new LinkedHashMap<>();
+
+  private int unauthenticatedCount;
+
+  public ConnectionLimits(Maximum maximum) {
+    this.maximum = maximum;
+  }
+
+  /** Adds a connection, and returns the one to close for it. That can be the new one itself. */
+  public synchronized Optional<C> add(C connection, InetAddress address) {
+    all.put(connection, address);
+    unauthenticated.computeIfAbsent(address, it -> new LinkedHashSet<>()).add(connection);
+    unauthenticatedCount++;
+    Set<C> candidates = Set.of();
+    if (counts.merge(address, 1, Integer::sum) > maximum.perAddress()) {
+      candidates = unauthenticated.get(address);
+    } else if (all.size() > maximum.total() || unauthenticatedCount > MAX_UNAUTHENTICATED) {
+      candidates = Collections.max(unauthenticated.values(), Comparator.comparingInt(Set::size));
+    }
+    Optional<C> surplus = candidates.stream().findFirst();
+    surplus.ifPresent(this::remove);
+    return surplus;
+  }
+
+  /** From now on, no other connection replaces this one. */
+  public synchronized void authenticated(C connection) {
+    InetAddress address = all.get(connection);
+    Set<C> waiting = unauthenticated.get(address);
+    if (waiting != null && waiting.remove(connection)) {
+      unauthenticatedCount--;
+      if (waiting.isEmpty()) {
+        unauthenticated.remove(address);
+      }
+    }
+  }
+
+  /** Has no effect for a connection that was removed before. */
+  public synchronized void remove(C connection) {
+    authenticated(connection);
+    counts.computeIfPresent(
+        all.remove(connection), (address, count) -> count == 1 ? null : count - 1);
+  }
+}

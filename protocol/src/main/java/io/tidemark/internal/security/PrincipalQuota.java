@@ -1,0 +1,72 @@
+package io.tidemark.internal.security;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * What one principal may use of a broker each second, on all its connections together. Use is
+ * counted afterwards, and a port reads no further request until the excess is paid off.
+ * Thread-safe; all times are those of {@link System#nanoTime}.
+ */
+public final class PrincipalQuota {
+
+  private static final long SECOND = 1_000_000_000;
+
+  /** Each per second; 0 for no limit. */
+  record Rates(long bytesIn, long bytesOut, long requests) {}
+
+  /**
+   * @param paidAt when all use is paid off; an idle client saves up to one second
+   */
+  private record Meter(long rate, AtomicLong paidAt) {
+    Meter(long rate, long now) {
+      this(rate, new AtomicLong(now - SECOND));
+    }
+
+    void add(long amount, long now) {
+      if (rate > 0) {
+        paidAt.updateAndGet(at -> now + Math.max(at - now, -SECOND) + amount * SECOND / rate);
+      }
+    }
+
+    long waitNanos(long now) {
+      return rate == 0 ? 0 : Math.max(0, paidAt.get() - now);
+    }
+  }
+
+  private volatile Meter bytesIn;
+  private volatile Meter bytesOut;
+  private final Meter requests;
+
+  PrincipalQuota(Rates rates, long now) {
+    this.bytesIn = new Meter(rates.bytesIn(), now);
+    this.bytesOut = new Meter(rates.bytesOut(), now);
+    this.requests = new Meter(rates.requests(), now);
+  }
+
+  /** Open connections get the new rates, too. A debt from an old rate is dropped. */
+  void change(Rates rates, long now) {
+    if (rates.bytesIn() != bytesIn.rate()) {
+      bytesIn = new Meter(rates.bytesIn(), now);
+    }
+    if (rates.bytesOut() != bytesOut.rate()) {
+      bytesOut = new Meter(rates.bytesOut(), now);
+    }
+  }
+
+  /** Counts one request. */
+  public void received(long bytes, long now) {
+    requests.add(1, now);
+    bytesIn.add(bytes, now);
+  }
+
+  /** Counts one answer. */
+  public void sent(long bytes, long now) {
+    bytesOut.add(bytes, now);
+  }
+
+  /** How long the next request must wait; 0 within the quota. */
+  public long waitNanos(long now) {
+    return Math.max(
+        requests.waitNanos(now), Math.max(bytesIn.waitNanos(now), bytesOut.waitNanos(now)));
+  }
+}

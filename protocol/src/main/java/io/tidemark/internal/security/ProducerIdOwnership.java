@@ -1,0 +1,43 @@
+package io.tidemark.internal.security;
+
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.ControllerResponse.ProducerIdGiven;
+import io.tidemark.internal.protocol.replica.CoordinatorRequest;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.TransactionRequest.InitProducer;
+import io.tidemark.internal.record.ProducerIds;
+import io.tidemark.internal.record.RecordBatch;
+
+/**
+ * A client gets only producer IDs with its principal's number, and writes only with such IDs. With
+ * another's ID, it could make that producer's next batch count as a duplicate.
+ */
+public final class ProducerIdOwnership {
+  private ProducerIdOwnership() {}
+
+  static boolean mayWrite(Caller caller, ProduceRequest request) {
+    if (caller.kind() != Caller.Kind.CLIENT) {
+      return true;
+    }
+    // The leader rejects a request with further batches.
+    long id = RecordBatch.producerIdIn(request.batches());
+    return id < 0 || ProducerIds.principalOf(id) == caller.number();
+  }
+
+  static ControllerResponse own(Caller caller, ControllerResponse response) {
+    return response instanceof ProducerIdGiven given
+        ? new ProducerIdGiven(given.error(), ProducerIds.of(caller.number(), given.producerId()))
+        : response;
+  }
+
+  /** Names the caller in a request for a transactional producer's ID, whatever it has claimed. */
+  @SuppressWarnings("unchecked") // The result has the type of the request.
+  public static <A extends ReplicaResponse> ReplicaRequest<A> signed(
+      Caller caller, ReplicaRequest<A> request) {
+    return request instanceof CoordinatorRequest it && it.body() instanceof InitProducer init
+        ? (ReplicaRequest<A>) new CoordinatorRequest(it.partition(), init.by(caller.number()))
+        : request;
+  }
+}

@@ -1,0 +1,271 @@
+package io.tidemark.internal.security;
+
+import io.tidemark.common.Acl;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.metrics.LatencyRecorder;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Request;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.replica.CoordinatorRequest;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Authorizes, counts and times each request to a broker, wherever it comes from. Thread-safe. */
+public final class RequestGate {
+  private static final class Count {
+    private final LatencyRecorder times = new LatencyRecorder();
+    private final LongAdder errors = new LongAdder();
+    private final LongAdder bytes = new LongAdder();
+
+    void add(long produced, Response response, long since) {
+      times.record(System.nanoTime() - since);
+      if (response.error() != ErrorCode.NONE) {
+        errors.increment();
+      } else {
+        bytes.add(response instanceof FetchResponse fetched ? fetched.sizeInBytes() : produced);
+      }
+    }
+  }
+
+  private static final ClassValue<String> NAMES =
+      new ClassValue<>() {
+        @Override
+        protected String computeValue(Class<?> type) {
+          String name = type.getName().substring(type.getPackageName().length() + 1);
+          return name.replace("Request", "").replace('$', '.');
+        }
+      };
+
+  private final AuditLog audit = new AuditLog();
+  private final Authorizer authorizer;
+  private final Function<PartitionId, String> topics;
+  private final Map<String, Count> counts = new ConcurrentHashMap<>();
+
+  /**
+   * @param topics returns the name of a partition's topic; empty when unknown
+   */
+  public RequestGate(Authorizer authorizer, Function<PartitionId, String> topics) {
+    this.authorizer = authorizer;
+    this.topics = topics;
+  }
+
+  /**
+   * @param answer receives exactly one answer
+   * @param next executes the request if it is authorized, and passes on its answer
+   * @param <A> type of the response
+   */
+  public <A extends ReplicaResponse> void pass(
+      Caller caller, ReplicaRequest<A> request, Consumer<A> answer, Consumer<Consumer<A>> next) {
+    if (request instanceof CoordinatorRequest && refusesIncomplete(request, answer)) {
+      return;
+    }
+    RequiredPermission access = request.access(topics.apply(request.partition()));
+    if (request instanceof ProduceRequest produce
+        && produce.transaction() != null
+        && !allows(caller, produce.transaction().access())) {
+      access = produce.transaction().access();
+    }
+    if (request instanceof ProduceRequest produce
+        && !ProducerIdOwnership.mayWrite(caller, produce)) {
+      String reason = "the batch has the producer id of another principal than " + caller.user();
+      A refusal = request.refused(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, reason);
+      pass(caller, access, request, answer, counted -> counted.accept(refusal));
+    } else {
+      pass(caller, access, request, answer, next);
+    }
+  }
+
+  /** The same for a request to the controller. */
+  public void pass(
+      Caller caller,
+      ControllerRequest request,
+      Consumer<ControllerResponse> answer,
+      Consumer<Consumer<ControllerResponse>> next) {
+    if (refusesIncomplete(request, answer)) {
+      return;
+    }
+    pass(
+        caller,
+        request.access(),
+        request,
+        it -> answer.accept(ProducerIdOwnership.own(caller, it)),
+        next);
+  }
+
+  /** The same for a request to a group's coordinator. */
+  public void pass(
+      Caller caller,
+      GroupRequest request,
+      Consumer<GroupResponse> answer,
+      Consumer<Consumer<GroupResponse>> next) {
+    if (refusesIncomplete(request, answer)) {
+      return;
+    }
+    RequiredPermission access = request.access();
+    if (caller.kind() != Caller.Kind.CLIENT) {
+      pass(caller, access, request, answer, next);
+      return;
+    }
+    // As in Kafka, a client needs access to the group and to its topics.
+    RequiredPermission decisive =
+        allows(caller, access)
+            ? topicsOf(request).filter(it -> !allows(caller, it)).findFirst().orElse(access)
+            : access;
+    pass(caller, decisive, request, response -> answer.accept(visibleTo(caller, response)), next);
+  }
+
+  /** The binary formats of the data path cannot lack a field, so they need no such check. */
+  private <A extends Response> boolean refusesIncomplete(Request<A> request, Consumer<A> answer) {
+    String missing = RequestNullCheck.firstIn(request);
+    if (missing != null) {
+      A refusal =
+          request.refused(
+              ErrorCode.INVALID_REQUEST,
+              "%s has a null in '%s'; give it a value".formatted(nameOf(request), missing));
+      countOf(nameOf(request)).add(0, refusal, System.nanoTime());
+      answer.accept(refusal);
+    }
+    return missing != null;
+  }
+
+  private Stream<RequiredPermission> topicsOf(GroupRequest request) {
+    if (request instanceof GroupRequest.CommitOffsets commit) {
+      return commit.offsets().stream()
+          .map(it -> RequiredPermission.topic(Operation.READ, topics.apply(it.partition())));
+    } else if (request instanceof GroupRequest.CommitInTransaction it) {
+      return Stream.concat(Stream.of(it.producer().access()), topicsOf(it.commit()));
+    } else if (request instanceof GroupRequest.DeleteOffsets deletion) {
+      return deletion.partitions().stream()
+          .map(it -> RequiredPermission.topic(Operation.READ, topics.apply(it)));
+    }
+    List<String> subscribed = subscriptionOf(request);
+    return subscribed == null
+        ? Stream.empty()
+        : subscribed.stream().map(topic -> RequiredPermission.topic(Operation.DESCRIBE, topic));
+  }
+
+  /** Null for a request that subscribes to nothing. */
+  private static List<String> subscriptionOf(GroupRequest request) {
+    if (request instanceof GroupRequest.Heartbeat beat) {
+      return beat.topics();
+    } else if (request instanceof GroupRequest.ConsumerHeartbeat beat) {
+      return beat.member().topics();
+    } else if (request instanceof GroupRequest.PatternMatched matched) {
+      return matched.topics();
+    } else if (request instanceof GroupRequest.JoinGroup join
+        && join.member().acceptsAnyAssignor(join.protocolType())) {
+      return join.member().subscription().orElseThrow().topics();
+    }
+    return null;
+  }
+
+  private GroupResponse visibleTo(Caller caller, GroupResponse response) {
+    if (response instanceof GroupResponse.GroupsListed page) {
+      return page.withoutDetails();
+    }
+    Predicate<PartitionId> isVisible =
+        it -> allows(caller, RequiredPermission.topic(Operation.DESCRIBE, topics.apply(it)));
+    return response instanceof GroupResponse.OffsetsFetched fetched
+        ? new GroupResponse.OffsetsFetched(
+            fetched.error(),
+            fetched.offsets().stream().filter(it -> isVisible.test(it.partition())).toList(),
+            fetched.unstable().stream().filter(isVisible).toList())
+        : response;
+  }
+
+  /** For answers from the metadata, which pass no request on. */
+  public boolean allows(Caller caller, RequiredPermission access) {
+    return authorizer.allows(caller, access);
+  }
+
+  private <A extends Response> void pass(
+      Caller caller,
+      RequiredPermission access,
+      Request<A> request,
+      Consumer<A> answer,
+      Consumer<Consumer<A>> next) {
+    long since = System.nanoTime();
+    // Now, because the leader moves the buffer's position.
+    long produced = request instanceof ProduceRequest produce ? produce.batches().remaining() : 0;
+    Count count = countOf(nameOf(request));
+    Consumer<A> counted =
+        response -> {
+          count.add(produced, response, since);
+          answer.accept(response);
+        };
+    if (!allows(caller, access)) {
+      counted.accept(refusal(caller, access, request));
+    } else if (AuditLog.covers(caller, access, request)) {
+      next.accept(
+          response -> {
+            audit.answered(caller, access, request, response.error());
+            counted.accept(response);
+          });
+    } else {
+      next.accept(counted);
+    }
+  }
+
+  private <A extends Response> A refusal(
+      Caller caller, RequiredPermission access, Request<A> request) {
+    if (access.resource() == Acl.Resource.TOPIC && "".equals(access.name())) {
+      // The topic may be newer than this broker's metadata, so the client must be able to retry.
+      return request.refused(ErrorCode.UNKNOWN_TOPIC_ID, "this broker does not know the topic");
+    }
+    audit.denied(caller, access);
+    return request.refused(
+        access.denied(),
+        "'"
+            + caller.user()
+            + "' is not authorized for: "
+            + access
+            + (access.equals(RequiredPermission.CLUSTER_ACTION)
+                ? "; only nodes may send this"
+                : "; add an ACL"));
+  }
+
+  private Count countOf(String name) {
+    Count known = counts.get(name);
+    return known != null ? known : counts.computeIfAbsent(name, added -> new Count());
+  }
+
+  /**
+   * Counts followers' fetches separately. They constantly wait for records, and would hide the
+   * times of consumers.
+   */
+  private static String nameOf(Request<?> request) {
+    return request instanceof FetchRequest fetch && fetch.isFromReplica()
+        ? "FetchFollower"
+        : NAMES.get(request.getClass());
+  }
+
+  /** The statistics of all request types that have occurred. */
+  public List<RequestStatistics> counts() {
+    return counts.entrySet().stream()
+        .map(
+            each ->
+                new RequestStatistics(
+                    each.getKey(),
+                    each.getValue().errors.sum(),
+                    each.getValue().bytes.sum(),
+                    each.getValue().times.snapshot()))
+        .toList();
+  }
+}

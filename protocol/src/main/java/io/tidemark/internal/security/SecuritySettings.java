@@ -1,0 +1,155 @@
+package io.tidemark.internal.security;
+
+import com.typesafe.config.Config;
+import io.tidemark.common.Acl;
+import io.tidemark.internal.settings.SettingsReader;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * How nodes and clients prove who they are: the settings below {@code tidemark.security}.
+ *
+ * @param tls whether the actor system's transport uses TLS, and so all of Tidemark's connections
+ * @param secret shared by the nodes; empty for none
+ * @param users the secrets of clients by name, on a node
+ * @param login of this actor system as a client
+ * @param superUsers principals that need no ACL
+ */
+public record SecuritySettings(
+    boolean tls,
+    String secret,
+    Map<String, String> users,
+    Login login,
+    boolean authorization,
+    Set<String> superUsers) {
+  private static final String PATH = "tidemark.security.";
+  private static final String ARTERY = "akka.remote.artery.";
+
+  /** An eavesdropper can try secrets without asking a node, so short ones protect nothing. */
+  private static final int MIN_SECRET_LENGTH = 16;
+
+  private static final Pattern LOGIN =
+      Pattern.compile("([\\w-]{1,100}):(.{" + MIN_SECRET_LENGTH + ",})");
+
+  /** A user and its secret; both are empty for none. */
+  public record Login(String user, String secret) {
+    @Override
+    public String toString() {
+      return user;
+    }
+  }
+
+  /**
+   * @throws IllegalArgumentException with the path and the allowed values, but never a secret
+   */
+  public static SecuritySettings from(Config config) {
+    SettingsReader read = new SettingsReader(config);
+    boolean tls = read.text(ARTERY + "transport").equals("tls-tcp");
+    String secret = read.text(PATH + "secret");
+    if (!secret.isEmpty() && secret.length() < MIN_SECRET_LENGTH) {
+      read.fail(PATH + "secret", "too short", "at least " + MIN_SECRET_LENGTH + " characters");
+    }
+    Map<String, String> users = new HashMap<>();
+    for (String user : config.getStringList(PATH + "users")) {
+      Login parsed = login(read, "users", user);
+      users.put(parsed.user(), parsed.secret());
+    }
+    if (secret.isEmpty() && !users.isEmpty()) {
+      read.fail(
+          PATH + "secret",
+          "empty",
+          "a secret when there are users, because a stranger could otherwise connect as a node");
+    }
+    String login = read.text(PATH + "login");
+    if (tls && !(secret.isEmpty() && login.isEmpty())) {
+      read.fail(
+          PATH + (secret.isEmpty() ? "login" : "secret"),
+          "set",
+          "empty with TLS, where certificates identify nodes and clients");
+    }
+    Set<String> superUsers = Set.copyOf(config.getStringList(PATH + "super-users"));
+    superUsers.forEach(it -> principal(read, PATH + "super-users", it));
+    return new SecuritySettings(
+        tls,
+        secret,
+        Map.copyOf(users),
+        login.isEmpty() ? new Login("", "") : login(read, "login", login),
+        read.isOn(PATH + "authorization"),
+        superUsers);
+  }
+
+  static String principal(SettingsReader read, String path, String value) {
+    return value.startsWith(Acl.USER) ? value : read.fail(path, value, "'User:' and a name");
+  }
+
+  private static Login login(SettingsReader read, String setting, String text) {
+    Matcher parts = LOGIN.matcher(text);
+    return parts.matches()
+        ? new Login(parts.group(1), parts.group(2))
+        : read.fail(
+            PATH + setting,
+            "malformed",
+            "\"name:secret\", with letters, digits, '-' and '_' in the name, and at least %s characters in the secret"
+                .formatted(MIN_SECRET_LENGTH));
+  }
+
+  /**
+   * Checks that strangers cannot reach a node that does not authenticate.
+   *
+   * @return warnings about what stays open
+   * @throws IllegalArgumentException when they can, and the settings do not allow it
+   */
+  public List<String> checkExposure(Config config) {
+    SettingsReader read = new SettingsReader(config);
+    boolean isBound = !read.text(ARTERY + "bind.hostname").isEmpty();
+    String path = ARTERY + (isBound ? "bind.hostname" : "canonical.hostname");
+    String host = read.text(path);
+    boolean insecure = read.isOn(PATH + "insecure");
+    if (tls) {
+      List<String> warnings = new ArrayList<>();
+      if (authorization
+          && read.text(ARTERY + "ssl.ssl-engine-provider").endsWith(".ConfigSSLEngineProvider")) {
+        warnings.add(
+            "With ConfigSSLEngineProvider, Artery accepts a client's certificate as that of a node, for which no ACL applies. Close the nodes' ports to clients, or use RotatingKeysSSLEngineProvider");
+      }
+      if (!isLoopback(host)) {
+        warnings.add(
+            "Artery does not limit its connections, so strangers can exhaust this node's memory. Add include classpath(\"tidemark-tls.conf\") to its settings (docs/how-to/security.md)");
+      }
+      return warnings;
+    } else if (insecure || isLoopback(host)) {
+      return List.of();
+    } else if (!secret.isEmpty()) {
+      return read.fail(
+          path,
+          host,
+          "a loopback address, because Artery's port does not check tidemark.security.secret. Use TLS; or let only nodes reach that port, and set tidemark.security.insecure = on");
+    }
+    return read.fail(
+        path,
+        host,
+        "a loopback address, because everybody who reaches this node could read and write all data. For another address, use TLS (docs/how-to/security.md), or set tidemark.security.insecure = on");
+  }
+
+  /** Akka's default, {@code <getHostAddress>}, is not: it depends on the machine. */
+  private static boolean isLoopback(String host) {
+    try {
+      return !host.startsWith("<") && InetAddress.getByName(host).isLoopbackAddress();
+    } catch (UnknownHostException e) {
+      return false;
+    }
+  }
+
+  /** Without secrets. */
+  @Override
+  public String toString() {
+    return "TLS %s, authorization %s, users %s".formatted(tls, authorization, users.keySet());
+  }
+}

@@ -1,0 +1,62 @@
+package io.tidemark.internal.wire;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Extension;
+import akka.actor.typed.ExtensionId;
+import io.tidemark.internal.protocol.IdentityCheck;
+import io.tidemark.internal.protocol.NodeIdentity;
+import java.util.Optional;
+
+/**
+ * The identity that an actor system presents to nodes, and its check of theirs. A system without a
+ * node is a client.
+ */
+public final class ActorSystemIdentity implements Extension, IdentityCheck {
+  private static final class Id extends ExtensionId<ActorSystemIdentity> {
+    private static final Id INSTANCE = new Id();
+
+    @Override
+    public ActorSystemIdentity createExtension(ActorSystem<?> system) {
+      return new ActorSystemIdentity();
+    }
+  }
+
+  private volatile IdentityCheck client;
+  private volatile IdentityCheck node;
+
+  private ActorSystemIdentity() {
+    newClient();
+  }
+
+  public static ActorSystemIdentity get(ActorSystem<?> system) {
+    return Id.INSTANCE.apply(system);
+  }
+
+  /** Lets a system without a node choose its cluster again. */
+  public void newClient() {
+    client = new ClientClusterCheck().checking(() -> true);
+  }
+
+  public void nodeChanged(IdentityCheck newer) {
+    node = newer;
+  }
+
+  /** Empty until a node has started in this system. */
+  public Optional<IdentityCheck> ofNode() {
+    return Optional.ofNullable(node);
+  }
+
+  @Override
+  public NodeIdentity self() {
+    return (node == null ? client : node).self();
+  }
+
+  @Override
+  public Optional<IdentityCheck.Rejection> check(NodeIdentity peer) {
+    if (node != null) {
+      return node.check(peer);
+    }
+    // A new node only says that it is not ready.
+    return peer.cluster() == null ? Optional.empty() : client.check(peer);
+  }
+}

@@ -1,0 +1,71 @@
+package io.tidemark.internal.wire;
+
+import akka.actor.ActorSelection;
+import akka.actor.ActorSelectionMessage;
+import akka.actor.Address;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Adapter;
+import akka.cluster.Cluster;
+import akka.cluster.ClusterEvent.CurrentClusterState;
+import akka.remote.PriorityMessage;
+import scala.collection.immutable.List$;
+
+/**
+ * Sends messages through Artery's control stream, beside Akka's own heartbeats. They do not wait
+ * for the application's messages or serializers there, and may overtake other messages.
+ * Thread-safe.
+ *
+ * <p>Akka quarantines a node when this stream's queue is full. So use it only for messages whose
+ * number does not grow with the load. Messages to a node that is unreachable or has not joined
+ * could fill the queue, so they take the ordinary stream.
+ */
+public final class ArteryControlStream {
+  /**
+   * Artery chooses the control stream for a {@link PriorityMessage} inside a selection. The
+   * serializer writes only the content, so no receiver sees this wrapper.
+   */
+  record Priority(ControlMessage content) implements ControlMessage, PriorityMessage {}
+
+  private final ActorSystem<?> system;
+
+  public ArteryControlStream(ActorSystem<?> system) {
+    this.system = system;
+  }
+
+  public void tell(ActorSelection to, ControlMessage message) {
+    boolean hasPriority = isReachablePeer(to.anchorPath().address());
+    to.tell(hasPriority ? new Priority(message) : message, akka.actor.ActorRef.noSender());
+  }
+
+  /**
+   * The selection is empty and starts at the ref, so that no later incarnation gets the message.
+   */
+  public <T extends ControlMessage> void tell(ActorRef<T> to, T message) {
+    if (isReachablePeer(to.path().address())) {
+      var selection =
+          new ActorSelectionMessage(new Priority(message), List$.MODULE$.empty(), false);
+      Adapter.toClassic(to).tell(selection, akka.actor.ActorRef.noSender());
+    } else {
+      to.tell(message);
+    }
+  }
+
+  private boolean isReachablePeer(Address node) {
+    if (node.hasLocalScope()) {
+      return false;
+    }
+    Cluster cluster = Cluster.get(system);
+    // Only this link counts. The gossip also reports broken links between other nodes.
+    if (cluster.failureDetector().isMonitoring(node)) {
+      return cluster.failureDetector().isAvailable(node);
+    }
+    CurrentClusterState gossip = cluster.state();
+    return gossip.members().exists(it -> it.address().equals(node))
+        && !gossip.unreachable().exists(it -> it.address().equals(node));
+  }
+
+  static Object unwrap(Object message) {
+    return message instanceof Priority priority ? priority.content() : message;
+  }
+}

@@ -1,0 +1,33 @@
+package io.tidemark.internal.wire;
+
+import akka.actor.ActorSelection;
+import akka.actor.typed.ActorSystem;
+
+/** Finds the actor of a node's broker, through the actor system's transport. */
+public final class BrokerActorLookup {
+  private static final String PATH = "/system/tidemark/broker";
+
+  private final ActorSystem<?> system;
+
+  public BrokerActorLookup(ActorSystem<?> system) {
+    this.system = system;
+  }
+
+  /**
+   * @param address {@code host:port} of its actor system
+   */
+  public void tell(String address, BrokerMessage message) {
+    at(address).tell(message, akka.actor.ActorRef.noSender());
+  }
+
+  /**
+   * Returns a selection, because messages to a ref do not reach a node that stopped cleanly and
+   * came back. Akka's transport keeps its address in quarantine until the new incarnation sends the
+   * first message, but brokers never do that to a client. Messages to a selection are not affected.
+   */
+  public ActorSelection at(String address) {
+    return system
+        .classicSystem()
+        .actorSelection(system.address().protocol() + "://" + system.name() + "@" + address + PATH);
+  }
+}

@@ -1,0 +1,159 @@
+package io.tidemark.internal.wire;
+
+import akka.actor.typed.ActorRef;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.wire.ReplicaMessage.ControllerAnswered;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+
+/** Messages to a node's broker from clients and other nodes. */
+public sealed interface BrokerMessage {
+
+  /** Messages that are only sent within a node. */
+  non-sealed interface Local extends BrokerMessage {}
+
+  /**
+   * Requests a topic's metadata.
+   *
+   * @param topic null to get only the brokers
+   */
+  @ControlMessage.Name("describe-topic")
+  record DescribeTopic(String topic, ActorRef<TopicDescribed> replyTo)
+      implements BrokerMessage, ControlMessage {}
+
+  /**
+   * @param error BROKER_NOT_AVAILABLE when this broker has no metadata yet; other brokers may have
+   *     it
+   * @param topicId null when this broker does not know the topic
+   * @param maxBatchBytes maximum batch size that the topic and the transport of every broker accept
+   * @param partitions the partitions by number; empty when this broker does not know the topic
+   * @param brokers addresses of the registered brokers, by ID
+   * @param unfenced IDs of the brokers that are available
+   */
+  @ControlMessage.Name("topic-described")
+  record TopicDescribed(
+      ErrorCode error,
+      String topic,
+      UUID topicId,
+      int maxBatchBytes,
+      List<PartitionState> partitions,
+      Map<Integer, String> brokers,
+      List<Integer> unfenced,
+      int controllerId)
+      implements ControlMessage {
+
+    /** The answer of a broker that has just started. */
+    public static TopicDescribed notReady(String topic) {
+      return failed(ErrorCode.BROKER_NOT_AVAILABLE, topic);
+    }
+
+    public static TopicDescribed failed(ErrorCode error, String topic) {
+      return new TopicDescribed(error, topic, null, 0, List.of(), Map.of(), List.of(), -1);
+    }
+  }
+
+  /**
+   * Lists topics sorted by name, including internal ones.
+   *
+   * @param after last name in the previous answer; empty for the first request
+   */
+  @ControlMessage.Name("list-topics")
+  record ListTopics(String after, ActorRef<TopicsListed> replyTo)
+      implements BrokerMessage, ControlMessage {
+    public ListTopics {
+      Objects.requireNonNull(after, "after");
+    }
+  }
+
+  /**
+   * @param error BROKER_NOT_AVAILABLE when this broker has no metadata yet; other brokers may have
+   *     it
+   * @param topics topic IDs by name, at most {@link #MAX_TOPICS}; empty when there are no more
+   */
+  @ControlMessage.Name("topics-listed")
+  record TopicsListed(ErrorCode error, Map<String, UUID> topics) implements ControlMessage {
+    /** Limits the size of the answer, because a name can have 249 characters. */
+    public static final int MAX_TOPICS = 1_000;
+  }
+
+  /** Requests the state of one of this broker's replicas. */
+  @ControlMessage.Name("describe-replica")
+  record DescribeReplica(PartitionId partition, ActorRef<ReplicaMessage.Described> replyTo)
+      implements BrokerMessage, ControlMessage {
+    public DescribeReplica {
+      Objects.requireNonNull(partition, "partition");
+    }
+  }
+
+  /**
+   * Forwards a request to the active controller. It is repeated until the controller answers or the
+   * time is up.
+   *
+   * @param requestId returned with the answer
+   */
+  @ControlMessage.Name("ask-controller")
+  record AskController(
+      long requestId, ControllerRequest request, ActorRef<ControllerAnswered> replyTo)
+      implements BrokerMessage, ControlMessage {
+    public AskController {
+      Objects.requireNonNull(request, "request");
+    }
+  }
+
+  /**
+   * A request to a group's coordinator, which may run on this broker.
+   *
+   * @param requestId returned with the answer
+   */
+  @ControlMessage.Name("ask-group")
+  record AskGroup(long requestId, GroupRequest request, ActorRef<GroupAnswered> replyTo)
+      implements BrokerMessage, ControlMessage {
+    public AskGroup {
+      Objects.requireNonNull(request, "request");
+    }
+  }
+
+  /** The answer of a group coordinator. */
+  @ControlMessage.Name("group-answered")
+  record GroupAnswered(long requestId, GroupResponse response) implements ControlMessage {}
+
+  /**
+   * Asks a broker for batches that the sender's replica has lost. The answer goes to the sender's
+   * registered address, and only if the sender has a replica of the partition.
+   *
+   * @param brokerId the sender
+   * @param until the first offset after the range
+   * @param epoch the leader epoch of all batches in the range
+   * @param isCleaned whether the range is in the cleaned part of the sender's log
+   */
+  @ControlMessage.Name("fetch-range")
+  record FetchRange(
+      PartitionId partition, int brokerId, long from, long until, int epoch, boolean isCleaned)
+      implements BrokerMessage, ControlMessage {}
+
+  /**
+   * @param brokerId the sender
+   * @param from as in the request
+   * @param batches the first batches of the range, as {@code MissingRange.batchesIn} reads them;
+   *     empty when the sender has no intact copy
+   * @param cleaned whether the sender's compaction may have removed the first batch
+   */
+  @ControlMessage.Name("range-fetched")
+  @SuppressWarnings("ArrayRecordComponent")
+  record RangeFetched(
+      PartitionId partition, int brokerId, long from, byte[] batches, boolean cleaned)
+      implements BrokerMessage, ControlMessage {
+    @Override
+    public String toString() {
+      return "RangeFetched[partition=%s, brokerId=%s, from=%s, bytes=%s]"
+          .formatted(partition, brokerId, from, batches.length);
+    }
+  }
+}

@@ -1,0 +1,151 @@
+package io.tidemark.internal.wire;
+
+import akka.actor.typed.ActorRef;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import com.fasterxml.jackson.databind.annotation.JsonSerialize;
+import com.fasterxml.jackson.databind.deser.std.NullifyingDeserializer;
+import com.fasterxml.jackson.databind.ser.std.NullSerializer;
+import com.fasterxml.jackson.dataformat.cbor.CBORGenerator;
+import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.codec.CborTagCheck;
+import io.tidemark.internal.wire.BrokerMessage.AskController;
+import io.tidemark.internal.wire.BrokerMessage.AskGroup;
+import io.tidemark.internal.wire.BrokerMessage.DescribeReplica;
+import io.tidemark.internal.wire.BrokerMessage.DescribeTopic;
+import io.tidemark.internal.wire.BrokerMessage.GroupAnswered;
+import io.tidemark.internal.wire.BrokerMessage.ListTopics;
+import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.internal.wire.BrokerMessage.TopicsListed;
+import io.tidemark.internal.wire.ReplicaMessage.ControllerAnswered;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * Encodes the messages of the client port. They carry no actor refs: an answer returns on the
+ * connection of its request, so {@code replyTo} is null after decoding.
+ */
+public final class ClientMessageCodec {
+  /** For the messages of the data path. */
+  public static final WireMessages.Refs NO_REFS =
+      new WireMessages.Refs() {
+        @Override
+        public void put(ByteBuffer out, ActorRef<?> ref) {}
+
+        @Override
+        public <T> ActorRef<T> get(ByteBuffer in) {
+          return null;
+        }
+      };
+
+  /**
+   * One type of request to a broker, which is encoded as CBOR.
+   *
+   * @param code the kind of the frames of request and answer; below the letters of the data path
+   * @param <Q> the request
+   * @param <A> its answer
+   */
+  public record Kind<Q extends BrokerMessage, A>(
+      int code, Class<Q> request, Class<A> answer, Function<Q, ActorRef<A>> replyTo) {
+    /** Sends the answer to the actor that the request names. */
+    public void reply(BrokerMessage asked, Object answered) {
+      replyTo.apply(request.cast(asked)).tell(answer.cast(answered));
+    }
+  }
+
+  /** A client can send these, and no other message to a broker. */
+  private static final List<Kind<?, ?>> KINDS =
+      List.of(
+          new Kind<>(16, DescribeTopic.class, TopicDescribed.class, DescribeTopic::replyTo),
+          new Kind<>(17, ListTopics.class, TopicsListed.class, ListTopics::replyTo),
+          new Kind<>(
+              18, DescribeReplica.class, ReplicaMessage.Described.class, DescribeReplica::replyTo),
+          new Kind<>(19, AskController.class, ControllerAnswered.class, AskController::replyTo),
+          new Kind<>(20, AskGroup.class, GroupAnswered.class, AskGroup::replyTo));
+
+  private static final ObjectMapper MAPPER =
+      CBORMapper.builder(CborTagCheck.factory())
+          // A shortened text in an error may end with half a surrogate pair.
+          .enable(CBORGenerator.Feature.LENIENT_UTF_ENCODING)
+          .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+          .addMixIn(ActorRef.class, NoRef.class)
+          .withConfigOverride(
+              List.class,
+              lists -> lists.setSetterInfo(JsonSetter.Value.forContentNulls(Nulls.FAIL)))
+          .build();
+
+  @JsonSerialize(using = NullSerializer.class)
+  @JsonDeserialize(using = NullifyingDeserializer.class)
+  private interface NoRef {}
+
+  private ClientMessageCodec() {}
+
+  /** Returns whether a frame of this kind has a message of the data path. */
+  public static boolean isData(byte code) {
+    return code >= 'A';
+  }
+
+  /**
+   * @throws IllegalArgumentException when clients cannot send this message
+   */
+  public static Kind<?, ?> kindOf(BrokerMessage request) {
+    return find(kind -> kind.request().isInstance(request), request);
+  }
+
+  /**
+   * @throws IllegalArgumentException when there is no such kind
+   */
+  public static Kind<?, ?> kindOf(byte code) {
+    return find(kind -> kind.code() == code, code);
+  }
+
+  private static Kind<?, ?> find(Predicate<Kind<?, ?>> predicate, Object name) {
+    return KINDS.stream()
+        .filter(predicate)
+        .findFirst()
+        .orElseThrow(() -> new IllegalArgumentException("the client port has no request " + name));
+  }
+
+  /** The answer of a broker that refuses the message; empty if its answer can have no reason. */
+  public static Optional<Object> refusalOf(Object message, ErrorCode error, String reason) {
+    if (message instanceof ReplicaMessage.Ask it) {
+      return Optional.of(
+          new ReplicaMessage.Reply(it.requestId(), it.request().refused(error, reason)));
+    } else if (message instanceof AskController it) {
+      return Optional.of(
+          new ControllerAnswered(it.requestId(), it.request().refused(error, reason)));
+    } else if (message instanceof AskGroup it) {
+      return Optional.of(new GroupAnswered(it.requestId(), it.request().refused(error, reason)));
+    }
+    return Optional.empty();
+  }
+
+  public static ByteBuffer write(Object message) {
+    try {
+      return ByteBuffer.wrap(MAPPER.writeValueAsBytes(message));
+    } catch (IOException e) {
+      throw new IllegalArgumentException("cannot write " + message, e);
+    }
+  }
+
+  /**
+   * @throws IllegalArgumentException when the bytes are not such a message
+   */
+  public static <T> T read(Class<T> type, ByteBuffer in) {
+    CborTagCheck.check(in);
+    try {
+      return MAPPER.readValue(in.array(), in.arrayOffset() + in.position(), in.remaining(), type);
+    } catch (IOException e) {
+      throw new IllegalArgumentException(
+          "invalid " + type.getSimpleName() + ": " + e.getMessage(), e);
+    }
+  }
+}

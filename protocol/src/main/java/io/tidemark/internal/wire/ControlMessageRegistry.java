@@ -1,0 +1,72 @@
+package io.tidemark.internal.wire;
+
+import com.typesafe.config.Config;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The types of control messages by their names on the wire. Immutable. */
+final class ControlMessageRegistry {
+  private static final String SETTING = "tidemark.control-messages";
+
+  private final Map<String, Class<?>> types = new HashMap<>();
+  private final Map<Class<?>, String> names = new HashMap<>();
+
+  /**
+   * @param owners the classes in which control messages are nested
+   * @throws IllegalArgumentException when a message has no name, or two have the same one
+   */
+  ControlMessageRegistry(List<Class<?>> owners) {
+    for (Class<?> owner : owners) {
+      for (Class<?> nested : owner.getDeclaredClasses()) {
+        if (ControlMessage.class.isAssignableFrom(nested) && !nested.isInterface()) {
+          add(nested);
+        }
+      }
+    }
+  }
+
+  /** The messages of all modules on the class path. */
+  static ControlMessageRegistry of(Config config, ClassLoader loader) {
+    List<Class<?>> owners = new ArrayList<>();
+    for (Object owner : config.getObject(SETTING).unwrapped().values()) {
+      try {
+        owners.add(Class.forName(owner.toString(), false, loader));
+      } catch (ClassNotFoundException e) {
+        throw new IllegalArgumentException(
+            "%s lists %s, which is not on the class path".formatted(SETTING, owner), e);
+      }
+    }
+    return new ControlMessageRegistry(owners);
+  }
+
+  private void add(Class<?> type) {
+    ControlMessage.Name name = type.getAnnotation(ControlMessage.Name.class);
+    if (name == null) {
+      throw new IllegalArgumentException(type.getName() + " needs a @ControlMessage.Name");
+    }
+    Class<?> other = types.put(name.value(), type);
+    if (other != null && other != type) {
+      throw new IllegalArgumentException(
+          "%s and %s are both named '%s'; rename the new one"
+              .formatted(other.getName(), type.getName(), name.value()));
+    }
+    names.put(type, name.value());
+  }
+
+  String nameOf(Class<?> type) {
+    String name = names.get(type);
+    if (name == null) {
+      throw new IllegalArgumentException(
+          "%s has no name on the wire; nest it in a class that %s lists"
+              .formatted(type.getName(), SETTING));
+    }
+    return name;
+  }
+
+  /** Null when no message has this name. */
+  Class<?> typeOf(String name) {
+    return types.get(name);
+  }
+}

@@ -1,0 +1,192 @@
+package io.tidemark.internal.wire;
+
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Identify;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorRefResolver;
+import akka.actor.typed.javadsl.Adapter;
+import akka.serialization.SerializerWithStringManifest;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.deser.std.StdScalarDeserializer;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.std.StdScalarSerializer;
+import com.fasterxml.jackson.dataformat.cbor.CBORGenerator;
+import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
+import io.tidemark.internal.protocol.IdentityCheck;
+import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.security.RateLimitedLogger;
+import io.tidemark.internal.wire.ReplicaMessage.Ask;
+import java.io.IOException;
+import java.io.NotSerializableException;
+import java.nio.ByteBuffer;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Encodes control messages as CBOR, with their fixed names as manifests. Unknown fields of a later
+ * release are skipped. The sender's identity precedes a message, and the receiver drops the
+ * messages of other clusters.
+ *
+ * <p>It does not use Akka's Jackson serializer. That one needs Jackson's Scala module, which only
+ * works with one minor version of Jackson, and applications may use another one.
+ */
+public final class ControlSerializer extends SerializerWithStringManifest {
+  private static final int IDENTIFIER = 7_216_003;
+
+  /** Announces an identity. No CBOR item begins with this byte. */
+  private static final byte IDENTITY = (byte) 0xff;
+
+  private record Encoded(String manifest, byte[] bytes) {}
+
+  private final ActorSystemIdentity identity;
+  private final ControlMessageRegistry names;
+  private final RateLimitedLogger log =
+      new RateLimitedLogger(LoggerFactory.getLogger(ControlSerializer.class));
+  private final ObjectMapper mapper;
+
+  public ControlSerializer(ExtendedActorSystem system) {
+    this.identity = ActorSystemIdentity.get(Adapter.toTyped(system));
+    this.names =
+        ControlMessageRegistry.of(system.settings().config(), system.dynamicAccess().classLoader());
+    this.mapper =
+        CBORMapper.builder()
+            // A shortened text in an error may end with half a surrogate pair.
+            .enable(CBORGenerator.Feature.LENIENT_UTF_ENCODING)
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .addModule(refs(ActorRefResolver.get(Adapter.toTyped(system))))
+            .addModule(nested(Ask.class, new WireSerializer(system)))
+            .addModule(nested(ReplicaMessage.Reply.class, new WireSerializer(system)))
+            .build();
+  }
+
+  /** A message of the data path inside a control message keeps its binary format. */
+  private static <T> SimpleModule nested(Class<T> type, WireSerializer wire) {
+    return new SimpleModule(type.getName())
+        .addSerializer(
+            type,
+            new StdScalarSerializer<>(type) {
+              private static final long serialVersionUID = 1L;
+
+              @Override
+              public void serialize(T data, JsonGenerator out, SerializerProvider provider)
+                  throws IOException {
+                out.writeObject(new Encoded(wire.manifest(data), wire.toBinary(data)));
+              }
+            })
+        .addDeserializer(
+            type,
+            new StdScalarDeserializer<>(type) {
+              private static final long serialVersionUID = 1L;
+
+              @Override
+              public T deserialize(JsonParser in, DeserializationContext context)
+                  throws IOException {
+                Encoded encoded = context.readValue(in, Encoded.class);
+                return type.cast(wire.fromBinary(encoded.bytes(), encoded.manifest()));
+              }
+            });
+  }
+
+  @SuppressWarnings("rawtypes")
+  private static SimpleModule refs(ActorRefResolver resolver) {
+    return new SimpleModule()
+        .addSerializer(
+            ActorRef.class,
+            new StdScalarSerializer<>(ActorRef.class) {
+              private static final long serialVersionUID = 1L;
+
+              @Override
+              public void serialize(ActorRef ref, JsonGenerator out, SerializerProvider provider)
+                  throws IOException {
+                out.writeString(resolver.toSerializationFormat((ActorRef<?>) ref));
+              }
+            })
+        .addDeserializer(
+            ActorRef.class,
+            new StdScalarDeserializer<>(ActorRef.class) {
+              private static final long serialVersionUID = 1L;
+
+              @Override
+              public ActorRef<?> deserialize(JsonParser in, DeserializationContext context)
+                  throws IOException {
+                return resolver.resolveActorRef(in.getText());
+              }
+            });
+  }
+
+  @Override
+  public int identifier() {
+    return IDENTIFIER;
+  }
+
+  @Override
+  public String manifest(Object message) {
+    return names.nameOf(ArteryControlStream.unwrap(message).getClass());
+  }
+
+  @Override
+  public byte[] toBinary(Object sent) {
+    Object message = ArteryControlStream.unwrap(sent);
+    try {
+      byte[] body = mapper.writeValueAsBytes(message);
+      NodeIdentity self = identity.self();
+      if (message instanceof ReplicaMessage.FromQuorumMember || self.equals(NodeIdentity.UNKNOWN)) {
+        return body;
+      }
+      byte[] sender = self.encode();
+      return ByteBuffer.allocate(1 + sender.length + body.length)
+          .put(IDENTITY)
+          .put(sender)
+          .put(body)
+          .array();
+    } catch (IOException e) {
+      throw new IllegalArgumentException("cannot write " + message, e);
+    }
+  }
+
+  /**
+   * @throws NotSerializableException when a later release sent a message type that this release
+   *     does not know
+   */
+  @Override
+  public Object fromBinary(byte[] bytes, String manifest) throws NotSerializableException {
+    Class<?> type = names.typeOf(manifest);
+    if (type == null) {
+      throw failure(
+          manifest + " is an unknown message type; a later release may have sent it", null);
+    }
+    ByteBuffer in = ByteBuffer.wrap(bytes);
+    if (bytes.length > 0 && bytes[0] == IDENTITY) {
+      var rejection = identity.check(NodeIdentity.decode(in.position(1)));
+      if (rejection.isPresent()) {
+        return dropped(manifest, rejection.get());
+      }
+    }
+    try {
+      return mapper.readValue(bytes, in.position(), in.remaining(), type);
+    } catch (IOException e) {
+      throw failure(manifest + " is unreadable: " + e.getMessage(), e);
+    }
+  }
+
+  /**
+   * Akka handles the result itself, so no actor sees it. For an exception, Akka would log a stack
+   * trace, and another cluster could fill this node's log.
+   */
+  private Identify dropped(String manifest, IdentityCheck.Rejection rejection) {
+    if (rejection.lasts()) {
+      log.warn(() -> "A message '" + manifest + "' is dropped: " + rejection.reason());
+    }
+    return new Identify(rejection.reason());
+  }
+
+  private static NotSerializableException failure(String message, Exception cause) {
+    NotSerializableException failure = new NotSerializableException(message);
+    failure.initCause(cause);
+    return failure;
+  }
+}

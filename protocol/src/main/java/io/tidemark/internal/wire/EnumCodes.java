@@ -1,0 +1,66 @@
+package io.tidemark.internal.wire;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
+
+/** The codes of enums on the data path. A code never changes after a release. */
+final class EnumCodes {
+  private EnumCodes() {}
+
+  static byte of(Acks acks) {
+    return switch (acks) {
+      case NONE -> 0;
+      case LEADER -> 1;
+      case ALL -> 2;
+    };
+  }
+
+  static Acks acks(byte code) {
+    return switch (code) {
+      case 0 -> Acks.NONE;
+      case 1 -> Acks.LEADER;
+      case 2 -> Acks.ALL;
+      default -> throw unknown("acks", code);
+    };
+  }
+
+  static byte of(IsolationLevel isolation) {
+    return switch (isolation) {
+      case READ_UNCOMMITTED -> 0;
+      case READ_COMMITTED -> 1;
+    };
+  }
+
+  static IsolationLevel isolation(byte code) {
+    return switch (code) {
+      case 0 -> IsolationLevel.READ_UNCOMMITTED;
+      case 1 -> IsolationLevel.READ_COMMITTED;
+      default -> throw unknown("isolation", code);
+    };
+  }
+
+  static byte of(Position position) {
+    return switch (position) {
+      case EARLIEST -> 0;
+      case LATEST -> 1;
+      case AT_TIME -> 2;
+      case EARLIEST_LOCAL -> 3;
+    };
+  }
+
+  static Position position(byte code) {
+    return switch (code) {
+      case 0 -> Position.EARLIEST;
+      case 1 -> Position.LATEST;
+      case 2 -> Position.AT_TIME;
+      case 3 -> Position.EARLIEST_LOCAL;
+      default -> throw unknown("position", code);
+    };
+  }
+
+  private static IllegalArgumentException unknown(String field, byte code) {
+    return new IllegalArgumentException(
+        "%s is an unknown code for %s; a later release may have sent it".formatted(code, field));
+  }
+}

@@ -1,0 +1,136 @@
+package io.tidemark.internal.wire;
+
+import akka.actor.typed.ActorRef;
+import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.QuorumMessage;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+
+/**
+ * Messages between the replicas of a partition, their clients and their peers. The sender chooses
+ * the {@code requestId}, and the answer has the same one. Answers without a matching request are
+ * dropped.
+ */
+public sealed interface ReplicaMessage {
+
+  /** Messages of the data path, with a hand-written binary format. */
+  sealed interface Data extends ReplicaMessage {}
+
+  /** Messages that are only sent within a node; each kind of replica has its own. */
+  non-sealed interface Local extends ReplicaMessage {}
+
+  /** A request from another actor. */
+  record Ask(long requestId, ReplicaRequest<?> request, ActorRef<Reply> replyTo) implements Data {}
+
+  /** The answer to an {@link Ask}. */
+  record Reply(long requestId, ReplicaResponse response) implements Data {}
+
+  /** Asks a node how requests reach its replicas. One answer serves all of them. */
+  @ControlMessage.Name("replica-locate")
+  record Locate(ActorRef<Located> replyTo) implements ReplicaMessage, ControlMessage {}
+
+  /**
+   * @param replicas passes each {@link Ask} on to the node's replica of its partition
+   * @param dataPort the node's port for data connections; 0 for none
+   */
+  @ControlMessage.Name("replica-located")
+  record Located(ActorRef<ReplicaMessage> replicas, int dataPort)
+      implements ReplicaMessage, ControlMessage {}
+
+  @ControlMessage.Name("replica-describe")
+  record Describe(ActorRef<Described> replyTo) implements ReplicaMessage, ControlMessage {}
+
+  /**
+   * The current state of a replica.
+   *
+   * @param lastEpoch the leader epoch of its last record; −1 when it has none
+   * @param truncatedRecords number of records that it has truncated since its start, to follow
+   *     leaders
+   * @param refusedBatches number of fetched batches that it has rejected since its start, because
+   *     they were damaged or misplaced
+   * @param failure why the replica is offline; null when its log works
+   * @param bytes size of its records
+   */
+  @ControlMessage.Name("replica-described")
+  record Described(
+      PartitionId partition,
+      int brokerId,
+      boolean leader,
+      int leaderEpoch,
+      int lastEpoch,
+      long startOffset,
+      long endOffset,
+      long highWatermark,
+      long truncatedRecords,
+      long refusedBatches,
+      String failure,
+      long bytes)
+      implements ControlMessage {
+
+    /** The state of a replica whose log has failed. */
+    public static Described offline(PartitionId partition, int brokerId, String failure) {
+      return new Described(partition, brokerId, false, -1, -1, -1, -1, -1, 0, 0, failure, 0);
+    }
+  }
+
+  /** Between members of the quorum. They check the sender themselves, as in KIP-595. */
+  sealed interface FromQuorumMember extends ReplicaMessage, ControlMessage {
+    NodeIdentity from();
+  }
+
+  @ControlMessage.Name("quorum-ask")
+  record QuorumAsk(NodeIdentity from, Ask ask) implements FromQuorumMember {}
+
+  @ControlMessage.Name("quorum-reply")
+  record QuorumReply(NodeIdentity from, Reply reply) implements FromQuorumMember {}
+
+  /** The answer to a request that the quorum does not get, because its sender is out of date. */
+  @ControlMessage.Name("outdated")
+  record Outdated(NodeIdentity from, QuorumMessage.Expectation expected)
+      implements FromQuorumMember {}
+
+  /** The answer to a request from another cluster, or from a copy. */
+  @ControlMessage.Name("rejected")
+  record Rejected(NodeIdentity from, String reason) implements FromQuorumMember {}
+
+  @ControlMessage.Name("vote")
+  record Vote(
+      NodeIdentity from,
+      QuorumMessage.VoteRequest request,
+      QuorumMessage.Expectation expected,
+      ActorRef<VoteReply> replyTo)
+      implements FromQuorumMember {}
+
+  @ControlMessage.Name("vote-reply")
+  record VoteReply(NodeIdentity from, QuorumMessage.VoteResponse response)
+      implements FromQuorumMember {}
+
+  @ControlMessage.Name("begin-quorum-epoch")
+  record Begin(NodeIdentity from, QuorumMessage.BeginQuorumEpoch message)
+      implements FromQuorumMember {}
+
+  @ControlMessage.Name("end-quorum-epoch")
+  record End(NodeIdentity from, QuorumMessage.EndQuorumEpoch message) implements FromQuorumMember {}
+
+  @ControlMessage.Name("hello")
+  record Hello(NodeIdentity from, QuorumMessage.HelloRequest request, ActorRef<HelloReply> replyTo)
+      implements FromQuorumMember {}
+
+  @ControlMessage.Name("hello-reply")
+  record HelloReply(NodeIdentity from, QuorumMessage.HelloResponse response)
+      implements FromQuorumMember {}
+
+  /** A request to the active controller. Other nodes answer NOT_CONTROLLER. */
+  @ControlMessage.Name("controller-ask")
+  record ControllerAsk(
+      long requestId, ControllerRequest request, ActorRef<ControllerAnswered> replyTo)
+      implements ReplicaMessage, ControlMessage {}
+
+  /** The answer of a controller. */
+  @ControlMessage.Name("controller-answered")
+  record ControllerAnswered(long requestId, ControllerResponse response)
+      implements ControlMessage {}
+}

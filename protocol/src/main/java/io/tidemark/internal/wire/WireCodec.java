@@ -1,0 +1,170 @@
+package io.tidemark.internal.wire;
+
+import io.tidemark.internal.log.producer.EarlierProducers;
+import io.tidemark.internal.protocol.codec.CborCodec;
+import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.CompactRequest;
+import io.tidemark.internal.protocol.replica.CompactResponse;
+import io.tidemark.internal.protocol.replica.CoordinatorRequest;
+import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
+import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
+import io.tidemark.internal.protocol.replica.DescribeProducersRequest;
+import io.tidemark.internal.protocol.replica.DescribeProducersResponse;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchSnapshotRequest;
+import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.protocol.replica.ReadStreamRequest;
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.protocol.replica.TransactionResponse;
+import io.tidemark.internal.protocol.replica.WriteMarkerRequest;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The wire format of one type of request or response.
+ *
+ * @param kind a letter that identifies the type in messages
+ * @param records the bytes that follow the fields unchanged; null when there are none
+ * @param withRecords returns the same message with the received bytes
+ */
+record WireCodec<T>(
+    byte kind,
+    Class<T> type,
+    BiConsumer<ByteBuffer, T> writer,
+    Function<ByteBuffer, T> reader,
+    Function<T, ByteBuffer> records,
+    BiFunction<T, ByteBuffer, T> withRecords) {
+
+  /** Requests have capital letters, and responses the same letters in lower case. */
+  private static final List<WireCodec<?>> ALL =
+      List.of(
+          of('F', FetchRequest.class, WireFormat::put, WireFormat::fetchRequest),
+          of('f', FetchResponse.class, WireFormat::put, WireFormat::fetchResponse)
+              .with(FetchResponse::records, FetchResponse::withRecords),
+          of('P', ProduceRequest.class, WireFormat::put, WireFormat::produceRequest)
+              .with(ProduceRequest::batches, ProduceRequest::withReceived),
+          of('p', ProduceResponse.class, WireFormat::put, WireFormat::produceResponse),
+          of(
+              'E',
+              OffsetsForLeaderEpochRequest.class,
+              WireFormat::put,
+              WireFormat::offsetsForLeaderEpochRequest),
+          of(
+                  'e',
+                  OffsetsForLeaderEpochResponse.class,
+                  WireFormat::put,
+                  WireFormat::offsetsForLeaderEpochResponse)
+              .with(
+                  it -> it.producers().areKnown() ? it.producers().bytes() : WireFormat.NOTHING,
+                  (it, tail) -> tail.hasRemaining() ? it.with(EarlierProducers.get(tail)) : it),
+          of('L', ListOffsetsRequest.class, WireFormat::put, WireFormat::listOffsetsRequest),
+          of('l', ListOffsetsResponse.class, WireFormat::put, WireFormat::listOffsetsResponse),
+          of('D', DeleteRecordsRequest.class, WireFormat::put, WireFormat::deleteRecordsRequest),
+          of('d', DeleteRecordsResponse.class, WireFormat::put, WireFormat::deleteRecordsResponse),
+          of('S', FetchSnapshotRequest.class, WireFormat::put, WireFormat::fetchSnapshotRequest),
+          of('s', FetchSnapshotResponse.class, WireFormat::put, WireFormat::fetchSnapshotResponse)
+              .with(FetchSnapshotResponse::bytes, FetchSnapshotResponse::withBytes),
+          of('C', SessionRequest.class, WireFormat::put, WireFormat::sessionRequest)
+              .with(SessionRequest::calls, SessionRequest::withCalls),
+          of('c', SessionResponse.class, WireFormat::put, WireFormat::sessionResponse)
+              .with(SessionResponse::replies, SessionResponse::withReplies),
+          of('W', ReadStreamRequest.class, WireFormat::put, WireFormat::readStreamRequest),
+          of('w', ReadStreamResponse.class, WireFormat::put, WireFormat::readStreamResponse)
+              .with(it -> it.page().batch(), ReadStreamResponse::withBatch),
+          cbor('T', CoordinatorRequest.class),
+          cbor('t', TransactionResponse.class),
+          cbor('M', WriteMarkerRequest.class),
+          of('K', CompactRequest.class, WireFormat::put, WireFormat::compactRequest),
+          of('k', CompactResponse.class, WireFormat::put, WireFormat::compactResponse),
+          of('B', BackupRequest.class, WireFormat::put, WireFormat::backupRequest),
+          of('b', BackupResponse.class, WireFormat::put, WireFormat::backupResponse)
+              .with(BackupResponse::epochs, BackupResponse::withEpochs),
+          cbor('R', DescribeProducersRequest.class),
+          cbor('r', DescribeProducersResponse.class));
+
+  private static final Map<Class<?>, CborCodec<?>> CBOR = new ConcurrentHashMap<>();
+  private static final Map<Class<?>, WireCodec<?>> BY_TYPE = new HashMap<>();
+  private static final WireCodec<?>[] BY_KIND = new WireCodec<?>[Byte.MAX_VALUE + 1];
+
+  static {
+    for (WireCodec<?> codec : ALL) {
+      BY_TYPE.put(codec.type, codec);
+      if (codec.type.isSealed()) {
+        Stream.of(codec.type.getPermittedSubclasses()).forEach(it -> BY_TYPE.put(it, codec));
+      }
+      BY_KIND[codec.kind] = codec;
+    }
+  }
+
+  private static <T> WireCodec<T> of(
+      char kind, Class<T> type, BiConsumer<ByteBuffer, T> writer, Function<ByteBuffer, T> reader) {
+    return new WireCodec<>((byte) kind, type, writer, reader, null, null);
+  }
+
+  /** For messages that are rare compared with batches. They have no fields, only a tail. */
+  private static <T> WireCodec<T> cbor(char kind, Class<T> type) {
+    return of(kind, type, (out, body) -> {}, in -> null)
+        .with(
+            body -> ByteBuffer.wrap(cborOf(type).encode(body)),
+            (none, tail) -> {
+              byte[] bytes = new byte[tail.remaining()];
+              tail.get(bytes);
+              return cborOf(type).decode(bytes);
+            });
+  }
+
+  /** Created at the first use, so that nodes without transactions start no slower. */
+  @SuppressWarnings("unchecked")
+  private static <T> CborCodec<T> cborOf(Class<T> type) {
+    return (CborCodec<T>)
+        CBOR.computeIfAbsent(type, it -> new CborCodec<>("message", it, Map.of()));
+  }
+
+  /** Requests have capital letters. */
+  boolean isRequest() {
+    return kind <= 'Z';
+  }
+
+  private WireCodec<T> with(
+      Function<T, ByteBuffer> itsRecords, BiFunction<T, ByteBuffer, T> withOthers) {
+    return new WireCodec<>(kind, type, writer, reader, itsRecords, withOthers);
+  }
+
+  @SuppressWarnings("unchecked")
+  static <T> WireCodec<T> of(T body) {
+    WireCodec<?> codec = BY_TYPE.get(body.getClass());
+    if (codec == null) {
+      throw new IllegalArgumentException("no wire format for " + body.getClass());
+    }
+    return (WireCodec<T>) codec;
+  }
+
+  /**
+   * @throws NewerFormatException when only a later release knows this type
+   */
+  static WireCodec<?> ofKind(byte kind) {
+    WireCodec<?> codec = kind < 0 ? null : BY_KIND[kind];
+    if (codec == null) {
+      throw NewerFormatException.ofKind("message", (char) kind);
+    }
+    return codec;
+  }
+}

@@ -1,0 +1,447 @@
+package io.tidemark.internal.wire;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TimesLeft;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.CompactRequest;
+import io.tidemark.internal.protocol.replica.CompactResponse;
+import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
+import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse.AbortedTransaction;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.FetchResponse.Diverging;
+import io.tidemark.internal.protocol.replica.FetchSnapshotRequest;
+import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.protocol.replica.ReadStreamRequest;
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.record.encoding.ExtensibleFields;
+import io.tidemark.internal.stream.StreamPage;
+import io.tidemark.internal.stream.StreamWalk;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * The fields of requests and responses on the data path, in order, big-endian. Add new fields at
+ * the end of a message, see {@link io.tidemark.internal.record.encoding.ExtensibleFields}. Record
+ * batches are not fields: they follow unchanged.
+ */
+final class WireFormat {
+  static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();
+
+  private WireFormat() {}
+
+  static void put(ByteBuffer out, FetchRequest r) {
+    out.putInt(r.replicaId()).putLong(r.brokerEpoch());
+    out.put((byte) (r.directoryId() == null ? 0 : 1));
+    if (r.directoryId() != null) {
+      put(out, r.directoryId());
+    }
+    out.putInt(r.maxWaitMs()).putInt(r.minBytes());
+    put(out, r.partition());
+    out.putInt(r.leaderEpoch()).putLong(r.fetchOffset()).putLong(r.ackOffset());
+    out.putInt(r.lastFetchedEpoch()).putLong(r.logStartOffset()).putInt(r.maxBytes());
+    out.putLong(r.highWatermark());
+    put(out, r.rack());
+    out.put(EnumCodes.of(r.isolation()));
+  }
+
+  static FetchRequest fetchRequest(ByteBuffer in) {
+    int replicaId = in.getInt();
+    long brokerEpoch = in.getLong();
+    UUID directoryId = in.get() == 0 ? null : uuid(in);
+    return new FetchRequest(
+        replicaId,
+        brokerEpoch,
+        directoryId,
+        in.getInt(),
+        in.getInt(),
+        partition(in),
+        in.getInt(),
+        in.getLong(),
+        in.getLong(),
+        in.getInt(),
+        in.getLong(),
+        in.getInt(),
+        in.getLong(),
+        text(in),
+        EnumCodes.isolation(in.get()),
+        false,
+        false);
+  }
+
+  static void put(ByteBuffer out, FetchResponse r) {
+    put(out, r.error());
+    out.putLong(r.highWatermark()).putLong(r.lastStableOffset()).putLong(r.logStartOffset());
+    out.put((byte) (r.diverging() == null ? 0 : 1));
+    if (r.diverging() != null) {
+      out.putInt(r.diverging().epoch()).putLong(r.diverging().endOffset());
+    }
+    put(out, r.currentLeader());
+    out.putInt(r.abortedTransactions().size());
+    r.abortedTransactions().forEach(t -> out.putLong(t.producerId()).putLong(t.firstOffset()));
+    out.putInt(r.preferredReadReplica());
+    FetchResponse.Cleaned cleaned = r.cleaned();
+    boolean isCleaned = !cleaned.equals(FetchResponse.Cleaned.NONE);
+    out.put((byte) (isCleaned ? 1 : 0));
+    if (isCleaned) {
+      out.putLong(cleaned.highWatermark())
+          .putLong(cleaned.pass())
+          .putLong(cleaned.tombstonesRemovedBelow())
+          .putLong(cleaned.end());
+    }
+    FetchResponse.Archived archived = r.archived();
+    if (!archived.equals(FetchResponse.Archived.NONE)) {
+      out.put((byte) 1).putLong(archived.offset()).putLong(archived.stableOffset());
+      out.putLong(archived.localStartOffset()).putInt(archived.lastRemoteEpoch());
+    }
+  }
+
+  static FetchResponse fetchResponse(ByteBuffer in) {
+    return new FetchResponse(
+        error(in),
+        in.getLong(),
+        in.getLong(),
+        in.getLong(),
+        in.get() == 0 ? null : new Diverging(in.getInt(), in.getLong()),
+        leader(in),
+        aborted(in),
+        in.getInt(),
+        NOTHING,
+        List.of(),
+        in.hasRemaining() && in.get() != 0
+            ? new FetchResponse.Cleaned(in.getLong(), in.getLong(), in.getLong(), in.getLong())
+            : FetchResponse.Cleaned.NONE,
+        in.hasRemaining() && in.get() != 0
+            ? new FetchResponse.Archived(in.getLong(), in.getLong(), in.getLong(), in.getInt())
+            : FetchResponse.Archived.NONE);
+  }
+
+  private static List<AbortedTransaction> aborted(ByteBuffer in) {
+    List<AbortedTransaction> all = new ArrayList<>();
+    for (int left = in.getInt(); left > 0; left--) {
+      all.add(new AbortedTransaction(in.getLong(), in.getLong()));
+    }
+    return all;
+  }
+
+  static void put(ByteBuffer out, ProduceRequest r) {
+    put(out, r.partition());
+    out.putInt(r.leaderEpoch()).put(EnumCodes.of(r.acks()));
+    TransactionalProducer producer = r.transaction();
+    out.put((byte) (producer == null ? 0 : 1));
+    if (producer != null) {
+      put(out, producer.transactionalId());
+      out.putLong(producer.producerId()).putShort(producer.epoch());
+      out.put((byte) (producer.legacy() ? 1 : 0));
+    }
+  }
+
+  static ProduceRequest produceRequest(ByteBuffer in) {
+    return new ProduceRequest(
+        partition(in),
+        in.getInt(),
+        EnumCodes.acks(in.get()),
+        NOTHING,
+        in.get() == 0
+            ? null
+            : new TransactionalProducer(text(in), in.getLong(), in.getShort(), in.get() != 0));
+  }
+
+  static void put(ByteBuffer out, ProduceResponse r) {
+    put(out, r.error());
+    out.putLong(r.baseOffset()).putLong(r.logStartOffset());
+    put(out, r.currentLeader());
+    put(out, r.message());
+    out.putLong(r.logAppendTimeMs());
+  }
+
+  static ProduceResponse produceResponse(ByteBuffer in) {
+    return new ProduceResponse(
+        error(in), in.getLong(), in.getLong(), leader(in), text(in), in.getLong());
+  }
+
+  static void put(ByteBuffer out, OffsetsForLeaderEpochRequest r) {
+    put(out, r.partition());
+    out.putInt(r.leaderEpoch()).putInt(r.epoch());
+  }
+
+  static OffsetsForLeaderEpochRequest offsetsForLeaderEpochRequest(ByteBuffer in) {
+    return new OffsetsForLeaderEpochRequest(partition(in), in.getInt(), in.getInt());
+  }
+
+  static void put(ByteBuffer out, OffsetsForLeaderEpochResponse r) {
+    put(out, r.error());
+    out.putInt(r.epoch()).putLong(r.endOffset());
+    out.putLong(r.logStartOffset()).putLong(r.logEndOffset());
+  }
+
+  static OffsetsForLeaderEpochResponse offsetsForLeaderEpochResponse(ByteBuffer in) {
+    return new OffsetsForLeaderEpochResponse(
+        error(in), in.getInt(), in.getLong(), in.getLong(), in.getLong());
+  }
+
+  static void put(ByteBuffer out, FetchSnapshotRequest r) {
+    out.putInt(r.replicaId());
+    put(out, r.directoryId());
+    out.putInt(r.leaderEpoch()).putLong(r.snapshotEnd()).putInt(r.snapshotEpoch());
+    out.putLong(r.position()).putInt(r.maxBytes());
+  }
+
+  static FetchSnapshotRequest fetchSnapshotRequest(ByteBuffer in) {
+    return new FetchSnapshotRequest(
+        in.getInt(), uuid(in), in.getInt(), in.getLong(), in.getInt(), in.getLong(), in.getInt());
+  }
+
+  static void put(ByteBuffer out, FetchSnapshotResponse r) {
+    put(out, r.error());
+    put(out, r.currentLeader());
+    out.putLong(r.snapshotEnd()).putInt(r.snapshotEpoch());
+    out.putInt(r.voters().size());
+    r.voters().forEach(voter -> ExtensibleFields.write(out, voter, WireFormat::put));
+    out.putLong(r.size()).putLong(r.position());
+  }
+
+  static FetchSnapshotResponse fetchSnapshotResponse(ByteBuffer in) {
+    ErrorCode error = error(in);
+    CurrentLeader leader = leader(in);
+    long end = in.getLong();
+    int epoch = in.getInt();
+    List<Voter> voters = new ArrayList<>();
+    for (int left = in.getInt(); left > 0; left--) {
+      voters.add(ExtensibleFields.read(in, f -> new Voter(f.getInt(), uuid(f), text(f))));
+    }
+    return new FetchSnapshotResponse(
+        error, leader, end, epoch, voters, in.getLong(), in.getLong(), NOTHING);
+  }
+
+  private static void put(ByteBuffer out, Voter voter) {
+    put(out.putInt(voter.id()), voter.directoryId());
+    put(out, voter.address());
+  }
+
+  static void put(ByteBuffer out, ListOffsetsRequest r) {
+    put(out, r.partition());
+    out.putInt(r.leaderEpoch()).put(EnumCodes.of(r.position())).putLong(r.timestamp());
+    out.put(EnumCodes.of(r.isolation()));
+  }
+
+  static ListOffsetsRequest listOffsetsRequest(ByteBuffer in) {
+    return new ListOffsetsRequest(
+        partition(in),
+        in.getInt(),
+        EnumCodes.position(in.get()),
+        in.getLong(),
+        EnumCodes.isolation(in.get()));
+  }
+
+  static void put(ByteBuffer out, ListOffsetsResponse r) {
+    put(out, r.error());
+    out.putLong(r.offset()).putLong(r.timestamp()).putInt(r.leaderEpoch());
+    put(out, r.currentLeader());
+  }
+
+  static ListOffsetsResponse listOffsetsResponse(ByteBuffer in) {
+    return new ListOffsetsResponse(error(in), in.getLong(), in.getLong(), in.getInt(), leader(in));
+  }
+
+  static void put(ByteBuffer out, DeleteRecordsRequest r) {
+    put(out, r.partition());
+    out.putInt(r.leaderEpoch()).putLong(r.offset());
+  }
+
+  static DeleteRecordsRequest deleteRecordsRequest(ByteBuffer in) {
+    return new DeleteRecordsRequest(partition(in), in.getInt(), in.getLong());
+  }
+
+  static void put(ByteBuffer out, DeleteRecordsResponse r) {
+    put(out, r.error());
+    out.putLong(r.logStartOffset());
+    put(out, r.currentLeader());
+  }
+
+  static DeleteRecordsResponse deleteRecordsResponse(ByteBuffer in) {
+    return new DeleteRecordsResponse(error(in), in.getLong(), leader(in));
+  }
+
+  static void put(ByteBuffer out, ReadStreamRequest r) {
+    put(out, r.partition());
+    StreamWalk walk = r.walk();
+    out.putLong(walk.offset()).putLong(walk.minOffset()).putLong(walk.minNumber());
+    out.putInt(walk.maxBytes()).putInt(walk.maxValueBytes());
+  }
+
+  static ReadStreamRequest readStreamRequest(ByteBuffer in) {
+    return new ReadStreamRequest(
+        partition(in),
+        new StreamWalk(in.getLong(), in.getLong(), in.getLong(), in.getInt(), in.getInt()));
+  }
+
+  static void put(ByteBuffer out, ReadStreamResponse r) {
+    put(out, r.error());
+    out.putLong(r.page().offset()).putLong(r.page().next()).putLong(r.page().minOffset());
+  }
+
+  static ReadStreamResponse readStreamResponse(ByteBuffer in) {
+    return new ReadStreamResponse(
+        error(in), new StreamPage(in.getLong(), in.getLong(), in.getLong(), NOTHING));
+  }
+
+  static void put(ByteBuffer out, CompactRequest r) {
+    put(out, r.partition());
+    out.putInt(r.leaderEpoch());
+  }
+
+  static CompactRequest compactRequest(ByteBuffer in) {
+    return new CompactRequest(partition(in), in.getInt());
+  }
+
+  static void put(ByteBuffer out, SessionRequest r) {
+    put(out, r.partition());
+    out.put(r.kind().code()).putLong(r.session()).putLong(r.secret());
+    out.putLong(r.first()).putLong(r.position());
+    ByteBuffer times = r.timesLeft().codes().duplicate();
+    out.putInt(r.timesLeft().ageMs()).putInt(times.remaining()).put(times);
+  }
+
+  static SessionRequest sessionRequest(ByteBuffer in) {
+    return new SessionRequest(
+        partition(in),
+        SessionRequest.Kind.of(in.get()),
+        in.getLong(),
+        in.getLong(),
+        in.getLong(),
+        in.getLong(),
+        new TimesLeft(in.getInt(), bytes(in)),
+        NOTHING);
+  }
+
+  static void put(ByteBuffer out, SessionResponse r) {
+    put(out, r.error());
+    put(out.putLong(r.position()), r.message());
+  }
+
+  static SessionResponse sessionResponse(ByteBuffer in) {
+    return new SessionResponse(error(in), in.getLong(), text(in), NOTHING);
+  }
+
+  static void put(ByteBuffer out, CompactResponse r) {
+    put(out, r.error());
+    put(out, r.message());
+    put(out.putLong(r.freedBytes()).putLong(r.remainingBytes()), r.currentLeader());
+  }
+
+  static CompactResponse compactResponse(ByteBuffer in) {
+    return new CompactResponse(error(in), text(in), in.getLong(), in.getLong(), leader(in));
+  }
+
+  static void put(ByteBuffer out, BackupRequest r) {
+    put(out, r.partition());
+    out.putInt(r.leaderEpoch()).put(r.kind().code()).putLong(r.value());
+  }
+
+  static BackupRequest backupRequest(ByteBuffer in) {
+    return new BackupRequest(
+        partition(in), in.getInt(), BackupRequest.Kind.of(in.get()), in.getLong());
+  }
+
+  static void put(ByteBuffer out, BackupResponse r) {
+    put(out, r.error());
+    put(out, r.message());
+    out.putLong(r.startOffset()).putLong(r.stableOffset()).putLong(r.highWatermark());
+    out.putLong(r.endOffset()).put((byte) (r.sealed() ? 1 : 0));
+  }
+
+  static BackupResponse backupResponse(ByteBuffer in) {
+    return new BackupResponse(
+        error(in),
+        text(in),
+        in.getLong(),
+        in.getLong(),
+        in.getLong(),
+        in.getLong(),
+        in.get() != 0,
+        NOTHING);
+  }
+
+  static void put(ByteBuffer out, String text) {
+    byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+    out.putInt(bytes.length).put(bytes);
+  }
+
+  static String text(ByteBuffer in) {
+    byte[] bytes = new byte[length(in)];
+    in.get(bytes);
+    return new String(bytes, StandardCharsets.UTF_8);
+  }
+
+  /** Returns a part of the message's buffer without a copy; only this message uses the buffer. */
+  static ByteBuffer bytes(ByteBuffer in) {
+    int length = length(in);
+    ByteBuffer slice = in.slice(in.position(), length);
+    in.position(in.position() + length);
+    return slice;
+  }
+
+  private static int length(ByteBuffer in) {
+    int length = in.getInt();
+    if (length < 0 || length > in.remaining()) {
+      throw new IllegalArgumentException(
+          "a field declares "
+              + length
+              + " bytes, but the message has only "
+              + in.remaining()
+              + " left");
+    }
+    return length;
+  }
+
+  private static void put(ByteBuffer out, PartitionId id) {
+    put(out, id.topicId());
+    out.putInt(id.partition());
+  }
+
+  private static PartitionId partition(ByteBuffer in) {
+    return new PartitionId(uuid(in), in.getInt());
+  }
+
+  private static void put(ByteBuffer out, UUID id) {
+    out.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
+  }
+
+  private static UUID uuid(ByteBuffer in) {
+    return new UUID(in.getLong(), in.getLong());
+  }
+
+  private static void put(ByteBuffer out, CurrentLeader leader) {
+    out.putInt(leader.leaderId()).putInt(leader.leaderEpoch());
+  }
+
+  private static CurrentLeader leader(ByteBuffer in) {
+    return new CurrentLeader(in.getInt(), in.getInt());
+  }
+
+  private static void put(ByteBuffer out, ErrorCode error) {
+    out.putShort(error.code());
+  }
+
+  private static ErrorCode error(ByteBuffer in) {
+    return ErrorCode.of(in.getShort());
+  }
+}

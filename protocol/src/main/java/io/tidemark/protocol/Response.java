@@ -1,8 +1,0 @@
-package io.tidemark.protocol;
-
-import io.tidemark.common.ErrorCode;
-
-/** The response to a {@code Request}. */
-public interface Response {
-  ErrorCode error();
-}

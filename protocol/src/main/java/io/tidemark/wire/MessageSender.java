@@ -1,9 +1,0 @@
-package io.tidemark.wire;
-
-import akka.actor.typed.ActorRef;
-
-/** Sends a message to an actor, which may be on another node. Like any message, it can be lost. */
-@FunctionalInterface
-public interface MessageSender {
-  <T> void tell(ActorRef<T> to, T message);
-}

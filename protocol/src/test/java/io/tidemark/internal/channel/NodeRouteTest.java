@@ -1,0 +1,162 @@
+package io.tidemark.internal.channel;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import akka.actor.testkit.typed.javadsl.TestInbox;
+import io.tidemark.common.Acks;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.wire.ReplicaMessage;
+import io.tidemark.internal.wire.ReplicaMessage.Ask;
+import io.tidemark.internal.wire.ReplicaMessage.Located;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class NodeRouteTest implements NodeRoute.Network {
+  private static final long SECOND = 1_000_000_000;
+  private static final int PORT = 7;
+
+  private final TestInbox<ReplicaMessage> replicas = TestInbox.create();
+  private final List<Ask> byConnection = new ArrayList<>();
+  private long now;
+  private int lookUps;
+  private int connects;
+  private boolean reminds;
+  private final NodeRoute route = new NodeRoute(this);
+
+  @Override
+  public long now() {
+    return now;
+  }
+
+  @Override
+  public void lookUp(NodeRoute asking) {
+    lookUps++;
+  }
+
+  @Override
+  public void connect(int port) {
+    connects++;
+  }
+
+  @Override
+  public void remind(NodeRoute asking) {
+    assertFalse(reminds, "one timer at a time");
+    reminds = true;
+  }
+
+  private void pass(long nanos) {
+    for (long until = now + nanos; now < until; ) {
+      now += NodeRoute.LOOK_UP_NANOS;
+      if (reminds) {
+        reminds = false;
+        route.timePassed();
+      }
+    }
+  }
+
+  /** Each for another partition. */
+  private void ask(int count, ByteBuffer records) {
+    for (int i = 0; i < count; i++) {
+      var request = new ProduceRequest(new PartitionId(new UUID(1, 1), i), Acks.ALL, records);
+      route.ask(new Ask(i, request, replicas.getRef().narrow()));
+    }
+  }
+
+  private void ask(int count) {
+    ask(count, ByteBuffer.allocate(0));
+  }
+
+  private static List<Long> idsOf(List<? extends ReplicaMessage> requests) {
+    return requests.stream().map(it -> ((Ask) it).requestId()).toList();
+  }
+
+  private static List<Long> upTo(int count) {
+    return LongStream.range(0, count).boxed().toList();
+  }
+
+  @Test
+  void requests_for_10000_partitions_need_one_look_up_and_keep_their_order() {
+    ask(10_000);
+    route.located(new Located(replicas.getRef(), PORT));
+    route.connected(byConnection::add);
+    pass(60 * SECOND);
+
+    assertEquals(upTo(10_000), idsOf(byConnection));
+    assertEquals(List.of(1, 1), List.of(lookUps, connects));
+    assertFalse(reminds);
+  }
+
+  @Test
+  void a_silent_node_is_looked_up_five_times_a_second_until_its_requests_expire() {
+    ask(10_000);
+    pass(60 * SECOND);
+    route.connected(byConnection::add);
+
+    assertEquals(NodeRoute.HOLD_NANOS / NodeRoute.LOOK_UP_NANOS, lookUps);
+    assertEquals(List.of(), byConnection);
+  }
+
+  @Test
+  void waiting_requests_are_limited_in_bytes() {
+    ask(1_000, ByteBuffer.allocate(1 << 20));
+    route.connected(byConnection::add);
+
+    assertEquals(upTo(63), idsOf(byConnection));
+  }
+
+  @Test
+  void requests_wait_only_once_for_a_port_that_is_unreachable() {
+    ask(3);
+    route.located(new Located(replicas.getRef(), PORT));
+    pass(SECOND);
+    assertEquals(upTo(3), idsOf(replicas.getAllReceived()));
+
+    route.located(new Located(replicas.getRef(), PORT));
+    ask(2);
+
+    assertEquals(upTo(2), idsOf(replicas.getAllReceived()));
+    assertEquals(2, connects);
+  }
+
+  @Test
+  void without_a_connection_no_request_goes_to_a_ref_that_may_be_outdated() {
+    TestInbox<ReplicaMessage> restarted = TestInbox.create();
+    route.located(new Located(replicas.getRef(), 0));
+    pass(NodeRoute.REF_NANOS);
+
+    ask(3);
+    route.located(new Located(restarted.getRef(), 0));
+
+    assertFalse(replicas.hasMessages());
+    assertEquals(upTo(3), idsOf(restarted.getAllReceived()));
+  }
+
+  @Test
+  void after_the_loss_of_a_connection_requests_wait_for_the_next_look_up() {
+    route.located(new Located(replicas.getRef(), PORT));
+    route.connected(byConnection::add);
+    route.disconnected();
+
+    ask(3);
+
+    assertFalse(replicas.hasMessages());
+    assertEquals(1, lookUps);
+  }
+
+  @Test
+  void a_request_that_does_not_fit_into_a_frame_delays_no_other() {
+    route.connected(request -> request.requestId() != 0 && byConnection.add(request));
+
+    ask(3);
+    route.located(new Located(replicas.getRef(), PORT));
+
+    assertEquals(List.of(1L, 2L), idsOf(byConnection));
+    assertEquals(List.of(0L), idsOf(replicas.getAllReceived()));
+  }
+}

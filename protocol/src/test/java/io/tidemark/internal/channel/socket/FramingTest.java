@@ -1,0 +1,208 @@
+package io.tidemark.internal.channel.socket;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.internal.channel.socket.FrameFormat.Frame;
+import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.record.FileRegion;
+import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ReadableByteChannel;
+import java.nio.channels.WritableByteChannel;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** {@code -Dtidemark.framing.seed} runs one again. */
+class FramingTest {
+  private static final long FIRST_SEED = Long.getLong("tidemark.framing.seed", 1);
+  private static final int RUNS = Integer.getInteger("tidemark.framing.rounds", 30);
+  private static final int MAX_FRAME = 1 << 20;
+
+  /** Takes as much as it likes at a time; often nothing. */
+  private static final class Stingy implements WritableByteChannel {
+    private final Random random;
+    private final ByteArrayOutputStream taken = new ByteArrayOutputStream();
+
+    Stingy(Random random) {
+      this.random = random;
+    }
+
+    @Override
+    public int write(ByteBuffer from) {
+      int bytes = random.nextInt(4) == 0 ? 0 : random.nextInt(from.remaining() + 1);
+      for (int i = 0; i < bytes; i++) {
+        taken.write(from.get());
+      }
+      return bytes;
+    }
+
+    @Override
+    public boolean isOpen() {
+      return true;
+    }
+
+    @Override
+    public void close() {}
+  }
+
+  /** Gives as much as it likes at a time, until the end. */
+  private static final class Trickle implements ReadableByteChannel {
+    private final Random random;
+    private final ByteBuffer left;
+
+    Trickle(Random random, byte[] bytes) {
+      this.random = random;
+      this.left = ByteBuffer.wrap(bytes);
+    }
+
+    @Override
+    public int read(ByteBuffer into) {
+      if (!left.hasRemaining()) {
+        return -1;
+      }
+      int bytes = Math.min(into.remaining(), random.nextInt(left.remaining() + 1));
+      into.put(left.slice(left.position(), bytes));
+      left.position(left.position() + bytes);
+      return bytes;
+    }
+
+    @Override
+    public boolean isOpen() {
+      return true;
+    }
+
+    @Override
+    public void close() {}
+  }
+
+  @Test
+  void frames_arrive_whole_and_in_order_however_the_socket_splits_them() throws IOException {
+    for (long seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
+      Random random = new Random(seed);
+      List<ByteBuffer> sent = new ArrayList<>();
+      Stingy socket = new Stingy(random);
+      SocketWriteQueue outbox = new SocketWriteQueue(socket, null);
+      boolean hasTurn = false;
+      for (int i = 0; i < 40; i++) {
+        byte[] body = new byte[1 + random.nextInt(random.nextInt(10) == 0 ? 600_000 : 200)];
+        random.nextBytes(body);
+        sent.add(ByteBuffer.wrap(body));
+        // Half of them have nothing behind the head, as answers have.
+        int cut = random.nextBoolean() ? body.length : random.nextInt(body.length + 1);
+        ByteBuffer head = ByteBuffer.allocate(4 + cut).putInt(body.length).put(body, 0, cut).flip();
+        assertTrue(outbox.add(new Frame(head, ByteBuffer.wrap(body, cut, body.length - cut))));
+        hasTurn = hasTurn ? !outbox.resume() : !outbox.flush();
+      }
+      while (hasTurn) {
+        hasTurn = !outbox.resume();
+      }
+      List<ByteBuffer> got = new ArrayList<>();
+      FrameReader inbox =
+          new FrameReader(new Trickle(random, socket.taken.toByteArray())::read, MAX_FRAME);
+      assertThrows(
+          EOFException.class,
+          () -> {
+            while (true) {
+              inbox.read(got::add);
+            }
+          });
+      assertEquals(sent, got, "-Dtidemark.framing.seed=" + seed);
+    }
+  }
+
+  @Test
+  void a_length_out_of_range_is_refused_before_anything_is_allocated() {
+    for (int length : new int[] {0, -1, Integer.MIN_VALUE, MAX_FRAME + 1, Integer.MAX_VALUE}) {
+      byte[] bytes = ByteBuffer.allocate(8).putInt(length).array();
+      FrameReader inbox = new FrameReader(new Trickle(new Random(1), bytes)::read, MAX_FRAME);
+
+      IllegalArgumentException refused =
+          assertThrows(
+              IllegalArgumentException.class,
+              () -> {
+                while (true) {
+                  inbox.read(frame -> {});
+                }
+              });
+
+      assertTrue(refused.getMessage().contains(String.valueOf(length)), refused.getMessage());
+    }
+  }
+
+  @Test
+  void a_peer_that_does_not_read_cannot_exhaust_memory() throws IOException {
+    Stingy none = new Stingy(new Random(1));
+    SocketWriteQueue outbox = new SocketWriteQueue(none, null);
+    ByteBuffer mebibyte = ByteBuffer.allocate(1 << 20);
+    int taken = 0;
+    while (outbox.add(new Frame(ByteBuffer.allocate(0), mebibyte.duplicate()))) {
+      taken++;
+    }
+
+    assertEquals(SocketWriteQueue.MAX_BYTES >> 20, taken);
+
+    boolean hasTurn = !outbox.flush();
+    while (hasTurn) {
+      hasTurn = !outbox.resume();
+    }
+    assertTrue(outbox.add(new Frame(ByteBuffer.allocate(0), mebibyte.duplicate())));
+  }
+
+  @Test
+  void a_handshake_from_another_program_is_detected() {
+    FrameFormat.Hello hello =
+        new FrameFormat.Hello(
+            "data",
+            "akka://a@host:1",
+            "akka://b@host:2",
+            "nonce",
+            new ProtocolVersions(3, 200),
+            new NodeIdentity(
+                new UUID(1, 2),
+                3,
+                null,
+                4,
+                new UUID(5, 6),
+                "host:1",
+                List.of(7, 8),
+                9,
+                new NodeIdentity.Registered(10, 11, 12, 13)));
+    ByteBuffer body = FrameFormat.hello(hello).head().position(5).slice();
+
+    assertEquals(hello, FrameFormat.hello(body.duplicate()));
+    assertThrows(RuntimeException.class, () -> FrameFormat.hello(body.duplicate().limit(20)));
+    assertThrows(
+        RuntimeException.class, () -> FrameFormat.hello(ByteBuffer.wrap("GET / H".getBytes())));
+  }
+
+  @Test
+  void a_declared_length_takes_no_memory_before_its_bytes_arrive() throws IOException {
+    FrameReader inbox =
+        new FrameReader(into -> into.putInt(MAX_FRAME).put(new byte[3]).position(), MAX_FRAME);
+
+    inbox.read(frame -> {});
+
+    assertEquals(14, inbox.bufferedBytes());
+  }
+
+  @Test
+  void file_regions_count_towards_the_limit_of_unsent_data() {
+    SocketWriteQueue outbox = new SocketWriteQueue(null, null);
+    FrameFormat.Frame half =
+        new FrameFormat.Frame(
+            FrameFormat.NOTHING,
+            FrameFormat.NOTHING,
+            List.of(new FileRegion(null, 0, (int) SocketWriteQueue.MAX_BYTES / 2)));
+
+    assertEquals(
+        List.of(true, true, false), List.of(outbox.add(half), outbox.add(half), outbox.add(half)));
+    assertEquals(SocketWriteQueue.MAX_BYTES, outbox.bufferedBytes());
+  }
+}

@@ -1,0 +1,50 @@
+package io.tidemark.internal.retry;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class RetryTest {
+  @Test
+  void a_wait_doubles_up_to_its_limit_and_starts_again_after_a_reset() {
+    Backoff backoff = new Backoff(3, 13);
+
+    assertEquals(List.of(3L, 6L, 12L, 13L, 13L), Stream.generate(backoff::next).limit(5).toList());
+    backoff.reset();
+    assertEquals(3, backoff.next());
+  }
+
+  @Test
+  void an_answer_counts_after_repetitions_and_pauses_but_not_for_the_next_question() {
+    RetryState request = new RetryState(new RequestIdGenerator(0));
+    long id = request.send(10);
+
+    request.retryAt(20);
+    assertEquals(id, request.send(30));
+    assertTrue(request.awaits(id));
+    request.end(40);
+    assertFalse(request.awaits(id));
+    request.send(50);
+    assertFalse(request.awaits(id));
+  }
+
+  @Test
+  void a_table_is_bounded_and_ends_a_call_once_even_if_another_calls_end_removes_it() {
+    InFlightRequests<String> calls = new InFlightRequests<>(new RequestIdGenerator(0), 2);
+    calls.add("first", 10);
+    long second = calls.add("second", 10).id();
+    assertThrows(IllegalStateException.class, () -> calls.add("third", 10));
+    List<String> ended = new ArrayList<>();
+
+    calls.timePassed(10, call -> {}, it -> ended.addAll(List.of(it, calls.remove(second).value())));
+
+    assertEquals(List.of("first", "second"), ended);
+    assertTrue(calls.isEmpty());
+  }
+}

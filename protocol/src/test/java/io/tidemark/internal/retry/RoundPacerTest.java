@@ -1,0 +1,94 @@
+package io.tidemark.internal.retry;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import org.junit.jupiter.api.Test;
+
+class RoundPacerTest {
+  private static final long US = 1_000;
+  private static final long MS = 1_000_000;
+
+  private final RoundPacer pacer = new RoundPacer(RoundPacerSettings.DEFAULT);
+  private long now;
+
+  /** Returns how long its calls have waited. */
+  private long round(int calls, long nanos) {
+    long arrived = now;
+    if (!pacer.tryStart(calls, false, now)) {
+      now = pacer.nextDeadline(now);
+      assertTrue(pacer.tryStart(calls, false, now));
+    }
+    long started = now;
+    now += nanos;
+    pacer.ended(started, calls, 0, now);
+    return started - arrived;
+  }
+
+  @Test
+  void a_round_waits_until_the_callers_have_returned() {
+    round(100, 500 * US);
+    assertFalse(pacer.tryStart(99, false, now));
+    assertTrue(pacer.tryStart(100, false, now));
+  }
+
+  @Test
+  void few_callers_and_a_call_after_a_pause_never_wait() {
+    round(7, MS);
+    assertEquals(0, round(1, MS));
+    round(100, MS);
+    now += 6 * MS;
+    assertEquals(0, round(1, MS));
+  }
+
+  @Test
+  void rounds_seldom_wait_for_callers_that_do_not_return() {
+    int waits = 0;
+    for (int i = 0; i < 1_000; i++) {
+      round(100, 20 * MS);
+      long waited = round(1, 20 * MS);
+      assertTrue(waited <= AdaptiveLinger.MAX_NANOS);
+      waits += waited > 0 ? 1 : 0;
+    }
+    assertTrue(waits < 20, waits + " waits");
+  }
+
+  @Test
+  void on_a_fast_network_only_a_full_round_follows_another() {
+    round(1, 500 * US);
+    assertTrue(pacer.tryStart(1, false, now));
+    assertFalse(pacer.tryStart(999, false, now + MS));
+    assertTrue(pacer.tryStart(1_000, false, now + MS));
+    assertFalse(pacer.tryStart(1_000, true, now + MS));
+  }
+
+  @Test
+  void busy_processors_are_not_taken_for_a_slow_network() {
+    round(1, 6 * MS);
+    pacer.probed(now - 1_200 * US, now);
+    assertTrue(pacer.tryStart(1, false, now));
+    assertFalse(pacer.tryStart(100, false, now + 5 * MS));
+  }
+
+  @Test
+  void on_a_slow_network_rounds_overlap_up_to_the_limit() {
+    round(1, 20 * MS);
+    int started = 0;
+    for (long at = now; at < now + 100 * MS; at += 10 * US) {
+      started += pacer.tryStart(1, false, at) ? 1 : 0;
+    }
+    assertEquals(RoundPacerSettings.DEFAULT.maxRounds(), started);
+  }
+
+  @Test
+  void it_follows_a_network_that_becomes_slow_and_fast_again() {
+    round(1, 500 * US);
+    while (now < 10_100 * MS) {
+      round(1, 20 * MS);
+    }
+    assertTrue(pacer.isFar());
+    pacer.probed(now - 200 * US, now);
+    assertFalse(pacer.isFar());
+  }
+}

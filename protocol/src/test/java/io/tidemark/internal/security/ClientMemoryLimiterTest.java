@@ -1,0 +1,51 @@
+package io.tidemark.internal.security;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class ClientMemoryLimiterTest {
+  private record Held(String principal, AtomicLong bytes) implements ClientMemoryLimiter.Holder {
+    @Override
+    public long bufferedBytes() {
+      return bytes.get();
+    }
+
+    @Override
+    public void evict() {
+      bytes.set(0);
+    }
+  }
+
+  @Test
+  void the_principal_that_holds_most_loses_its_largest_connection() {
+    ClientMemoryLimiter memory =
+        new ClientMemoryLimiter(new MemoryBudget(0).open(MemoryCategory.REQUESTS, "port"), 100);
+    List<Held> all =
+        List.of(
+            new Held("hoarder", new AtomicLong(30)),
+            new Held("hoarder", new AtomicLong(35)),
+            new Held("honest", new AtomicLong(50)));
+
+    all.forEach(memory::buffersChanged);
+
+    assertEquals(List.of(30L, 0L, 50L), all.stream().map(Held::bufferedBytes).toList());
+  }
+
+  @Test
+  void waiting_requests_of_one_principal_delay_no_other() {
+    ClientMemoryLimiter memory =
+        new ClientMemoryLimiter(new MemoryBudget(0).open(MemoryCategory.REQUESTS, "port"), 200);
+
+    memory.addRequests("hoarder", 110);
+
+    assertFalse(memory.acceptsRequests("hoarder"));
+    assertTrue(memory.acceptsRequests("honest"));
+  }
+}

@@ -1,0 +1,31 @@
+package io.tidemark.internal.security;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class PrincipalQuotaTest {
+  private static final long SECOND = 1_000_000_000;
+
+  private final PrincipalQuota quota =
+      new PrincipalQuota(new PrincipalQuota.Rates(1_000, 100, 10), 0);
+
+  @Test
+  void the_limit_that_is_exceeded_most_decides_the_wait() {
+    IntStream.range(0, 20).forEach(i -> quota.received(0, 0));
+    assertEquals(SECOND, quota.waitNanos(0));
+    quota.received(3_000, 0);
+    assertEquals(2 * SECOND, quota.waitNanos(0));
+    quota.sent(400, 0);
+    assertEquals(3 * SECOND, quota.waitNanos(0));
+    assertEquals(0, quota.waitNanos(3 * SECOND));
+  }
+
+  @Test
+  void an_idle_client_saves_up_one_second_at_most() {
+    quota.received(2_000, 100 * SECOND);
+
+    assertEquals(SECOND, quota.waitNanos(100 * SECOND));
+  }
+}

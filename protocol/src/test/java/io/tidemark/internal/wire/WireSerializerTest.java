@@ -1,0 +1,190 @@
+package io.tidemark.internal.wire;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.ExtendedActorSystem;
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.TestProbe;
+import akka.actor.typed.javadsl.Adapter;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.log.producer.EarlierProducers;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse.AbortedTransaction;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.FetchResponse.Diverging;
+import io.tidemark.internal.protocol.replica.FetchSnapshotRequest;
+import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class WireSerializerTest {
+  private static final PartitionId ID = new PartitionId(new UUID(7, 8), 3);
+  private static final CurrentLeader LEADER = new CurrentLeader(2, 9);
+  private static ActorTestKit kit;
+  private static WireSerializer serializer;
+
+  @BeforeAll
+  static void start() {
+    kit = ActorTestKit.create();
+    serializer = new WireSerializer((ExtendedActorSystem) Adapter.toClassic(kit.system()));
+  }
+
+  @AfterAll
+  static void stop() {
+    kit.shutdownTestKit();
+  }
+
+  /** A request and a response of each kind, and some with what is special. */
+  static Stream<ReplicaMessage.Data> messages() {
+    Samples samples = new Samples(kit.createTestProbe().ref());
+    return Stream.concat(
+        samples.all(ReplicaMessage.Data.class).map(ReplicaMessage.Data.class::cast), special());
+  }
+
+  private static Stream<ReplicaMessage.Data> special() {
+    TestProbe<ReplicaMessage.Data> probe = kit.createTestProbe();
+    ByteBuffer bytes = ByteBuffer.wrap(new byte[] {1, 2, 3});
+    FetchRequest follower =
+        new FetchRequest(1, 2, new UUID(3, 4), 5, 6, ID, 7, 8, 9, 10, 11, 12, 13, "rack-\u20ac");
+    FetchResponse response =
+        new FetchResponse(
+            ErrorCode.NONE,
+            1,
+            2,
+            3,
+            new Diverging(4, 5),
+            LEADER,
+            List.of(new AbortedTransaction(6, 7)),
+            8,
+            bytes);
+    FetchSnapshotRequest snapshot =
+        new FetchSnapshotRequest(1, new UUID(3, 4), 5, FetchSnapshotRequest.LATEST, -1, 8, 9);
+    FetchSnapshotResponse piece =
+        new FetchSnapshotResponse(
+            ErrorCode.NONE,
+            LEADER,
+            10,
+            11,
+            List.of(new Voter(1, new UUID(5, 6), "host-\u20ac:1")),
+            12,
+            13,
+            bytes);
+    return Stream.of(
+        new ReplicaMessage.Ask(20, snapshot, probe.ref().narrow()),
+        new ReplicaMessage.Reply(21, piece),
+        new ReplicaMessage.Ask(1, follower, probe.ref().narrow()),
+        new ReplicaMessage.Ask(2, FetchRequest.reader(ID, 1, 2, 3, 4), probe.ref().narrow()),
+        new ReplicaMessage.Reply(3, response),
+        new ReplicaMessage.Reply(4, FetchResponse.failed(ErrorCode.KAFKA_STORAGE_ERROR, 1, 2)),
+        new ReplicaMessage.Ask(
+            5,
+            new ProduceRequest(ID, 4, Acks.ALL, bytes).withReceived(bytes),
+            probe.ref().narrow()),
+        new ReplicaMessage.Reply(
+            6, new ProduceResponse(ErrorCode.CORRUPT_MESSAGE, -1, -1, LEADER, "why, and \u20ac")),
+        new ReplicaMessage.Ask(7, new OffsetsForLeaderEpochRequest(ID, 1, 2), probe.ref().narrow()),
+        new ReplicaMessage.Reply(
+            8,
+            new OffsetsForLeaderEpochResponse(ErrorCode.NONE, 1, 2, 3, 4)
+                .with(EarlierProducers.of(List.of(9L, 5L)))),
+        new ReplicaMessage.Ask(
+            9,
+            new ListOffsetsRequest(ID, 1, ListOffsetsRequest.Position.AT_TIME, 77),
+            probe.ref().narrow()),
+        new ReplicaMessage.Reply(10, new ListOffsetsResponse(ErrorCode.NONE, 11, 12, LEADER)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("messages")
+  void a_message_survives_a_round_trip(ReplicaMessage.Data message) {
+    byte[] bytes = serializer.toBinary(message);
+
+    assertEquals(message, serializer.fromBinary(bytes, serializer.manifest(message)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("messages")
+  void a_lent_buffer_of_another_byte_order_holds_the_same_bytes(ReplicaMessage.Data message) {
+    ByteBuffer lent = ByteBuffer.allocate(4_096).order(ByteOrder.LITTLE_ENDIAN);
+
+    serializer.toBinary(message, lent);
+    lent.flip();
+
+    assertEquals(ByteOrder.LITTLE_ENDIAN, lent.order());
+    assertEquals(ByteBuffer.wrap(serializer.toBinary(message)), lent.duplicate());
+    assertEquals(message, serializer.fromBinary(lent, serializer.manifest(message)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("messages")
+  void a_truncated_message_is_rejected(ReplicaMessage.Data message) {
+    byte[] bytes = serializer.toBinary(message);
+
+    for (int length = 0; length < bytes.length; length++) {
+      byte[] cut = java.util.Arrays.copyOf(bytes, length);
+      assertThrows(
+          RuntimeException.class, () -> serializer.fromBinary(cut, serializer.manifest(message)));
+    }
+  }
+
+  @Test
+  void a_newer_version_is_named() {
+    ReplicaMessage.Data message =
+        new ReplicaMessage.Reply(1, OffsetsForLeaderEpochResponse.failed(ErrorCode.NONE));
+    byte[] bytes = serializer.toBinary(message);
+    bytes[0] = 9;
+
+    IllegalArgumentException refused =
+        assertThrows(
+            IllegalArgumentException.class,
+            () -> serializer.fromBinary(bytes, serializer.manifest(message)));
+
+    assertTrue(refused.getMessage().contains("message has version 9"), refused.getMessage());
+  }
+
+  /** As a later release would write it: with a field more behind those of today. */
+  @ParameterizedTest
+  @MethodSource("messages")
+  void fields_of_a_later_release_are_skipped(ReplicaMessage.Data message) {
+    ByteBuffer today = ByteBuffer.wrap(serializer.toBinary(message));
+    int tail = WireMessages.tailOf(message).remaining();
+    boolean endsInRecords = "fPsTtMRrwCcb".contains(serializer.manifest(message));
+    int end = today.limit() - (endsInRecords ? tail + Integer.BYTES : 0);
+    int begin = fieldsIn(today, end);
+    ByteBuffer later = ByteBuffer.allocate(today.limit() + 2);
+
+    later.put(today.slice(0, end)).putShort((short) 7).put(today.slice(end, today.limit() - end));
+    later.putInt(begin, end - begin - Integer.BYTES + 2);
+
+    assertEquals(message, serializer.fromBinary(later.array(), serializer.manifest(message)));
+  }
+
+  /** Where the length is that reaches to the end. */
+  private static int fieldsIn(ByteBuffer message, int end) {
+    int at = 1 + Long.BYTES;
+    while (message.getInt(at) != end - at - Integer.BYTES) {
+      at++;
+    }
+    return at;
+  }
+}

@@ -1,2 +1,0 @@
-/** The actor that runs the controller's work on backups, and the stores of a node. */
-package io.tidemark.backup.actor;

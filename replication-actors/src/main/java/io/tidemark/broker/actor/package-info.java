@@ -1,5 +1,0 @@
-/**
- * The actor that runs a node's broker, and starts its replicas and coordinators. The decisions are
- * in {@code broker}. Start with {@code BrokerNode}.
- */
-package io.tidemark.broker.actor;

@@ -1,2 +1,0 @@
-/** Gives each thread of a node the agreed time. */
-package io.tidemark.clock.actor;

@@ -1,2 +1,0 @@
-/** The time that most nodes agree on. Use it for each step by the wall clock that is final. */
-package io.tidemark.clock;

@@ -1,0 +1,211 @@
+package io.tidemark.internal.backup;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.backup.context.BackupPort;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.backup.context.ReplicaRequestRounds;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.controller.topic.TopicDeletion;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.BackupResponse;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/**
+ * Takes a backup before a topic is deleted, because its uploads end then. The broker repeats the
+ * request until the topic is gone, and each repetition makes a step.
+ *
+ * <p>Invariant: the topic is deleted only when a complete backup has its last records.
+ */
+final class BackupBeforeTopicDeletion {
+  private static final int TIMEOUTS_OF_PATIENCE = 5;
+
+  /** For a backup that has not failed. The refusal should come before the client times out. */
+  private static final int TIMEOUTS_FOR_BACKUP = 20;
+
+  private static final class Waiting {
+    /**
+     * The last stable offsets at the leaders' first answers. Later writes race with the deletion.
+     */
+    final Map<PartitionId, Long> ends = new HashMap<>();
+
+    final Set<PartitionId> uploaded = new HashSet<>();
+
+    /** Null while the last backup has all records. */
+    Supplier<ControllerResponse> backup;
+
+    String failure;
+    String obstacle = "the backup is not complete";
+    boolean busy;
+    boolean isDecided;
+    long askedAt;
+
+    /** When an upload was last seen to be on its way. */
+    long progressAt;
+  }
+
+  private final BackupPort port;
+  private final ReplicaRequestRounds rounds;
+  private final BackupSettings settings;
+  private final Supplier<Cut> lastBackup;
+  private final Supplier<Supplier<ControllerResponse>> takeBackup;
+  private final Map<UUID, Waiting> waiting = new HashMap<>();
+
+  /**
+   * @param lastBackup returns null for none
+   */
+  BackupBeforeTopicDeletion(
+      BackupPort port,
+      ReplicaRequestRounds rounds,
+      BackupSettings settings,
+      Supplier<Cut> lastBackup,
+      Supplier<Supplier<ControllerResponse>> takeBackup) {
+    this.port = port;
+    this.rounds = rounds;
+    this.settings = settings;
+    this.lastBackup = lastBackup;
+    this.takeBackup = takeBackup;
+  }
+
+  /**
+   * @param deletion null if the metadata has changed since the request came
+   */
+  ControllerResponse answer(TopicDeletion deletion) {
+    long now = port.nowMs();
+    waiting.values().removeIf(it -> now - it.askedAt > patienceMs());
+    if (deletion == null) {
+      return new ControllerResponse.Failed(
+          ErrorCode.LEADER_NOT_AVAILABLE, "the topic has just changed; try again");
+    }
+    TopicImage topic = deletion.topic();
+    Waiting state = waiting.get(topic.id());
+    if (state == null) {
+      state = new Waiting();
+      state.progressAt = now;
+      waiting.put(topic.id(), state);
+    }
+    state.askedAt = now;
+    if (!state.isDecided && hasWaited(state)) {
+      waiting.remove(topic.id());
+      return new ControllerResponse.Failed(
+          ErrorCode.INVALID_REQUEST,
+          "topic '%s' was not deleted, because no backup has its last records: %s. Try again when backups work. To give up the records, first set the topic's retention-bytes to 0, with cleanup.policy = delete"
+              .formatted(topic.name(), state.failure == null ? state.obstacle : state.failure));
+    }
+    if (!state.busy) {
+      askLeaders(deletion, state);
+    }
+    return new ControllerResponse.Failed(
+        ErrorCode.REQUEST_TIMED_OUT,
+        "the deletion of topic '%s' waits for the backup of its last records; try again"
+            .formatted(topic.name()));
+  }
+
+  private void askLeaders(TopicDeletion deletion, Waiting state) {
+    MetadataImage image = port.image();
+    List<PartitionId> asked =
+        image.partitionsOf(deletion.topic().name()).stream()
+            .filter(it -> !state.uploaded.contains(it))
+            .toList();
+    state.busy = true;
+    rounds.askOnce(
+        asked.stream()
+            .map(
+                it ->
+                    ReplicaRequestRounds.AddressedRequest.toLeader(
+                        it,
+                        image,
+                        state.ends.containsKey(it)
+                            ? BackupRequest.Kind.UPLOAD
+                            : BackupRequest.Kind.DESCRIBE,
+                        state.ends.getOrDefault(it, 0L)))
+            .toList(),
+        BackupResponse.class,
+        settings.timeoutMs(),
+        answers -> {
+          state.busy = false;
+          state.failure = null;
+          for (int i = 0; i < asked.size(); i++) {
+            if (answers.get(i).error() == ErrorCode.NONE) {
+              answered(asked.get(i), answers.get(i), state);
+            } else if (answers.get(i).error() == ErrorCode.REQUEST_TIMED_OUT) {
+              // The leader answers a later request, or it is replaced.
+              state.progressAt = port.nowMs();
+            } else {
+              state.failure = image.nameOf(asked.get(i)) + " is unavailable";
+            }
+          }
+          if (state.uploaded.size() == deletion.topic().partitions()
+              && waiting.containsValue(state)) {
+            deleteIfDone(deletion, state);
+          }
+        });
+  }
+
+  private void answered(PartitionId id, BackupResponse answer, Waiting state) {
+    Long end = state.ends.putIfAbsent(id, answer.stableOffset());
+    if (end == null ? isBackedUp(id, answer) : answer.endOffset() >= end) {
+      state.uploaded.add(id);
+      state.progressAt = port.nowMs();
+    } else if (end == null) {
+      state.backup = takeBackup.get();
+      state.progressAt = port.nowMs();
+    } else if (answer.message().isEmpty()) {
+      state.progressAt = port.nowMs();
+    } else {
+      state.failure = answer.message();
+    }
+  }
+
+  private boolean isBackedUp(PartitionId id, BackupResponse log) {
+    Cut last = lastBackup.get();
+    Cut.Part part = last == null ? null : last.partitions().get(id);
+    return log.highWatermark() == (part == null ? 0 : part.range().end());
+  }
+
+  private void deleteIfDone(TopicDeletion deletion, Waiting state) {
+    ControllerResponse backup = state.backup == null ? null : state.backup.get();
+    if (backup instanceof ControllerResponse.Failed failed) {
+      state.obstacle = failed.message();
+      state.backup = takeBackup.get();
+    } else if (backup instanceof ControllerResponse.BackupTaskState it && !it.done()) {
+      state.obstacle = "the backup is " + it.progress().step();
+    } else if (backup != null && hasOlderParts(state)) {
+      state.backup = takeBackup.get();
+    } else {
+      if (backup instanceof ControllerResponse.BackupTaskState it) {
+        port.report(
+            false,
+            "Topic '%s' is deleted. The backup of %s has its last records"
+                .formatted(deletion.topic().name(), it.backups().get(0).time()));
+      }
+      state.busy = true;
+      state.isDecided = true;
+      port.decide(deletion.decision(), answer -> state.busy = false);
+    }
+  }
+
+  /** A backup also completes without a partition that was unavailable for a moment. */
+  private boolean hasOlderParts(Waiting state) {
+    Cut last = lastBackup.get();
+    return last != null && state.uploaded.stream().anyMatch(last.older()::containsKey);
+  }
+
+  private boolean hasWaited(Waiting state) {
+    return port.nowMs() - state.progressAt
+        >= (state.failure != null ? patienceMs() : TIMEOUTS_FOR_BACKUP * settings.timeoutMs());
+  }
+
+  private long patienceMs() {
+    return TIMEOUTS_OF_PATIENCE * settings.timeoutMs();
+  }
+}

@@ -1,0 +1,248 @@
+package io.tidemark.internal.backup;
+
+import io.tidemark.common.Backup;
+import io.tidemark.common.BackupProgress;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.backup.context.BackupPort;
+import io.tidemark.internal.backup.context.BackupResponses;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.backup.context.ReplicaRequestRounds;
+import io.tidemark.internal.backup.continuous.ContinuousBackup;
+import io.tidemark.internal.backup.ownership.OriginalClusterMonitor;
+import io.tidemark.internal.backup.restore.RestoreOrchestrator;
+import io.tidemark.internal.backup.restore.StartupRestore;
+import io.tidemark.internal.controller.topic.TopicDeletion;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.ControllerResponse.BackupTaskState;
+import io.tidemark.internal.protocol.metadata.BackupTask;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * The work on backups of one active controller, in one quorum epoch. A pure core. Not thread-safe.
+ * Call {@link #step} after each input and callback, and every 100 ms unless it is idle.
+ */
+public final class BackupCore {
+
+  private static final int MAX_CALLS = 32;
+
+  /** Of listings, and of checks. Each can block one of the 16 threads that backups need, too. */
+  private static final int MAX_READS = 4;
+
+  private static final int PAGE = 1_000;
+
+  /** A client that has not asked for so long is gone. */
+  private static final long CALL_MS = 60_000;
+
+  /** A client that waits asks more often than this. */
+  private static final long SILENT_MS = 2_000;
+
+  /** A task's answer so far. */
+  private static final class TaskProgress {
+    private ControllerResponse answer =
+        BackupResponses.running(new BackupProgress("listing the backups", 0, 0));
+  }
+
+  private record TaskRequest(
+      BackupTask.Kind kind, Supplier<ControllerResponse> answer, long askedAt) {}
+
+  private final BackupPort port;
+  private final ReplicaRequestRounds rounds;
+  private final ContinuousBackup cuts;
+  private final RestoreOrchestrator restores;
+  private final BackupBeforeTopicDeletion deletions;
+  private final StartupRestore ordered;
+  private final OriginalClusterMonitor original;
+  private final Map<UUID, TaskRequest> calls = new LinkedHashMap<>();
+
+  /** The checks that run or wait. An equal check joins them. */
+  private final Map<BackupTask, TaskProgress> checks = new LinkedHashMap<>();
+
+  /**
+   * The stores that are being listed, each with its next listing if a call waits for one. A listing
+   * that has begun may lack a backup that a new caller has just taken.
+   */
+  private final Map<String, Optional<TaskProgress>> listings = new LinkedHashMap<>();
+
+  private final Deque<Runnable> afterExpiry = new ArrayDeque<>();
+
+  public BackupCore(BackupSettings settings, BackupPort port) {
+    this.port = port;
+    this.rounds = new ReplicaRequestRounds(port);
+
+    this.restores = new RestoreOrchestrator(port, rounds, settings);
+    this.ordered = new StartupRestore(port, restores, settings);
+    this.original = new OriginalClusterMonitor(port, settings);
+    this.cuts =
+        new ContinuousBackup(port, rounds, settings, () -> checks.isEmpty() && restores.isIdle());
+    this.deletions = new BackupBeforeTopicDeletion(port, rounds, settings, cuts::last, cuts::take);
+  }
+
+  /** Answers a task, or a request that is a {@link TopicDeletion}. */
+  public ControllerResponse asked(ControllerRequest request) {
+    return request instanceof ControllerRequest.RunBackupTask task
+        ? run(task)
+        : deletions.answer(TopicDeletion.of(request, port.image()));
+  }
+
+  /** Starts or joins a task, and says how far it has come. */
+  private ControllerResponse run(ControllerRequest.RunBackupTask request) {
+    BackupTask task = request.task();
+    if (task.kind() == BackupTask.Kind.RESTORE) {
+      return restores.answer(request.id(), task);
+    }
+    TaskRequest known = calls.remove(request.id());
+    Supplier<ControllerResponse> answer = known != null ? known.answer() : start(task);
+    if (answer == null) {
+      return new ControllerResponse.Failed(
+          ErrorCode.REQUEST_TIMED_OUT,
+          "%s other stores are being read; try again later".formatted(MAX_READS));
+    }
+    if (calls.size() >= MAX_CALLS) {
+      forgetOneCall();
+    }
+    calls.put(request.id(), new TaskRequest(task.kind(), answer, port.nowMs()));
+    return pageOf(answer.get(), request.after());
+  }
+
+  /**
+   * A forgotten call begins again. Silent ones go first, and then lists, because they need the
+   * fewest rights.
+   */
+  private void forgetOneCall() {
+    Comparator<TaskRequest> order =
+        Comparator.comparing((TaskRequest it) -> port.nowMs() - it.askedAt() < SILENT_MS)
+            .thenComparing(it -> it.kind() != BackupTask.Kind.LIST);
+    calls.remove(Collections.min(calls.entrySet(), Map.Entry.comparingByValue(order)).getKey());
+  }
+
+  /** Returns null if too many stores are being read. */
+  private Supplier<ControllerResponse> start(BackupTask task) {
+    if (task.kind() == BackupTask.Kind.TAKE) {
+      return cuts.take();
+    }
+    if (task.kind() == BackupTask.Kind.CANCEL_RESTORE) {
+      return restores.cancel();
+    }
+    TaskProgress work =
+        task.kind() == BackupTask.Kind.LIST ? joinListing(task.url()) : joinCheck(task);
+    return work == null ? null : () -> work.answer;
+  }
+
+  private TaskProgress joinListing(String url) {
+    if (listings.containsKey(url)) {
+      TaskProgress next = listings.get(url).orElseGet(TaskProgress::new);
+      listings.put(url, Optional.of(next));
+      return next;
+    }
+    return listings.size() < MAX_READS ? list(url, new TaskProgress()) : null;
+  }
+
+  private TaskProgress joinCheck(BackupTask task) {
+    if (!checks.containsKey(task) && checks.size() < MAX_READS) {
+      checks.put(task, new TaskProgress());
+      afterExpiry.add(() -> verify(task, new BackupVerification()));
+    }
+    return checks.get(task);
+  }
+
+  private TaskProgress list(String url, TaskProgress work) {
+    listings.put(url, Optional.empty());
+    Consumer<ControllerResponse> ended =
+        answer -> {
+          work.answer = answer;
+          listings.remove(url).ifPresent(next -> list(url, next));
+        };
+    port.offload(
+        catalogs -> catalogs.at(url).list(),
+        all -> ended.accept(BackupResponses.done(all, all.size())),
+        failure -> ended.accept(BackupResponses.failed(failure)));
+    return work;
+  }
+
+  private void verify(BackupTask task, BackupVerification check) {
+    port.offload(
+        catalogs -> check.step(catalogs.at(task.url()), catalogs.readers()),
+        ended -> {
+          if (ended) {
+            verified(task, check);
+          } else {
+            checks.get(task).answer = BackupResponses.running(check.progress());
+            verify(task, check);
+          }
+        },
+        failure -> checks.remove(task).answer = BackupResponses.failed(failure));
+  }
+
+  private void verified(BackupTask task, BackupVerification check) {
+    Runnable answer =
+        () ->
+            checks.remove(task).answer =
+                new BackupTaskState(
+                    ErrorCode.NONE, true, check.progress(), List.of(), check.result());
+    cuts.suspect(check.losses(), answer);
+  }
+
+  private static ControllerResponse pageOf(ControllerResponse answer, Backup after) {
+    if (!(answer instanceof BackupTaskState state) || !state.done()) {
+      return answer;
+    }
+    List<Backup> all = state.backups();
+    int from = after == null ? 0 : all.indexOf(after) + 1;
+    int until = Math.min(all.size(), from + PAGE);
+    return new BackupTaskState(
+        state.error(),
+        until == all.size(),
+        state.progress(),
+        List.copyOf(all.subList(from, until)),
+        state.check());
+  }
+
+  /** The IDs of the calls that it works for. */
+  Set<UUID> openCalls() {
+    Set<UUID> all = new HashSet<>(calls.keySet());
+    all.addAll(restores.openCalls());
+    return all;
+  }
+
+  public void answered(long requestId, ReplicaResponse response) {
+    rounds.answered(requestId, response);
+  }
+
+  public void step() {
+    rounds.endRounds();
+    calls.values().removeIf(it -> port.nowMs() - it.askedAt() > CALL_MS);
+    // A check or a restore must not begin with a backup that is being deleted.
+    if (!cuts.isExpiring()) {
+      while (!afterExpiry.isEmpty()) {
+        afterExpiry.remove().run();
+      }
+      ordered.step();
+      restores.step();
+    }
+    original.step();
+    cuts.step();
+  }
+
+  /** Returns whether it needs no step until the next request or callback. */
+  public boolean isIdle() {
+    return calls.isEmpty()
+        && rounds.isIdle()
+        && cuts.isIdle()
+        && restores.isIdle()
+        && !port.image().backups().isClosed();
+  }
+}

@@ -1,0 +1,113 @@
+package io.tidemark.internal.backup;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.backup.context.BackupPort;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.controller.decision.ControllerRejections;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * Replaces a {@link BackupCore} that has thrown an exception. The next one continues from the
+ * metadata and the store, as that of a new controller does. A pure core.
+ *
+ * <p>Invariant: no callback or answer of one run reaches another.
+ */
+public final class BackupCoreSupervisor {
+  private static final long PAUSE_MS = 2_000;
+
+  /** The bits of a request ID above these have the run. */
+  private static final int ID_BITS = 36;
+
+  private final BackupSettings settings;
+  private final BackupPort port;
+  private final Consumer<RuntimeException> faults;
+
+  /** Null during the pause after a fault. */
+  private BackupCore core;
+
+  private long run;
+  private long resumeAt = Long.MIN_VALUE;
+
+  /** The calls that may have caused the last fault. They must not start again. */
+  private Set<UUID> failedCalls = Set.of();
+
+  private ControllerResponse failure;
+
+  public BackupCoreSupervisor(
+      BackupSettings settings, BackupPort port, Consumer<RuntimeException> faults) {
+    this.settings = settings;
+    this.port = port;
+    this.faults = faults;
+  }
+
+  /** Binds a callback of the port to the present run. */
+  public <T> Consumer<T> bound(Consumer<T> callback) {
+    long own = run;
+    return result -> input(own, () -> callback.accept(result));
+  }
+
+  /** The ID with which the port sends a request of the present run. */
+  public long sentId(long requestId) {
+    return (run << ID_BITS) + requestId;
+  }
+
+  public void answered(long sentId, ReplicaResponse response) {
+    input(sentId >> ID_BITS, () -> core.answered(sentId - sentId(0), response));
+  }
+
+  public ControllerResponse asked(ControllerRequest request) {
+    if (request instanceof ControllerRequest.RunBackupTask it && failedCalls.contains(it.id())) {
+      return failure;
+    }
+    if (!resume()) {
+      return request.refused(
+          ErrorCode.REQUEST_TIMED_OUT, "backups pause after a failure; try again");
+    }
+    try {
+      return core.asked(request);
+    } catch (RuntimeException e) {
+      end(e);
+      return failure;
+    }
+  }
+
+  /** Call it after each other input, and every 100 ms unless it is idle. */
+  public void step() {
+    input(run, () -> core.step());
+  }
+
+  public boolean isIdle() {
+    return core != null && core.isIdle();
+  }
+
+  private boolean resume() {
+    if (core == null && port.nowMs() >= resumeAt) {
+      core = new BackupCore(settings, port);
+    }
+    return core != null;
+  }
+
+  private void input(long ofRun, Runnable action) {
+    if (ofRun == run && resume()) {
+      try {
+        action.run();
+      } catch (RuntimeException e) {
+        failedCalls = core.openCalls();
+        end(e);
+      }
+    }
+  }
+
+  private void end(RuntimeException cause) {
+    core = null;
+    run++;
+    resumeAt = port.nowMs() + PAUSE_MS;
+    failure = ControllerRejections.after(cause);
+    faults.accept(cause);
+  }
+}

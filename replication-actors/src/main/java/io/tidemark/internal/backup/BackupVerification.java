@@ -1,0 +1,163 @@
+package io.tidemark.internal.backup;
+
+import io.tidemark.common.Backup;
+import io.tidemark.common.BackupCheck;
+import io.tidemark.common.BackupProgress;
+import io.tidemark.internal.archive.ArchiveListing;
+import io.tidemark.internal.archive.CoveringObjects;
+import io.tidemark.internal.archive.ObjectPrefetcher;
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.context.BackupResponses;
+import io.tidemark.internal.catalog.BackupCatalog;
+import io.tidemark.internal.catalog.Cut;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Checks all backups in a store, a few objects in each step. First it checks that no cut lacks
+ * offsets, then it reads every object that a cut needs. Use it from one thread at a time.
+ */
+final class BackupVerification {
+
+  private record RequiredObject(String path, ObjectName name) {}
+
+  private static final int OBJECTS_PER_STEP = 256;
+  private static final int BYTES_PER_STEP = 16 << 20;
+
+  private final Map<String, ObjectStoreException> problems = new LinkedHashMap<>();
+  private final Map<String, ArchiveListing> listings = new HashMap<>();
+  private final Map<String, LogRange> lastRanges = new HashMap<>();
+
+  /** Each with the first offset that a backup needs. */
+  private final Map<RequiredObject, Long> needed = new HashMap<>();
+
+  private final Map<String, Deque<ObjectName>> unread = new LinkedHashMap<>();
+  private List<Backup> backups;
+
+  private int cuts;
+  private long objects;
+  private long bytes;
+
+  /** Blocks, and returns whether the check has ended. */
+  boolean step(BackupCatalog catalog, ObjectPrefetcher.Threads threads) {
+    if (backups == null) {
+      backups = catalog.list();
+    } else if (cuts < backups.size()) {
+      Backup backup = backups.get(cuts++);
+      noting(() -> cover(catalog.read(backup), catalog));
+    } else if (unread.isEmpty()) {
+      return true;
+    } else {
+      read(new PartitionFolder(catalog.store(), unread.keySet().iterator().next()), threads);
+    }
+    return problems.size() >= BackupCheck.MAX_PROBLEMS;
+  }
+
+  private void cover(Cut cut, BackupCatalog catalog) {
+    cut.partitions()
+        .forEach(
+            (id, part) -> {
+              PartitionFolder folder = catalog.folder(cut.backup().clusterId(), id);
+              if (!part.range().equals(lastRanges.put(folder.path(), part.range()))) {
+                CoveringObjects cover =
+                    listings
+                        .computeIfAbsent(folder.path(), it -> ArchiveListing.list(folder))
+                        .cover(part.range());
+                cover
+                    .objects()
+                    .forEach(
+                        it ->
+                            need(
+                                folder,
+                                it.whole(),
+                                Math.max(
+                                    cover.start(),
+                                    it.base() == null ? cover.cleanedHighWatermark() : 0)));
+                if (!cover.isComplete()) {
+                  note(folder.lacks(cover.firstMissingFrom(cover.start())));
+                }
+              }
+            });
+  }
+
+  private void need(PartitionFolder folder, ObjectName name, long from) {
+    RequiredObject object = new RequiredObject(folder.path(), name);
+    if (!needed.containsKey(object)) {
+      unread.computeIfAbsent(folder.path(), it -> new ArrayDeque<>()).add(name);
+    }
+    needed.merge(object, from, Math::min);
+  }
+
+  private void read(PartitionFolder folder, ObjectPrefetcher.Threads threads) {
+    Deque<ObjectName> waiting = unread.get(folder.path());
+    List<ObjectName> names = new ArrayList<>();
+    for (long until = bytes + BYTES_PER_STEP;
+        !waiting.isEmpty() && names.size() < OBJECTS_PER_STEP && bytes < until;
+        objects++) {
+      bytes += waiting.peek().bytes();
+      names.add(waiting.remove());
+    }
+    ObjectPrefetcher opened = threads.open(folder, names);
+    names.forEach(name -> noting(() -> verify(opened, folder, name)));
+    if (waiting.isEmpty()) {
+      unread.remove(folder.path());
+    }
+  }
+
+  /** If the object was merged or trimmed since the listing, its replacement is read instead. */
+  private void verify(ObjectPrefetcher opened, PartitionFolder folder, ObjectName name) {
+    try {
+      opened.next().verify();
+    } catch (ObjectStoreException e) {
+      long from = needed.get(new RequiredObject(folder.path(), name));
+      ObjectName replacement =
+          !e.isLost() || folder.has(name)
+              ? null
+              : ArchiveListing.list(folder).replacementOf(name, from);
+      if (replacement == null) {
+        throw e;
+      }
+      need(folder, replacement, from);
+    }
+  }
+
+  /** A store that does not work ends the check. A damaged or missing object is its result. */
+  private void noting(Runnable read) {
+    try {
+      read.run();
+    } catch (ObjectStoreException e) {
+      if (!e.isLost()) {
+        throw e;
+      }
+      note(e);
+    }
+  }
+
+  private void note(ObjectStoreException problem) {
+    if (problems.size() < BackupCheck.MAX_PROBLEMS) {
+      problems.put(BackupResponses.shortened(problem.getMessage()), problem);
+    }
+  }
+
+  BackupProgress progress() {
+    return objects == 0
+        ? new BackupProgress("checking the backups", cuts, backups.size())
+        : new BackupProgress("reading the objects", objects, needed.size());
+  }
+
+  BackupCheck result() {
+    return new BackupCheck(cuts, objects, bytes, List.copyOf(problems.keySet()));
+  }
+
+  List<ObjectStoreException> losses() {
+    return List.copyOf(problems.values());
+  }
+}

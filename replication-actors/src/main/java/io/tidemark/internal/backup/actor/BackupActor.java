@@ -1,0 +1,205 @@
+package io.tidemark.internal.backup.actor;
+
+import akka.actor.DeadLetterSuppression;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.PreRestart;
+import akka.actor.typed.Signal;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.internal.backup.BackupCoreSupervisor;
+import io.tidemark.internal.backup.context.BackupPort;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.catalog.BackupCatalogProvider;
+import io.tidemark.internal.clock.actor.ClusterClock;
+import io.tidemark.internal.controller.actor.BackupMessage;
+import io.tidemark.internal.controller.actor.ControllerReplica;
+import io.tidemark.internal.controller.decision.MetadataDecision;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.replica.actor.BackgroundLogger;
+import io.tidemark.internal.replica.actor.CoreFaultReporter;
+import io.tidemark.internal.replica.actor.RemoteReplicas;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** The actor around {@link BackupCoreSupervisor}. It is a child of the active controller. */
+public final class BackupActor extends AbstractBehavior<BackupMessage> implements BackupPort {
+
+  private static final Duration TICK = Duration.ofMillis(100);
+
+  /** The parts of the node. */
+  public record Setup(
+      BackupSettings settings,
+      BackupCatalogProvider catalogs,
+      RemoteReplicas replicas,
+      long process) {}
+
+  private record Tick() implements BackupMessage, DeadLetterSuppression {}
+
+  private record Callback(Runnable action) implements BackupMessage, DeadLetterSuppression {}
+
+  private record Answered(ReplicaMessage.Reply reply)
+      implements BackupMessage, DeadLetterSuppression {}
+
+  private final Setup setup;
+  private final ActorRef<ReplicaMessage> controller;
+  private final TimerScheduler<BackupMessage> timers;
+  private final ActorRef<ReplicaMessage.Reply> replies;
+  private final ActorRef<BackupMessage> self = getContext().getSelf();
+  private final BackgroundLogger logger = new BackgroundLogger(getContext());
+  private final long origin = System.nanoTime();
+  private final BackgroundFailures failures = BackgroundFailures.get(getContext().getSystem());
+  private final Set<String> failing = new HashSet<>();
+  private final CoreFaultReporter faults = new CoreFaultReporter(getContext());
+  private final BackupCoreSupervisor core;
+  private BackupMessage.Metadata metadata;
+
+  private BackupActor(
+      ActorContext<BackupMessage> context,
+      TimerScheduler<BackupMessage> timers,
+      Setup setup,
+      ActorRef<ReplicaMessage> controller) {
+    super(context);
+    context.setLoggerName(BackupActor.class);
+    this.setup = setup;
+    this.timers = timers;
+    this.controller = controller;
+    this.core = new BackupCoreSupervisor(setup.settings(), this, this::fault);
+    this.replies = context.messageAdapter(ReplicaMessage.Reply.class, Answered::new);
+  }
+
+  public static Behavior<BackupMessage> create(Setup setup, ActorRef<ReplicaMessage> controller) {
+    return Behaviors.setup(
+        context ->
+            Behaviors.withTimers(timers -> new BackupActor(context, timers, setup, controller)));
+  }
+
+  @Override
+  public Receive<BackupMessage> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(
+            Answered.class,
+            it -> run(() -> core.answered(it.reply().requestId(), it.reply().response())))
+        .onMessage(Callback.class, it -> run(it.action()))
+        .onMessage(Tick.class, it -> run(() -> {}))
+        .onMessage(BackupMessage.Metadata.class, it -> run(() -> metadata = it))
+        .onMessage(
+            BackupMessage.Asked.class,
+            it -> run(() -> it.answer().accept(core.asked(it.request()))))
+        .onSignal(PostStop.class, this::onEnd)
+        .onSignal(PreRestart.class, this::onEnd)
+        .build();
+  }
+
+  private void fault(RuntimeException cause) {
+    failing.forEach(failures::clear);
+    faults.report("the backup", cause);
+  }
+
+  private Behavior<BackupMessage> run(Runnable input) {
+    input.run();
+    core.step();
+    if (!core.isIdle() && !timers.isTimerActive(new Tick())) {
+      timers.startSingleTimer(new Tick(), TICK);
+    }
+    return this;
+  }
+
+  @Override
+  public MetadataImage image() {
+    return metadata.image();
+  }
+
+  @Override
+  public int voters() {
+    return metadata.voters();
+  }
+
+  @Override
+  public long nowMs() {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - origin);
+  }
+
+  @Override
+  public long wallClockMs() {
+    return ClusterClock.get(getContext().getSystem()).now().earliestMs();
+  }
+
+  @Override
+  public long process() {
+    return setup.process();
+  }
+
+  @Override
+  public void send(int broker, long requestId, ReplicaRequest<?> request) {
+    setup.replicas().ask(broker, new ReplicaMessage.Ask(core.sentId(requestId), request, replies));
+  }
+
+  @Override
+  public void decide(MetadataDecision decision, Consumer<ControllerResponse> answer) {
+    controller.tell(new ControllerReplica.Decide(self, decision, inActor(answer)));
+  }
+
+  @Override
+  public <T> void offload(
+      Function<BackupCatalogProvider, T> work,
+      Consumer<T> done,
+      Consumer<RuntimeException> failed) {
+    Consumer<T> onResult = inActor(done);
+    Consumer<RuntimeException> onFailure = inActor(failed);
+    getContext()
+        .getSystem()
+        .dispatchers()
+        .lookup(DispatcherSelector.fromConfig("tidemark.backup-dispatcher"))
+        .execute(
+            () -> {
+              try {
+                onResult.accept(work.apply(setup.catalogs()));
+              } catch (RuntimeException e) {
+                onFailure.accept(e);
+              }
+            });
+  }
+
+  private <T> Consumer<T> inActor(Consumer<T> callback) {
+    Consumer<T> bound = core.bound(callback);
+    return result -> self.tell(new Callback(() -> bound.accept(result)));
+  }
+
+  @Override
+  public void report(boolean warning, String message) {
+    if (warning) {
+      logger.warn(message);
+    } else {
+      logger.info(message);
+    }
+  }
+
+  @Override
+  public void setFailure(String work, String reason) {
+    if (reason == null) {
+      failures.clear(work);
+    } else {
+      failing.add(work);
+      failures.report(work, reason);
+    }
+  }
+
+  private Behavior<BackupMessage> onEnd(Signal signal) {
+    failing.forEach(failures::clear);
+    return this;
+  }
+}

@@ -1,0 +1,85 @@
+package io.tidemark.internal.backup.actor;
+
+import com.typesafe.config.Config;
+import io.tidemark.internal.archive.ObjectPrefetcher;
+import io.tidemark.internal.archive.store.ObjectStore;
+import io.tidemark.internal.archive.store.ObjectStores;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.catalog.BackupCatalog;
+import io.tidemark.internal.catalog.BackupCatalogProvider;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import java.lang.ref.SoftReference;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.Executor;
+
+/** A node's stores. Thread-safe. */
+public final class BackupStores implements BackupCatalogProvider, AutoCloseable {
+
+  private static final int MAX_OPEN = 8;
+
+  private record Read(String url, Cut cut) {}
+
+  private final ObjectStore own;
+  private final Config config;
+  private final ObjectPrefetcher.Threads readers;
+  private final Map<String, BackupCatalog> open = new LinkedHashMap<>();
+  private final Object reading = new Object();
+
+  /** The collector may drop the cut when no replica needs it any more. */
+  private SoftReference<Read> last = new SoftReference<>(null);
+
+  /**
+   * @param own null while backups are off. The caller closes it
+   */
+  public BackupStores(ObjectStore own, Config config, Executor readers) {
+    this.readers = new ObjectPrefetcher.Threads(readers);
+    this.own = own;
+    this.config = config;
+  }
+
+  @Override
+  public synchronized BackupCatalog at(String url) {
+    if (url.isEmpty() && own == null) {
+      throw new IllegalArgumentException(BackupSettings.NO_STORE);
+    }
+    if (url.isEmpty()) {
+      return new BackupCatalog(own);
+    }
+    BackupCatalog catalog =
+        open.containsKey(url)
+            ? open.remove(url)
+            : new BackupCatalog(ObjectStores.open(url, config));
+    if (open.size() == MAX_OPEN) {
+      open.remove(open.keySet().iterator().next()).store().close();
+    }
+    open.put(url, catalog);
+    return catalog;
+  }
+
+  @Override
+  public ObjectPrefetcher.Threads readers() {
+    return readers;
+  }
+
+  @Override
+  public Cut cutOf(RestoreState restore) {
+    synchronized (reading) {
+      Read known = last.get();
+      if (known == null
+          || !known.url().equals(restore.url())
+          || !known.cut().backup().equals(restore.backup())) {
+        known = new Read(restore.url(), BackupCatalogProvider.super.cutOf(restore));
+        last = new SoftReference<>(known);
+      }
+      return known.cut();
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    open.values().forEach(it -> it.store().close());
+    open.clear();
+  }
+}

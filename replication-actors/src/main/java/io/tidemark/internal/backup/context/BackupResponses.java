@@ -1,0 +1,47 @@
+package io.tidemark.internal.backup.context;
+
+import io.tidemark.common.Backup;
+import io.tidemark.common.BackupProgress;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.ControllerResponse.BackupTaskState;
+import java.util.List;
+
+/** The answers to a client that waits for a task. */
+public final class BackupResponses {
+
+  private static final int MAX_TEXT = 1_000;
+
+  private BackupResponses() {}
+
+  public static ControllerResponse running(BackupProgress progress) {
+    return new BackupTaskState(ErrorCode.NONE, false, progress, List.of(), null);
+  }
+
+  public static ControllerResponse done(List<Backup> backups, long total) {
+    return new BackupTaskState(
+        ErrorCode.NONE, true, new BackupProgress("done", total, total), backups, null);
+  }
+
+  /** The last step names the partitions that are older than the backup. */
+  public static ControllerResponse done(Cut cut, long total) {
+    String step = cut.older().isEmpty() ? "done" : shortened("done, but " + cut.olderText());
+    return new BackupTaskState(
+        ErrorCode.NONE, true, new BackupProgress(step, total, total), List.of(cut.backup()), null);
+  }
+
+  public static ControllerResponse failed(RuntimeException failure) {
+    return new ControllerResponse.Failed(
+        failure instanceof IllegalArgumentException
+            ? ErrorCode.INVALID_REQUEST
+            : ErrorCode.KAFKA_STORAGE_ERROR,
+        shortened(failure.getMessage()));
+  }
+
+  /** Bounds a text from a store, and accepts null. */
+  public static String shortened(String text) {
+    String whole = String.valueOf(text);
+    return whole.substring(0, Math.min(whole.length(), MAX_TEXT));
+  }
+}

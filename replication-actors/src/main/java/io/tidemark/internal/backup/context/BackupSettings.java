@@ -1,0 +1,39 @@
+package io.tidemark.internal.backup.context;
+
+/**
+ * When the controller takes backups, and how long they stay. All times are in ms.
+ *
+ * @param enabled whether this node has a store. Without one, it can still restore
+ * @param overdueMs the last complete backup should not be older
+ * @param holdMs the longest hold of a high watermark in a small cluster. Other limits are multiples
+ * @param movedTo the address of a node, with which an operator confirms a move; empty for none
+ */
+public record BackupSettings(
+    boolean enabled,
+    long intervalMs,
+    long retentionMs,
+    long overdueMs,
+    long holdMs,
+    long uploadIntervalMs,
+    String movedTo) {
+
+  public static final long HOLD_MS = 200;
+
+  public static final String NO_STORE =
+      "backups are off; set tidemark.backup.url on all nodes to a directory or a bucket";
+
+  /** How long a leader may take to answer, and the pause after a failure. */
+  public long timeoutMs() {
+    return 5 * holdMs;
+  }
+
+  /** How long a node relies on one look at the owner of the cluster's folder. */
+  public long leaseMs() {
+    return 5 * holdMs;
+  }
+
+  /** The time for a round of requests to this many replicas. */
+  public long roundMs(int replicas) {
+    return holdMs + replicas / 10;
+  }
+}

@@ -1,0 +1,115 @@
+package io.tidemark.internal.backup.continuous;
+
+import io.tidemark.internal.archive.ArchiveListing;
+import io.tidemark.internal.archive.CoveringObjects;
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.backup.context.BackupHealth;
+import io.tidemark.internal.backup.context.BackupHealth.ProblemSource;
+import io.tidemark.internal.backup.context.BackupPort;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.catalog.BackupCatalog;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.DamagedObjects;
+import io.tidemark.internal.protocol.PartitionId;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/** Reads the last backup again and again, a little in each interval, to find lost objects. */
+final class BackupScrubber {
+  private static final int READS_PER_INTERVAL = 32;
+  private static final long BYTES_PER_INTERVAL = 64 << 20;
+
+  /** A small store is not read more often. */
+  private static final int INTERVALS_PER_PASS = 10;
+
+  private final BackupPort port;
+  private final BackupSettings settings;
+  private final BackupHealth health;
+  private final Consumer<String> lost;
+  private boolean running;
+  private long runAt;
+  private long passAt;
+
+  /** The rest of this pass. While it runs, only the thread that reads uses these three. */
+  private final List<PartitionId> partitions = new ArrayList<>();
+
+  private final Deque<ObjectName> objects = new ArrayDeque<>();
+  private PartitionFolder folder;
+
+  BackupScrubber(
+      BackupPort port, BackupSettings settings, BackupHealth health, Consumer<String> lost) {
+    this.port = port;
+    this.settings = settings;
+    this.health = health;
+    this.lost = lost;
+    this.runAt = port.nowMs() + settings.intervalMs();
+  }
+
+  void step(Cut last) {
+    if (running || port.nowMs() < runAt) {
+      return;
+    }
+    if (partitions.isEmpty() && objects.isEmpty() && port.nowMs() >= passAt) {
+      passAt = port.nowMs() + INTERVALS_PER_PASS * settings.intervalMs();
+      partitions.addAll(last.partitions().keySet());
+      // Controllers that change often must not all begin at the same place.
+      Collections.rotate(partitions, (int) last.backup().id());
+    }
+    running = true;
+    runAt = port.nowMs() + settings.intervalMs();
+    port.offload(
+        catalogs -> read(catalogs.at(""), last),
+        found -> {
+          running = false;
+          health.clear(ProblemSource.SCRUB);
+          found.stream().findFirst().ifPresent(lost);
+        },
+        failure -> {
+          running = false;
+          health.set(ProblemSource.SCRUB, "cannot read the last backup: " + failure.getMessage());
+        });
+  }
+
+  /** Blocks, and returns what is lost. */
+  private List<String> read(BackupCatalog catalog, Cut last) {
+    UUID cluster = last.backup().clusterId();
+    List<String> found = new ArrayList<>();
+    if (catalog.readIfIntact(last.backup()) == null) {
+      found.add(
+          "the cut of the backup of %s is missing or damaged".formatted(last.backup().time()));
+    }
+    long bytes = 0;
+    for (int i = 0; i < READS_PER_INTERVAL && bytes < BYTES_PER_INTERVAL; i++) {
+      if (!objects.isEmpty()) {
+        ObjectName name = objects.peek();
+        bytes += name.bytes();
+        if (!DamagedObjects.isIntact(folder, name)
+            && new DamagedObjects(catalog.store(), cluster).check(folder.path() + name)) {
+          found.add(PendingManifest.damageOf(folder, name));
+        }
+        objects.remove();
+      } else if (!partitions.isEmpty()) {
+        PartitionId id = partitions.remove(partitions.size() - 1);
+        folder = catalog.folder(cluster, id);
+        Optional.ofNullable(last.partitions().get(id)).ifPresent(it -> list(it.range(), found));
+      }
+    }
+    return found;
+  }
+
+  private void list(LogRange range, List<String> found) {
+    CoveringObjects cover = ArchiveListing.list(folder).cover(range);
+    objects.addAll(cover.objects());
+    if (!cover.isComplete()) {
+      found.add(folder.lacks(cover.firstMissingFrom(cover.start())).getMessage());
+    }
+  }
+}

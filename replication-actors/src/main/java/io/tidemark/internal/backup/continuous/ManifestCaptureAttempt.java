@@ -1,0 +1,235 @@
+package io.tidemark.internal.backup.continuous;
+
+import io.tidemark.common.Backup;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.backup.context.BackupPort;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.backup.context.ReplicaRequestRounds;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.controller.recovery.BackupChanges;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.replica.BackupRequest.Kind;
+import io.tidemark.internal.protocol.replica.BackupResponse;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * One attempt to find the committed ends of all partitions at one instant. It asks all leaders
+ * three times, and then commits a record:
+ *
+ * <ol>
+ *   <li>It checks that all of them answer. Otherwise a dead one would delay all commits in vain.
+ *   <li>They hold their high watermarks, and answer with them.
+ *   <li>When all have answered, they answer with their high watermarks again, and release them.
+ * </ol>
+ *
+ * <p>Invariant: a high watermark never decreases within an epoch. So if each leader gave the same
+ * one twice, all had those values between the last two rounds. No clocks are compared.
+ *
+ * <p>After failed attempts, it waits for slow leaders. They hold first, so the others hold no
+ * longer than usual. It leaves out the partitions that stay unavailable.
+ */
+final class ManifestCaptureAttempt {
+
+  /** What the earlier attempts have shown. */
+  static final class AttemptHistory {
+    private int failures;
+    private boolean hadSlowLeaders;
+    private final Map<PartitionId, Long> unavailableSince = new HashMap<>();
+
+    /** Since the last cut. */
+    int failures() {
+      return failures;
+    }
+  }
+
+  /** An election or a restart usually ends within so many time-outs. */
+  private static final int UNAVAILABLE_TIMEOUTS = 5;
+
+  private final BackupPort port;
+  private final ReplicaRequestRounds rounds;
+  private final BackupSettings settings;
+  private final AttemptHistory experience;
+  private final MetadataImage image;
+  private final List<PartitionId> partitions;
+  private final long roundMs;
+  private final long startedAt;
+  private final Consumer<String> failed;
+  private final Map<Integer, Long> delays = new HashMap<>();
+  private final List<BackupResponse> held = new ArrayList<>();
+
+  /** The extra time for the slowest leader. */
+  private long slowMs;
+
+  private long heldAt;
+
+  ManifestCaptureAttempt(
+      BackupPort port,
+      ReplicaRequestRounds rounds,
+      BackupSettings settings,
+      AttemptHistory experience,
+      Consumer<String> failed) {
+    this.port = port;
+    this.rounds = rounds;
+    this.settings = settings;
+    this.experience = experience;
+    this.failed =
+        reason -> {
+          experience.failures++;
+          failed.accept(reason);
+        };
+    this.image = port.image();
+    this.startedAt = port.nowMs();
+    this.partitions = new ArrayList<>(partitionsOf(image));
+    this.roundMs = settings.roundMs(partitions.size());
+  }
+
+  /** Those that a whole cut has. */
+  static List<PartitionId> partitionsOf(MetadataImage image) {
+    return image.topicsByName().values().stream()
+        .filter(it -> !image.backups().fills(it.id()))
+        .flatMap(it -> image.partitionsOf(it.name()).stream())
+        .toList();
+  }
+
+  /**
+   * @param ids gives the backup's ID
+   * @param taken gets the cut, and how long it has held the high watermarks in ms
+   */
+  void start(LongSupplier ids, BiConsumer<Cut, Long> taken) {
+    Consumer<List<BackupResponse>> next =
+        described -> {
+          if (!fails(withoutUnavailable(described))) {
+            hold(() -> release(ids.getAsLong(), taken));
+          }
+        };
+    if (experience.failures >= 2 || experience.hadSlowLeaders || hasLongUnavailable()) {
+      rounds.askTimed(
+          questions(partitions, Kind.DESCRIBE, 0), settings.timeoutMs() + roundMs, delays, next);
+    } else {
+      ask(questions(partitions, Kind.DESCRIBE, 0), next);
+    }
+  }
+
+  private boolean hasLongUnavailable() {
+    return experience.unavailableSince.values().stream().anyMatch(this::isLongAgo);
+  }
+
+  private boolean isLongAgo(long ms) {
+    return startedAt - ms >= UNAVAILABLE_TIMEOUTS * settings.timeoutMs();
+  }
+
+  private List<BackupResponse> withoutUnavailable(List<BackupResponse> answers) {
+    List<PartitionId> asked = List.copyOf(partitions);
+    Map<PartitionId, Long> before = Map.copyOf(experience.unavailableSince);
+    List<BackupResponse> kept = new ArrayList<>();
+    partitions.clear();
+    experience.unavailableSince.clear();
+    for (int i = 0; i < asked.size(); i++) {
+      long since = before.getOrDefault(asked.get(i), startedAt);
+      boolean isUnavailable = answers.get(i).error() != ErrorCode.NONE;
+      if (isUnavailable) {
+        experience.unavailableSince.put(asked.get(i), since);
+      }
+      if (!isUnavailable || !isLongAgo(since)) {
+        partitions.add(asked.get(i));
+        kept.add(answers.get(i));
+      }
+    }
+    return kept;
+  }
+
+  private boolean isSlow(PartitionId id) {
+    return delays.getOrDefault(image.partition(id).leader(), 0L) > roundMs / 2;
+  }
+
+  private void hold(Runnable next) {
+    partitions.sort(Comparator.comparing(it -> !isSlow(it)));
+    int slow = (int) partitions.stream().filter(this::isSlow).count();
+    experience.hadSlowLeaders = slow > 0;
+    slowMs = slow == 0 ? 0 : 2 * Collections.max(delays.values());
+    heldAt = port.nowMs();
+    ask(
+        questions(partitions.subList(0, slow), Kind.HOLD, roundMs + slowMs),
+        first -> {
+          held.addAll(first);
+          ask(
+              questions(partitions.subList(slow, partitions.size()), Kind.HOLD, roundMs),
+              others -> {
+                held.addAll(others);
+                next.run();
+              });
+        });
+  }
+
+  private void release(long id, BiConsumer<Cut, Long> taken) {
+    Backup backup = new Backup(image.clusterId(), id, port.wallClockMs());
+    ask(
+        questions(partitions, Kind.RELEASE, 0),
+        released -> {
+          Map<PartitionId, Cut.Part> parts =
+              fails(held) || fails(released) ? null : partsOf(released);
+          long holdMs = port.nowMs() - heldAt;
+          if (parts != null) {
+            port.decide(
+                BackupChanges.confirmCut(image, id),
+                answer -> {
+                  if (answer instanceof ControllerResponse.Failed refusal) {
+                    failed.accept(refusal.message());
+                  } else {
+                    experience.failures = 0;
+                    taken.accept(new Cut(backup, image, parts), holdMs);
+                  }
+                });
+          }
+        });
+  }
+
+  private Map<PartitionId, Cut.Part> partsOf(List<BackupResponse> released) {
+    Map<PartitionId, Cut.Part> parts = new LinkedHashMap<>();
+    for (int i = 0; i < partitions.size(); i++) {
+      BackupResponse last = released.get(i);
+      if (last.highWatermark() != held.get(i).highWatermark()) {
+        failed.accept(
+            "the leaders have not all answered within %s ms; a node or the network is slow"
+                .formatted(roundMs));
+        return null;
+      }
+      LogRange range =
+          new LogRange(last.startOffset(), last.highWatermark(), Cut.epochsIn(last.epochs()));
+      parts.put(partitions.get(i), new Cut.Part(range, last.stableOffset()));
+    }
+    return parts;
+  }
+
+  private List<ReplicaRequestRounds.AddressedRequest> questions(
+      List<PartitionId> asked, Kind kind, long holdMs) {
+    return asked.stream()
+        .map(it -> ReplicaRequestRounds.AddressedRequest.toLeader(it, image, kind, holdMs))
+        .toList();
+  }
+
+  private void ask(
+      List<ReplicaRequestRounds.AddressedRequest> questions, Consumer<List<BackupResponse>> done) {
+    rounds.askOnce(questions, BackupResponse.class, settings.timeoutMs() + roundMs + slowMs, done);
+  }
+
+  private boolean fails(List<BackupResponse> answers) {
+    String problem = ReplicaRequestRounds.problemOf(partitions, answers, image);
+    if (problem != null) {
+      failed.accept(problem);
+    }
+    return problem != null;
+  }
+}

@@ -1,0 +1,164 @@
+package io.tidemark.internal.backup.continuous;
+
+import io.tidemark.internal.archive.ArchiveListing;
+import io.tidemark.internal.archive.ObjectMergePass;
+import io.tidemark.internal.archive.ObjectMergePolicy;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.context.BackupHealth;
+import io.tidemark.internal.backup.context.BackupPort;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.protocol.PartitionId;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Decides when each partition gets a {@link ObjectMergePass}. A round over all partitions follows
+ * each expiry, because that frees erased records. Between them, rounds visit the partitions with
+ * new records.
+ */
+public final class ObjectMergeScheduler {
+  private static final int UPLOADS_PER_ROUND = 12;
+
+  /** Each pass holds an object in memory. */
+  private static final int AT_ONCE = 2;
+
+  /** How long replaced objects stay, so that no listing misses both them and their replacement. */
+  private static final long GRACE_MS = 30_000;
+
+  private final BackupPort port;
+  private final BackupSettings settings;
+  private final BackupHealth health;
+  private final Consumer<ObjectStoreException> lost;
+  private final Deque<PartitionId> queue = new ArrayDeque<>();
+
+  /** The partitions that get a second pass in this round. */
+  private final Set<PartitionId> rewritten = new LinkedHashSet<>();
+
+  /** The partitions that the next round visits in any case. */
+  private final Set<PartitionId> unfinished = new HashSet<>();
+
+  /** Those of this round. The oldest backup is null until one is older than the retention. */
+  private Cut oldest;
+
+  private Cut newest;
+
+  private boolean isSecondPass;
+  private int running;
+  private long roundAt;
+  private long graceEndsAt;
+
+  /** Whether one of the first or second passes that run now has failed. */
+  private boolean hasFailed;
+
+  public ObjectMergeScheduler(
+      BackupPort port,
+      BackupSettings settings,
+      BackupHealth health,
+      Consumer<ObjectStoreException> lost) {
+    this.lost = lost;
+    this.port = port;
+    this.settings = settings;
+    this.health = health;
+  }
+
+  /** Such a backup adds an object to each active partition, as an upload interval does. */
+  void backupRequested() {
+    roundAt -= settings.uploadIntervalMs();
+  }
+
+  /**
+   * @param first the oldest backup that the expiry has kept; null for none
+   * @param last the newest backup
+   */
+  public void step(Cut first, Cut last) {
+    if (running == 0 && queue.isEmpty() && port.nowMs() >= graceEndsAt) {
+      isSecondPass = !rewritten.isEmpty();
+      queue.addAll(rewritten);
+      rewritten.clear();
+      hasFailed = false;
+      boolean hasExpired =
+          first != null && (oldest == null || !oldest.backup().equals(first.backup()));
+      if (!isSecondPass && (hasExpired || newest == null || port.nowMs() >= roundAt)) {
+        beginRound(first, last, hasExpired || newest == null ? Map.of() : newest.partitions());
+      }
+    }
+    while (running < AT_ONCE && !queue.isEmpty()) {
+      pass(queue.remove());
+    }
+  }
+
+  private void beginRound(Cut first, Cut last, Map<PartitionId, Cut.Part> visited) {
+    roundAt = port.nowMs() + UPLOADS_PER_ROUND * settings.uploadIntervalMs();
+    oldest = first;
+    newest = last;
+    Set<PartitionId> all = new LinkedHashSet<>(last.partitions().keySet());
+    all.addAll(first == null ? Set.of() : first.partitions().keySet());
+    all.removeIf(
+        it ->
+            !unfinished.contains(it)
+                && visited.containsKey(it)
+                && visited.get(it).equals(last.partitions().get(it)));
+    unfinished.clear();
+    queue.addAll(all);
+    clearProblemIfDone();
+  }
+
+  private void pass(PartitionId id) {
+    Cut last = newest.partitions().containsKey(id) ? newest : oldest;
+    Cut.Part first = oldest == null ? null : oldest.partitions().get(id);
+    TopicConfig config = last.metadata().topicsById().get(id.topicId()).config();
+    ObjectMergePolicy policy =
+        ObjectMergePolicy.forRetention(config.retentionBytes(), config.retentionMs());
+    running++;
+    port.offload(
+        catalogs -> {
+          PartitionFolder folder = catalogs.at("").folder(last.backup().clusterId(), id);
+          return new ObjectMergePass(folder, ArchiveListing.list(folder), catalogs.readers())
+              .run(first == null ? null : first.range(), last.partitions().get(id).range(), policy);
+        },
+        hasWritten -> {
+          if (hasWritten) {
+            passAgain(id);
+          }
+          running--;
+          clearProblemIfDone();
+        },
+        failed -> {
+          if (failed instanceof ObjectStoreException it && it.isLost()) {
+            lost.accept(it);
+          } else {
+            hasFailed = true;
+            roundAt = Math.min(roundAt, port.nowMs() + settings.intervalMs());
+            health.set(
+                BackupHealth.ProblemSource.MERGES,
+                "cannot merge or trim objects: " + failed.getMessage());
+          }
+          passAgain(id);
+          running--;
+          clearProblemIfDone();
+        });
+  }
+
+  private void passAgain(PartitionId id) {
+    (isSecondPass ? unfinished : rewritten).add(id);
+    graceEndsAt =
+        port.nowMs()
+            + Math.min(
+                GRACE_MS,
+                Math.min(settings.intervalMs(), UPLOADS_PER_ROUND * settings.uploadIntervalMs()));
+  }
+
+  private void clearProblemIfDone() {
+    if (running == 0 && queue.isEmpty() && !hasFailed) {
+      health.clear(BackupHealth.ProblemSource.MERGES);
+    }
+  }
+}

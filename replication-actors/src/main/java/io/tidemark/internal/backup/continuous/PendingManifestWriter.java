@@ -1,0 +1,295 @@
+package io.tidemark.internal.backup.continuous;
+
+import io.tidemark.common.Backup;
+import io.tidemark.common.BackupProgress;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.backup.context.BackupHealth;
+import io.tidemark.internal.backup.context.BackupHealth.ProblemSource;
+import io.tidemark.internal.backup.context.BackupPort;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.backup.context.ReplicaRequestRounds;
+import io.tidemark.internal.backup.continuous.PendingManifest.LostRecords;
+import io.tidemark.internal.catalog.BackupCatalog;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.DamagedObjects;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.BackupResponse;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * The cuts that wait for their records. It writes each when the store has them, and lets the
+ * leaders replace lost objects. Cuts that still wait end with this controller.
+ */
+final class PendingManifestWriter {
+
+  /** They wait for the leaders' next uploads, and for the end of open transactions. */
+  private static final int MAX_PENDING = 32;
+
+  private static final long MAX_CHECK_PAUSE_MS = 10_000;
+
+  /** The longest time in which new backups rely on old objects without a look at them. */
+  private static final long LIST_ALL_INTERVAL_MS = 3_600_000;
+
+  /** The last backup so far, and the newest pending cut that is complete. */
+  private record Checked(Cut before, PendingManifest complete) {}
+
+  private final BackupPort port;
+  private final ReplicaRequestRounds rounds;
+  private final BackupSettings settings;
+  private final BackupHealth health;
+  private final List<PendingManifest> pending = new ArrayList<>();
+  private boolean checking;
+  private long checkedAt;
+  private long listAllAt;
+  private int asked;
+
+  /** Numbers of attempts: the last complete one, the last checked, the first after a known loss. */
+  private long completed;
+
+  private long checked;
+  private long trustedFrom;
+
+  private Cut last;
+  BackupProgress progress;
+
+  PendingManifestWriter(
+      BackupPort port, ReplicaRequestRounds rounds, BackupSettings settings, BackupHealth health) {
+    this.port = port;
+    this.rounds = rounds;
+    this.settings = settings;
+    this.health = health;
+  }
+
+  long completed() {
+    return completed;
+  }
+
+  /** The last backup; null before the first check, or if there is none. */
+  Cut last() {
+    return last;
+  }
+
+  void add(PendingManifest cut) {
+    if (pending.size() == MAX_PENDING) {
+      // The oldest one stays, because it completes first.
+      pending.remove(1);
+    }
+    pending.add(cut);
+  }
+
+  /** Earlier attempts may have seen an object that is lost now. */
+  void distrustBefore(long attempt) {
+    trustedFrom = attempt;
+  }
+
+  /**
+   * @param urgentFrom the first attempt that somebody waits for; {@link Long#MAX_VALUE} for none
+   */
+  void step(long urgentFrom) {
+    if (checking || pending.isEmpty()) {
+      return;
+    }
+    long newest = pending.get(pending.size() - 1).attempt;
+    long pauseMs =
+        newest < urgentFrom
+            ? Math.min(MAX_CHECK_PAUSE_MS, settings.intervalMs() / 6)
+            : settings.roundMs(asked) / 2;
+    if (newest > checked || port.nowMs() >= checkedAt + pauseMs) {
+      check(List.copyOf(pending), newest >= urgentFrom);
+    }
+  }
+
+  private void check(List<PendingManifest> cuts, boolean isUrgent) {
+    PendingManifest newest = cuts.get(cuts.size() - 1);
+    Cut known = last;
+    MetadataImage image = port.image();
+    boolean listsAll = isUrgent || completed < trustedFrom || port.nowMs() >= listAllAt;
+    boolean isNew = newest.attempt > checked;
+    boolean isStuck =
+        newest.cut.backup().id() - cuts.get(0).cut.backup().id() > settings.overdueMs() / 2;
+    checked = newest.attempt;
+    checking = true;
+    port.offload(
+        catalogs -> {
+          BackupCatalog catalog = catalogs.at("");
+          if (listsAll) {
+            Set<String> damaged = damagedIn(catalog, image.clusterId(), isNew);
+            cuts.forEach(it -> it.listAll(damaged));
+          }
+          Cut before = known != null ? known : lastIn(catalog, image.clusterId());
+          PendingManifest complete = null;
+          for (PendingManifest each : cuts) {
+            if (each.complete(catalog, complete == null ? before : complete.cut, image)) {
+              complete = each;
+            }
+          }
+          if (complete == null && isStuck) {
+            // The other leaders have had time to upload the records of this one.
+            cuts.get(Math.max(0, cuts.size() / 2 - 1)).salvage(catalog, before);
+          }
+          return new Checked(before, complete);
+        },
+        result -> {
+          last = result.before();
+          if (result.complete() != null) {
+            listAllAt = listsAll ? port.nowMs() + LIST_ALL_INTERVAL_MS : listAllAt;
+            completed(result.complete());
+          } else if (last == null && health.status().lastCompleteMs() > 0) {
+            health.set(
+                ProblemSource.LAST_BACKUP,
+                "the store lacks the last backup, and the next one is not complete yet");
+          }
+          checked(cuts, isUrgent || isStuck && isNew);
+        },
+        this::storeFailed);
+  }
+
+  /** For each new cut, it looks whether an operator has put copies back. */
+  private static Set<String> damagedIn(BackupCatalog catalog, UUID cluster, boolean readsAgain) {
+    DamagedObjects notes = new DamagedObjects(catalog.store(), cluster);
+    return notes.list().stream()
+        .filter(it -> !readsAgain || notes.check(it))
+        .collect(Collectors.toSet());
+  }
+
+  /** That of an earlier controller; null for none. A damaged one must not stop new backups. */
+  private static Cut lastIn(BackupCatalog catalog, UUID cluster) {
+    List<Backup> all = catalog.list(cluster);
+    return all.isEmpty() ? null : catalog.readIfIntact(all.get(all.size() - 1));
+  }
+
+  private void completed(PendingManifest complete) {
+    // Earlier cuts that are still incomplete lack records that are gone.
+    pending.removeIf(it -> it.attempt <= complete.attempt);
+    last = complete.cut;
+    completed = complete.attempt;
+    health.completed(last.backup(), complete.holdMs);
+    health.clear(ProblemSource.STORE);
+    if (!last.older().isEmpty()) {
+      health.set(ProblemSource.LAST_BACKUP, last.olderText());
+    } else if (completed >= trustedFrom) {
+      health.clear(ProblemSource.LAST_BACKUP);
+    }
+  }
+
+  private void checked(List<PendingManifest> cuts, boolean hurries) {
+    PendingManifest newest = cuts.get(cuts.size() - 1);
+    // A later cut may also wait for uploads, which hides the loss.
+    List<LostRecords> losses =
+        cuts.stream()
+            .filter(it -> it.attempt > completed)
+            .flatMap(it -> it.lossesOf(newest.cut).stream())
+            .distinct()
+            .toList();
+    if (!losses.isEmpty()) {
+      listAllAt = port.nowMs();
+      health.set(ProblemSource.LAST_BACKUP, losses.get(0).text());
+    }
+    if (newest.attempt > completed && newest.missing().isEmpty()) {
+      String reason =
+          "%s is unavailable, so newer backups can restore only single other topics"
+              .formatted(newest.cut.metadata().nameOf(newest.unavailable.get(0)));
+      health.set(ProblemSource.STORE, reason);
+      progress = new BackupProgress("waiting, because " + reason, 0, 0);
+    }
+    pending.removeIf(it -> it.attempt <= newest.attempt && it.missing().isEmpty());
+    Set<PartitionId> wanted = new LinkedHashSet<>(hurries ? newest.missing() : List.of());
+    losses.forEach(it -> wanted.add(it.partition()));
+    upload(
+        newest.cut,
+        wanted.stream().filter(port.image().partitions()::containsKey).toList(),
+        losses);
+  }
+
+  /** Asks the leaders not to wait for their next upload. */
+  private void upload(Cut cut, List<PartitionId> missing, List<LostRecords> losses) {
+    int total = cut.partitions().size();
+    asked = missing.size();
+    if (!missing.isEmpty()) {
+      progress =
+          new BackupProgress(
+              "waiting for the upload or the open transactions of "
+                  + cut.metadata().nameOf(missing.get(0)),
+              total - missing.size(),
+              total);
+    }
+    List<ReplicaRequestRounds.AddressedRequest> questions =
+        missing.stream()
+            .map(
+                it ->
+                    ReplicaRequestRounds.AddressedRequest.toLeader(
+                        it,
+                        port.image(),
+                        BackupRequest.Kind.UPLOAD,
+                        cut.partitions().get(it).range().end()))
+            .toList();
+    Consumer<List<BackupResponse>> done = answers -> answered(missing, answers, losses);
+    if (losses.isEmpty()) {
+      rounds.askOnce(questions, BackupResponse.class, settings.timeoutMs(), done);
+    } else {
+      rounds.ask(questions, BackupResponse.class, settings.timeoutMs(), done);
+    }
+  }
+
+  /** A damaged object stays if it is the only copy of its other records. */
+  private void answered(
+      List<PartitionId> partitions, List<BackupResponse> answers, List<LostRecords> losses) {
+    answers.stream()
+        .filter(it -> it.error() == ErrorCode.NONE && !it.message().isEmpty())
+        .findFirst()
+        .ifPresent(it -> health.fail(ProblemSource.STORE, it.message()));
+    List<String> replaceable = new ArrayList<>();
+    for (LostRecords loss : losses) {
+      int index = partitions.indexOf(loss.partition());
+      if (index < 0 || answers.get(index).error() != ErrorCode.NONE) {
+        continue;
+      }
+      if (answers.get(index).startOffset() > loss.offset()) {
+        health.fail(
+            ProblemSource.STORE,
+            loss.text()
+                + ", and its records are on no disk. Put a copy back, or delete those records");
+      } else if (loss.damaged() != null && answers.get(index).message().isEmpty()) {
+        replaceable.add(loss.damaged());
+      }
+    }
+    if (replaceable.isEmpty()) {
+      pause();
+      return;
+    }
+    UUID cluster = port.image().clusterId();
+    port.offload(
+        it ->
+            replaceable.stream()
+                .filter(new DamagedObjects(it.at("").store(), cluster)::delete)
+                .toList(),
+        deleted -> {
+          deleted.forEach(
+              it ->
+                  port.report(
+                      true,
+                      "Deleted the damaged object %s; its leader uploads the records again"
+                          .formatted(it)));
+          pause();
+        },
+        this::storeFailed);
+  }
+
+  private void storeFailed(RuntimeException failure) {
+    health.fail(ProblemSource.STORE, failure.getMessage());
+    pause();
+  }
+
+  private void pause() {
+    checking = false;
+    checkedAt = port.nowMs();
+  }
+}

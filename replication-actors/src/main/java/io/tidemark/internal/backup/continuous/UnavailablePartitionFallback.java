@@ -1,0 +1,102 @@
+package io.tidemark.internal.backup.continuous;
+
+import io.tidemark.internal.archive.ArchiveListing;
+import io.tidemark.internal.archive.CoveringObjects;
+import io.tidemark.internal.archive.format.ArchivedObject;
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.backup.restore.SelectedBackup;
+import io.tidemark.internal.catalog.BackupCatalog;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.coordinator.transaction.TransactionRecord;
+import io.tidemark.internal.log.index.LeaderEpochs;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.TransactionState;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatches;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+
+/** Fills the unavailable partitions of a cut with their parts in the last backup. */
+record UnavailablePartitionFallback(Cut cut, Cut last, List<PartitionId> unavailable) {
+
+  /** They must not tear a transaction apart, or set back entities, machines or groups. Blocks. */
+  boolean areSafe(BackupCatalog catalog) {
+    MetadataImage image = cut.metadata();
+    return last != null
+        && last.backup().id() < cut.backup().id()
+        && !cut.partitions().isEmpty()
+        && last.partitions().keySet().containsAll(unavailable)
+        && unavailable.stream()
+            .noneMatch(it -> TopicName.isInternal(image.topicsById().get(it.topicId()).name()))
+        && image.partitionsOf(TopicName.TRANSACTIONS).stream()
+            .noneMatch(it -> mayTear(it, catalog));
+  }
+
+  /** Reads what one coordinator has written since the last backup. */
+  private boolean mayTear(PartitionId coordinator, BackupCatalog catalog) {
+    LogRange now = cut.partitions().get(coordinator).range();
+    Cut.Part part = last.partitions().get(coordinator);
+    long from = part == null ? 0 : part.range().end();
+    LeaderEpochs epochs = part == null ? LeaderEpochs.EMPTY : part.range().epochs();
+    if (from > now.end()
+        || from > now.start() && now.epochs().epochAt(from - 1) != epochs.epochAt(from - 1)) {
+      // An unclean election has ended the history of the last backup.
+      return true;
+    }
+    // The log's start may have passed the last backup's end.
+    int known = epochs.latest();
+    List<LeaderEpochs.Entry> both =
+        Stream.concat(
+                epochs.entries().stream().filter(it -> it.startOffset() < now.start()),
+                now.epochs().entries().stream().filter(it -> it.epoch() > known))
+            .toList();
+    PartitionFolder folder = catalog.folder(cut.backup().clusterId(), coordinator);
+    CoveringObjects cover =
+        ArchiveListing.uploadsOf(
+            new LogRange(
+                from, now.end(), from < now.start() ? LeaderEpochs.of(both) : now.epochs()),
+            folder);
+    return !cover.isComplete()
+        || cover.objects().stream().anyMatch(it -> tears(ArchivedObject.open(folder, it), cover));
+  }
+
+  private boolean tears(ArchivedObject object, CoveringObjects cover) {
+    return IntStream.range(0, object.ranges())
+        .boxed()
+        .flatMap(it -> RecordBatches.list(object.read(it)).stream())
+        .filter(it -> it.nextOffset() > cover.start() && it.baseOffset() < cover.end())
+        .flatMap(it -> StreamSupport.stream(it.records().spliterator(), false))
+        .anyMatch(this::tears);
+  }
+
+  /**
+   * An older part lacks the records of a later commit, and the markers of its open transactions.
+   */
+  private boolean tears(Record record) {
+    return TransactionRecord.CODEC.decode(SelectedBackup.valueOf(record))
+            instanceof TransactionRecord.Changed it
+        && (it.state() == TransactionState.PREPARE_COMMIT
+                && !Collections.disjoint(it.partitions(), unavailable)
+            || unavailable.stream()
+                .map(last.partitions()::get)
+                .anyMatch(part -> part.stable() < part.range().end()));
+  }
+
+  Cut whole() {
+    Map<PartitionId, Cut.Part> parts = new LinkedHashMap<>(cut.partitions());
+    Map<PartitionId, Long> older = new LinkedHashMap<>();
+    for (PartitionId id : unavailable) {
+      parts.put(id, last.partitions().get(id));
+      older.put(id, last.older().getOrDefault(id, last.backup().timeMs()));
+    }
+    return new Cut(cut.backup(), cut.metadata(), parts, older);
+  }
+}

@@ -1,0 +1,87 @@
+package io.tidemark.internal.backup.ownership;
+
+import io.tidemark.internal.archive.store.ObjectStore;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.context.BackupPort;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.catalog.FencingTokenFolder;
+import io.tidemark.internal.protocol.metadata.StoreWriter.Mark;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * Finds out whether a cluster that a restore would replace still runs. Both would then make the
+ * same calls and run the same jobs. A running {@link StoreFolderOwnership} answers a claim with a
+ * new mark.
+ */
+public final class OriginalClusterCheck {
+  /** An owner looks every two leases. The rest is for an election, or a slow store. */
+  private static final int CLAIMS = 10;
+
+  private record Observation(Map<UUID, Mark> marks, boolean hasClaimed) {}
+
+  private final BackupPort port;
+  private final String url;
+  private final List<UUID> clusters;
+
+  /** Without the right to write a claim, only the owner's regular mark shows that it runs. */
+  private final long endsAt;
+
+  private Map<UUID, Mark> first;
+  private int claims;
+  private boolean runs;
+  private boolean hasEnded;
+
+  public OriginalClusterCheck(
+      BackupPort port, BackupSettings settings, String url, List<UUID> clusters) {
+    this.port = port;
+    this.url = url;
+    this.clusters = clusters;
+    this.endsAt =
+        port.nowMs() + StoreFolderOwnership.MARK_INTERVAL_MS + CLAIMS * settings.leaseMs();
+  }
+
+  public boolean hasEnded() {
+    return hasEnded;
+  }
+
+  public boolean runs() {
+    return runs;
+  }
+
+  /** Call it once in each lease, until it has ended. */
+  public void step(Runnable done, Consumer<RuntimeException> failed) {
+    port.offload(
+        it -> look(it.at(url).store()),
+        look -> {
+          first = first == null ? look.marks() : first;
+          claims += look.hasClaimed() ? 1 : 0;
+          runs = !first.equals(look.marks());
+          hasEnded = runs || first.isEmpty() || claims >= CLAIMS || port.nowMs() >= endsAt;
+          if (runs) {
+            port.report(
+                true,
+                "The original cluster still writes to the store, so this restore is a rehearsal. It lacks the original's later records. To replace the original, back it up, stop it, and restore again");
+          }
+          done.run();
+        },
+        failed);
+  }
+
+  private Observation look(ObjectStore store) {
+    Map<UUID, Mark> marks = new HashMap<>();
+    clusters.forEach(
+        id -> marks.computeIfAbsent(id, it -> new FencingTokenFolder(store, it).list().top()));
+    try {
+      clusters.stream()
+          .filter(marks::containsKey)
+          .forEach(it -> new FencingTokenFolder(store, it).claim());
+      return new Observation(marks, true);
+    } catch (ObjectStoreException readOnly) {
+      return new Observation(marks, false);
+    }
+  }
+}

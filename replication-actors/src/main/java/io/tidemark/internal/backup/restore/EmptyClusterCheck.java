@@ -1,0 +1,124 @@
+package io.tidemark.internal.backup.restore;
+
+import io.tidemark.internal.backup.context.ReplicaRequestRounds;
+import io.tidemark.internal.coordinator.group.record.GroupRecord;
+import io.tidemark.internal.coordinator.group.record.GroupRecordCodec;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.standby.RuntimeRecords;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+
+/**
+ * Finds out whether a cluster has data. Coordinators and state machines write records as soon as
+ * their nodes start, so it reads the internal topics. Only offsets and state count as data there.
+ *
+ * @param sealed whether all leaders must already reject writes. Then the result stays true
+ * @param found gets what the data is; null when there is none
+ * @param retry gets the reason why the result is unknown
+ */
+public record EmptyClusterCheck(
+    MetadataImage image, boolean sealed, Consumer<String> found, Consumer<String> retry) {
+
+  private static final int FETCH_BYTES = 64 << 10;
+
+  public void start(ReplicaRequestRounds rounds, long timeoutMs) {
+    List<PartitionId> all =
+        image.topicsByName().keySet().stream()
+            .flatMap(it -> image.partitionsOf(it).stream())
+            .toList();
+    rounds.ask(
+        all.stream()
+            .map(
+                it ->
+                    ReplicaRequestRounds.AddressedRequest.toLeader(
+                        it, image, BackupRequest.Kind.DESCRIBE, 0))
+            .toList(),
+        BackupResponse.class,
+        timeoutMs,
+        answers -> {
+          Map<PartitionId, Long> ends = new LinkedHashMap<>();
+          for (int i = 0; i < all.size(); i++) {
+            BackupResponse answer = answers.get(i);
+            if (answer.startOffset() > 0
+                || answer.endOffset() > 0 && !TopicName.isInternal(topicOf(all.get(i)))) {
+              found.accept(hasRecords(all.get(i)));
+              return;
+            } else if (answer.endOffset() > 0) {
+              ends.put(all.get(i), answer.endOffset());
+            }
+          }
+          String problem = ReplicaRequestRounds.problemOf(all, answers, image);
+          if (problem == null
+              && answers.stream()
+                  .allMatch(
+                      it -> (it.sealed() || !sealed) && it.highWatermark() == it.endOffset())) {
+            read(ends, rounds, timeoutMs);
+          } else {
+            retry.accept(Objects.requireNonNullElse(problem, "the leaders still write"));
+          }
+        });
+  }
+
+  private void read(Map<PartitionId, Long> ends, ReplicaRequestRounds rounds, long timeoutMs) {
+    List<PartitionId> asked = List.copyOf(ends.keySet());
+    rounds.ask(
+        asked.stream()
+            .map(
+                it ->
+                    new ReplicaRequestRounds.AddressedRequest(
+                        image.partition(it).leader(),
+                        FetchRequest.reader(
+                            it, image.partition(it).leaderEpoch(), 0, 0, FETCH_BYTES)))
+            .toList(),
+        FetchResponse.class,
+        timeoutMs,
+        answers -> {
+          for (int i = 0; i < asked.size(); i++) {
+            PartitionId id = asked.get(i);
+            List<RecordBatch> batches = RecordBatches.list(answers.get(i).records());
+            if (batches.isEmpty()) {
+              retry.accept(image.nameOf(id) + " cannot be read");
+              return;
+            }
+            if (batches.get(batches.size() - 1).nextOffset() < ends.get(id)
+                || batches.stream().anyMatch(it -> hasData(topicOf(id), it))) {
+              found.accept(hasRecords(id));
+              return;
+            }
+          }
+          found.accept(null);
+        });
+  }
+
+  /** Transactions need producer IDs, which the controller checks. */
+  private static boolean hasData(String topic, RecordBatch batch) {
+    if (topic.equals(TopicName.GROUPS)) {
+      return batch.records().stream()
+          .anyMatch(
+              it ->
+                  GroupRecordCodec.decode(SelectedBackup.valueOf(it))
+                      instanceof GroupRecord.OffsetsCommitted);
+    }
+    return TopicName.hasStandbys(topic)
+        && !batch.records().stream().allMatch(RuntimeRecords::isBookkeeping);
+  }
+
+  private String topicOf(PartitionId id) {
+    return image.topicsById().get(id.topicId()).name();
+  }
+
+  private String hasRecords(PartitionId id) {
+    return "topic '%s' has records".formatted(topicOf(id));
+  }
+}

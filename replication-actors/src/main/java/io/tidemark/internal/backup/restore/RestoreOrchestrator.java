@@ -1,0 +1,356 @@
+package io.tidemark.internal.backup.restore;
+
+import io.tidemark.common.Backup;
+import io.tidemark.common.BackupProgress;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.context.BackupPort;
+import io.tidemark.internal.backup.context.BackupResponses;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.backup.context.ReplicaRequestRounds;
+import io.tidemark.internal.backup.ownership.ClusterLineage;
+import io.tidemark.internal.backup.ownership.OriginalClusterCheck;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.controller.decision.MetadataDecision;
+import io.tidemark.internal.controller.recovery.BackupChanges;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.BackupTask;
+import io.tidemark.internal.protocol.metadata.Origin;
+import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import io.tidemark.internal.protocol.metadata.RestoreState.Phase;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Drives a restore through its phases, one step at a time. All progress is in the metadata and in
+ * the replicas' logs, so the next controller continues without a client.
+ */
+public final class RestoreOrchestrator {
+
+  /** A call that waits for a restore learns of its end within this time. */
+  private static final long ANSWER_MS = 60_000;
+
+  /** Each step that waits or retries names its reason. */
+  private static final String BECAUSE = ", because ";
+
+  private static final int MAX_CALLS = 32;
+
+  private record Chosen(SelectedBackup choice, Origin origin) {}
+
+  private record TaskRequest(UUID id, BackupTask task) {}
+
+  private record RejectedRequest(UUID id, ControllerResponse response) {}
+
+  private final BackupPort port;
+  private final ReplicaRequestRounds rounds;
+  private final BackupSettings settings;
+  private final SourceBackupPin pin;
+
+  /** The last calls that have waited, and whether their restore was cancelled. */
+  private final Map<UUID, Boolean> waiting = new LinkedHashMap<>();
+
+  private final List<Consumer<ControllerResponse>> cancels = new ArrayList<>();
+  private boolean busy;
+  private long stepAt;
+
+  /** Until then, a restore that has finished itself still counts as the answer to its task. */
+  private long answersUntil;
+
+  /** The call whose restore has not begun yet; null for none. */
+  private TaskRequest wanted;
+
+  /** Null unless a cluster that restores itself asks, or has just asked, its original. */
+  private OriginalClusterCheck original;
+
+  private RejectedRequest refused;
+  private Cut cut;
+  private RestoreProgressTracker filling;
+  private String step = "";
+
+  /** Names a missing or damaged object; null for none. */
+  private String lost;
+
+  public RestoreOrchestrator(
+      BackupPort port, ReplicaRequestRounds rounds, BackupSettings settings) {
+    this.port = port;
+    this.rounds = rounds;
+    this.settings = settings;
+    this.pin = new SourceBackupPin(port, settings);
+  }
+
+  private RestoreState state() {
+    return port.image().backups().restore();
+  }
+
+  public boolean isIdle() {
+    return !hasWork() && pin.isIdle() && cancels.isEmpty();
+  }
+
+  public Set<UUID> openCalls() {
+    return waiting.keySet();
+  }
+
+  private boolean hasWork() {
+    return wanted != null || busy || state().running() && !state().cancelled();
+  }
+
+  /** The result answers each later request of this call. */
+  public Supplier<ControllerResponse> cancel() {
+    ControllerResponse[] answer = {BackupResponses.running(new BackupProgress("cancelling", 0, 0))};
+    if (cancels.size() == MAX_CALLS) {
+      cancels.remove(0);
+    }
+    cancels.add(
+        it ->
+            answer[0] =
+                it instanceof ControllerResponse.Failed ? it : BackupResponses.done(List.of(), 0));
+    return () -> answer[0];
+  }
+
+  /** Between two steps, so that no decision of the restore follows it. */
+  private void cancelNow() {
+    boolean wasRunning = hasWork();
+    busy = true;
+    port.decide(
+        BackupChanges.cancel(),
+        answer -> {
+          if (wasRunning && !(answer instanceof ControllerResponse.Failed)) {
+            waiting.replaceAll((id, before) -> true);
+            wanted = null;
+            lost = null;
+          }
+          cancels.forEach(it -> it.accept(answer));
+          cancels.clear();
+          pause("", 0);
+        });
+  }
+
+  /** Why the running restore makes no progress; null if it does. */
+  String problem() {
+    return lost == null && step.contains(BECAUSE) ? step : lost;
+  }
+
+  public ControllerResponse answer(UUID id, BackupTask task) {
+    RestoreState state = state();
+    if (refused != null && refused.id().equals(id)) {
+      return refused.response();
+    }
+    if (state.cancelled() || waiting.computeIfAbsent(id, it -> false)) {
+      return new ControllerResponse.Failed(
+          ErrorCode.INVALID_REQUEST,
+          state.cancelled() ? RestoreState.CANCELLED_TEXT : "the restore was cancelled");
+    }
+    if (waiting.size() > MAX_CALLS) {
+      waiting.remove(waiting.keySet().iterator().next());
+    }
+    if (isFor(task, state) && !state.running()) {
+      return filling == null || cut == null
+          ? BackupResponses.done(List.of(state.backup()), 0)
+          : BackupResponses.done(cut, filling.progress("").total());
+    }
+    if (isFor(task, state) && lost != null) {
+      return new ControllerResponse.Failed(
+          ErrorCode.KAFKA_STORAGE_ERROR,
+          lost
+              + ". The restore continues when the object is back; repeat this call to wait for it, or cancel it");
+    }
+    if (state.running() ? !isFor(task, state) : wanted != null && !wanted.task().equals(task)) {
+      return new ControllerResponse.Failed(
+          ErrorCode.INVALID_REQUEST, "another restore is running; wait for its end, or cancel it");
+    }
+    if (!state.running()) {
+      step = wanted == null ? "looking for the backup" : step;
+      wanted = new TaskRequest(id, task);
+    }
+    return BackupResponses.running(
+        state.phase() == Phase.FILLING && filling != null
+            ? filling.progress(step)
+            : new BackupProgress(step, 0, 0));
+  }
+
+  private boolean isFor(BackupTask task, RestoreState state) {
+    return (state.phase() != Phase.NONE || port.nowMs() < answersUntil)
+        && state.url().equals(task.url())
+        && state.askedMs() == task.timeMs()
+        && (task.clusterId() == null || task.clusterId().equals(state.backup().clusterId()))
+        && state.copy().topic().equals(task.topic())
+        && state.copy().newName().equals(task.newName())
+        && (state.whole() || hasRestored(task.newName()));
+  }
+
+  private boolean hasRestored(String name) {
+    TopicImage topic = port.image().topicsByName().get(name);
+    return topic != null && port.image().backups().topics().containsKey(topic.id());
+  }
+
+  public void step() {
+    RestoreState state = state();
+    if (!busy && !cancels.isEmpty()) {
+      cancelNow();
+    }
+    if (!pin.step(state.running() ? !state.cancelled() : busy || original != null)
+        || !hasWork()
+        || busy
+        || port.nowMs() < stepAt
+        || port.image().clusterId() == null) {
+      return;
+    }
+    busy = true;
+    if (!state.running()) {
+      begin(wanted);
+      return;
+    }
+    wanted = null;
+    if (cut == null) {
+      port.offload(it -> it.cutOf(state), this::read, this::storeFailed);
+    } else if (state.phase() == Phase.CHECKING) {
+      check(true, data -> decide(BackupChanges.checked(cut, data == null)));
+    } else if (state.phase() == Phase.CREATING) {
+      decide(BackupChanges.create(cut, port.voters()));
+    } else if (port.image().backups().topics().containsValue(true)) {
+      filling = filling == null ? new RestoreProgressTracker(port, rounds, settings, cut) : filling;
+      filling.step(this::polled);
+    } else {
+      port.report(
+          false,
+          "The backup of %s of cluster %s is restored"
+              .formatted(state.backup().time(), state.backup().clusterId()));
+      if (!cut.older().isEmpty()) {
+        port.report(true, "In the restored backup, " + cut.olderText());
+      }
+      answersUntil = port.image().backups().isClosed() ? port.nowMs() + ANSWER_MS : 0;
+      decide(BackupChanges.opened());
+    }
+  }
+
+  private void begin(TaskRequest call) {
+    if (original != null && !original.hasEnded()) {
+      original.step(
+          () -> pause("asking whether the original still runs", settings.leaseMs()), this::refuse);
+      return;
+    }
+    UUID own = port.image().clusterId();
+    filling = null;
+    lost = null;
+    ControllerResponse refusal =
+        call.task().topic().isEmpty() ? BackupChanges.refuseRestore(port.image()) : null;
+    if (refusal != null) {
+      refuse(refusal);
+      return;
+    }
+    long now = port.wallClockMs();
+    port.offload(
+        catalogs -> {
+          SelectedBackup it = SelectedBackup.of(call.task(), own, settings.enabled(), catalogs);
+          return new Chosen(
+              it,
+              it.restore().whole()
+                  ? ClusterLineage.in(catalogs.at(call.task().url()), true).originOf(it.cut(), now)
+                  : Origin.NONE);
+        },
+        chosen -> pin.begin(chosen.choice().restore(), () -> begin(call, chosen), this::refuse),
+        this::refuse);
+  }
+
+  private void begin(TaskRequest call, Chosen chosen) {
+    SelectedBackup choice = chosen.choice();
+    cut = choice.cut();
+    if (!choice.restore().whole()) {
+      decide(BackupChanges.copy(cut, choice.restore(), call.id(), port.voters()));
+      return;
+    }
+    Collection<RestoreOrder> orders = port.image().backups().orders().values();
+    if (original == null
+        && !orders.isEmpty()
+        && orders.stream().noneMatch(RestoreOrder::rehearsal)) {
+      List<UUID> replaced =
+          Stream.concat(Stream.of(cut.backup()), chosen.origin().replaced().stream())
+              .map(Backup::clusterId)
+              .distinct()
+              .toList();
+      original = new OriginalClusterCheck(port, settings, call.task().url(), replaced);
+      pause(step, 0);
+      return;
+    }
+    Origin origin = chosen.origin().with(RestoreOrder.NONE, original != null && original.runs());
+    original = null;
+    // This first check keeps a mistaken call from stopping the writes of a cluster in use.
+    check(
+        false,
+        data -> {
+          if (data == null) {
+            decide(BackupChanges.seal(cut, choice.restore(), origin));
+          } else {
+            refuse(BackupChanges.notEmpty(data));
+          }
+        });
+  }
+
+  private void check(boolean sealed, Consumer<String> found) {
+    new EmptyClusterCheck(
+            port.image(),
+            sealed,
+            found,
+            why -> pause("checking that the cluster is empty; " + why, settings.holdMs()))
+        .start(rounds, settings.timeoutMs());
+  }
+
+  private void decide(MetadataDecision decision) {
+    port.decide(
+        decision,
+        answer -> {
+          if (!(answer instanceof ControllerResponse.Failed failed)) {
+            wanted = null;
+            pause("creating the topics", 0);
+          } else if (wanted != null && !failed.error().isRetriable()) {
+            refuse(failed);
+          } else {
+            pause("waiting, because " + failed.message(), settings.holdMs());
+          }
+        });
+  }
+
+  private void refuse(RuntimeException failure) {
+    refuse(BackupResponses.failed(failure));
+  }
+
+  private void refuse(ControllerResponse response) {
+    refused = new RejectedRequest(wanted.id(), response);
+    wanted = null;
+    original = null;
+    cut = null;
+    busy = false;
+  }
+
+  private void read(Cut found) {
+    cut = found;
+    lost = null;
+    busy = false;
+  }
+
+  private void storeFailed(RuntimeException failure) {
+    lost = failure instanceof ObjectStoreException it && !it.isLost() ? null : failure.getMessage();
+    pause("retrying, because " + failure.getMessage(), settings.timeoutMs());
+  }
+
+  private void polled(RestoreProgressTracker.Poll poll) {
+    lost = poll.lost();
+    pause(poll.step(), poll.pauseMs());
+  }
+
+  private void pause(String reason, long ms) {
+    step = BackupResponses.shortened(reason);
+    stepAt = port.nowMs() + ms;
+    busy = false;
+  }
+}

@@ -1,0 +1,142 @@
+package io.tidemark.internal.backup.restore;
+
+import io.tidemark.common.BackupProgress;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.backup.context.BackupPort;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.backup.context.ReplicaRequestRounds;
+import io.tidemark.internal.catalog.BackupLogReader;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.controller.recovery.BackupChanges;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.BackupResponse;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * Watches the replicas that read a backup, and opens each topic when all its live replicas are
+ * complete. Replicas that are down catch up from the leaders later.
+ */
+final class RestoreProgressTracker {
+
+  /**
+   * @param lost names a missing or damaged object; null for none
+   */
+  record Poll(String step, String lost, long pauseMs) {}
+
+  /** Leaves room for other requests among those that wait for the quorum. */
+  private static final int MAX_OPENING = 100;
+
+  private final BackupPort port;
+  private final ReplicaRequestRounds rounds;
+  private final BackupSettings settings;
+  private final Cut cut;
+  private final RestoreState restore;
+  private final TieredObjectCopier copies;
+  private final Set<UUID> opening = new HashSet<>();
+  private final long total;
+  private long missing;
+
+  RestoreProgressTracker(
+      BackupPort port, ReplicaRequestRounds rounds, BackupSettings settings, Cut cut) {
+    this.port = port;
+    this.rounds = rounds;
+    this.settings = settings;
+    this.cut = cut;
+    this.restore = port.image().backups().restore();
+    this.copies = new TieredObjectCopier(port, restore);
+    Collection<PartitionId> all =
+        restore.whole()
+            ? cut.partitions().keySet()
+            : cut.metadata().partitionsOf(restore.copy().topic());
+    this.total =
+        all.stream()
+            .map(it -> cut.partitions().get(it).range())
+            .mapToLong(it -> it.end() - it.start())
+            .sum();
+    this.missing = total;
+  }
+
+  BackupProgress progress(String step) {
+    return new BackupProgress(step, total - missing, total);
+  }
+
+  void step(Consumer<Poll> done) {
+    MetadataImage image = port.image();
+    List<TopicImage> topics =
+        image.topicsByName().values().stream()
+            .filter(it -> image.backups().fills(it.id()))
+            .toList();
+    List<ReplicaRequestRounds.AddressedRequest> questions = new ArrayList<>();
+    for (TopicImage topic : topics) {
+      for (PartitionId id : image.partitionsOf(topic.name())) {
+        BackupRequest request =
+            new BackupRequest(
+                id, image.partition(id).leaderEpoch(), BackupRequest.Kind.RESTORED, 0);
+        BackupChanges.liveReplicas(id, image)
+            .forEach(it -> questions.add(new ReplicaRequestRounds.AddressedRequest(it, request)));
+      }
+    }
+    long pauseMs = settings.roundMs(questions.size());
+    rounds.ask(
+        questions,
+        BackupResponse.class,
+        settings.timeoutMs() + pauseMs,
+        answers -> done.accept(answered(image, topics, answers.iterator(), pauseMs / 2)));
+  }
+
+  private Poll answered(
+      MetadataImage image,
+      List<TopicImage> topics,
+      Iterator<BackupResponse> answers,
+      long pauseMs) {
+    String step = "reading the backup";
+    String lost = null;
+    long left = 0;
+    for (TopicImage topic : topics) {
+      boolean complete = true;
+      for (PartitionId id : image.partitionsOf(topic.name())) {
+        LogRange range = cut.partitions().get(BackupLogReader.sourceOf(id, restore, cut)).range();
+        List<Integer> live = BackupChanges.liveReplicas(id, image);
+        long slowest = live.isEmpty() ? 0 : range.end();
+        complete &= !live.isEmpty();
+        step = live.isEmpty() ? "waiting for a node with a replica of " + image.nameOf(id) : step;
+        for (int broker : live) {
+          BackupResponse answer = answers.next();
+          complete &= answer.error() == ErrorCode.NONE;
+          slowest = Math.min(slowest, answer.endOffset());
+          if (answer.error() == ErrorCode.KAFKA_STORAGE_ERROR) {
+            lost =
+                "broker %s cannot restore %s: %s"
+                    .formatted(broker, image.nameOf(id), answer.message());
+          } else if (answer.error() == ErrorCode.OFFSET_NOT_AVAILABLE
+              && !answer.message().isEmpty()) {
+            step = "broker %s retries, because %s".formatted(broker, answer.message());
+          }
+        }
+        left += range.end() - Math.max(range.start(), slowest);
+      }
+      if (complete
+          && BackupLogReader.staysTiered(topic.id(), restore, cut)
+          && !copies.haveCopied(topic)) {
+        step = copies.step();
+        lost = lost == null ? copies.lost() : lost;
+      } else if (complete && opening.size() < MAX_OPENING && opening.add(topic.id())) {
+        port.decide(BackupChanges.open(topic, image), answer -> opening.remove(topic.id()));
+      }
+    }
+    missing = Math.min(missing, left);
+    return new Poll(step, lost, pauseMs);
+  }
+}

@@ -1,0 +1,107 @@
+package io.tidemark.internal.backup.restore;
+
+import io.tidemark.internal.backup.context.BackupPort;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.catalog.BackupExpiryConstraints;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import java.util.UUID;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/** Keeps another cluster from deleting the backup that this one restores. */
+final class SourceBackupPin {
+  private static final long RENEWAL_MS = 600_000;
+
+  private final BackupPort port;
+  private final BackupSettings settings;
+
+  /** The restore that may have a pin; null for none. */
+  private RestoreState pinned;
+
+  private boolean busy;
+  private boolean hasWarned;
+  private long renewAt;
+
+  SourceBackupPin(BackupPort port, BackupSettings settings) {
+    this.port = port;
+    this.settings = settings;
+    RestoreState known = port.image().backups().restore();
+    this.pinned = known.phase() != RestoreState.Phase.NONE && isForeign(known) ? known : null;
+  }
+
+  private boolean isForeign(RestoreState restore) {
+    return !restore.backup().clusterId().equals(port.image().clusterId());
+  }
+
+  boolean isIdle() {
+    return pinned == null;
+  }
+
+  /**
+   * Pins the backup before its restore begins.
+   *
+   * @param expired gets the failure if the backup has expired meanwhile
+   */
+  void begin(RestoreState restore, Runnable next, Consumer<RuntimeException> expired) {
+    if (isForeign(restore)) {
+      pin(
+          restore,
+          () ->
+              port.offload(
+                  it -> it.at(restore.url()).read(restore.backup()), cut -> next.run(), expired));
+    } else {
+      next.run();
+    }
+  }
+
+  /** Returns whether the restore may take its next step. */
+  boolean step(boolean isNeeded) {
+    if (!busy && pinned != null && !isNeeded) {
+      // If this fails, the owner drops the pin after a day.
+      change(pinned, BackupExpiryConstraints::unpin, failure -> pinned = null);
+    } else if (!busy && pinned != null && port.nowMs() >= renewAt) {
+      pin(pinned, () -> {});
+    }
+    return !busy;
+  }
+
+  /** A restore needs only the right to read, so it goes on without a pin. */
+  private void pin(RestoreState restore, Runnable next) {
+    pinned = restore;
+    change(
+        restore,
+        (holds, own) -> holds.pin(own, restore.backup()),
+        failure -> {
+          renewAt = port.nowMs() + (failure == null ? RENEWAL_MS : 10 * settings.timeoutMs());
+          if (failure != null && !hasWarned) {
+            hasWarned = true;
+            port.report(
+                true,
+                "The restore goes on, but cannot keep its backup from expiring: "
+                    + failure.getMessage());
+          }
+          next.run();
+        });
+  }
+
+  private void change(
+      RestoreState restore,
+      BiConsumer<BackupExpiryConstraints, UUID> change,
+      Consumer<RuntimeException> ended) {
+    UUID own = port.image().clusterId();
+    Consumer<RuntimeException> next =
+        failure -> {
+          busy = false;
+          ended.accept(failure);
+        };
+    busy = true;
+    port.offload(
+        it -> {
+          change.accept(
+              new BackupExpiryConstraints(it.at(restore.url()), restore.backup().clusterId()), own);
+          return own;
+        },
+        done -> next.accept(null),
+        next);
+  }
+}

@@ -1,0 +1,128 @@
+package io.tidemark.internal.backup.restore;
+
+import static java.util.stream.Collectors.joining;
+
+import io.tidemark.internal.backup.context.BackupPort;
+import io.tidemark.internal.backup.context.BackupResponses;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.backup.ownership.ClusterLineage;
+import io.tidemark.internal.metadata.BackupsImage;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.BackupTask;
+import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * Starts the restore that {@code tidemark.restore.from} orders, as an operator's call would. It has
+ * no caller, so it reports each obstacle, and retries.
+ */
+public final class StartupRestore {
+  private static final String WORK = "The restore";
+
+  private final BackupPort port;
+  private final RestoreOrchestrator restores;
+  private final BackupSettings settings;
+  private long attempts;
+  private long attemptAt;
+  private boolean choosing;
+
+  /** Null unless it is waiting for this restore to begin. */
+  private BackupTask task;
+
+  private String problem;
+
+  public StartupRestore(BackupPort port, RestoreOrchestrator restores, BackupSettings settings) {
+    this.port = port;
+    this.restores = restores;
+    this.settings = settings;
+  }
+
+  public void step() {
+    BackupsImage backups = port.image().backups();
+    if (!backups.isClosed() || backups.restore().running()) {
+      task = null;
+      report(backups.restore().running() ? restores.problem() : null);
+    } else if (task != null) {
+      if (restores.answer(new UUID(0, attempts), task) instanceof ControllerResponse.Failed it) {
+        failed(it.message());
+      }
+    } else if (!choosing
+        && port.nowMs() >= attemptAt
+        && port.image().brokers().size() >= port.voters()) {
+      choose(backups.orders());
+    }
+  }
+
+  private void choose(Map<Integer, RestoreOrder> orders) {
+    attempts++;
+    RestoreOrder order = orders.values().iterator().next();
+    if (!orders.values().stream().allMatch(order::asksSameAs)) {
+      failed(
+          "the nodes differ in tidemark.restore; restart those that are wrong: "
+              + nodesBySettings(orders));
+      return;
+    }
+    choosing = true;
+    port.offload(
+        catalogs -> {
+          // First, so that it never looks newer if both are the same store.
+          ClusterLineage own =
+              settings.enabled()
+                  ? ClusterLineage.in(catalogs.at(""), order.namesCluster())
+                  : new ClusterLineage(List.of());
+          return ClusterLineage.in(catalogs.at(order.url()), order.namesCluster())
+              .choose(order, own);
+        },
+        cluster -> {
+          choosing = false;
+          task = orders.equals(port.image().backups().orders()) ? order.taskFor(cluster) : null;
+        },
+        failure -> failed(BackupResponses.shortened(failure.getMessage())));
+  }
+
+  /** Short, because the status cuts a reason off. */
+  private static String nodesBySettings(Map<Integer, RestoreOrder> orders) {
+    Map<String, List<Integer>> nodes = new TreeMap<>();
+    orders.forEach(
+        (id, it) -> {
+          String text =
+              it.url()
+                  + (it.namesCluster() ? " of cluster " + it.clusterId() : "")
+                  + (it.timeMs() == Long.MAX_VALUE
+                      ? ""
+                      : " at " + Instant.ofEpochMilli(it.timeMs()));
+          nodes.computeIfAbsent(text, key -> new ArrayList<>()).add(id);
+        });
+    return nodes.entrySet().stream()
+        .map(it -> "nodes " + it.getValue() + " restore " + it.getKey())
+        .collect(joining("; "));
+  }
+
+  private void failed(String reason) {
+    choosing = false;
+    task = null;
+    attemptAt = port.nowMs() + Math.min(attempts, 10) * settings.timeoutMs();
+    report(reason);
+  }
+
+  /**
+   * Only the first of several changing reasons is logged while replicas read, because each poll may
+   * name another one.
+   */
+  private void report(String reason) {
+    if (Objects.equals(reason, problem)) {
+      return;
+    }
+    if (reason != null && (problem == null || restores.isIdle())) {
+      port.report(true, "The restore cannot continue, and the controller retries: " + reason);
+    }
+    problem = reason;
+    port.setFailure(WORK, reason);
+  }
+}

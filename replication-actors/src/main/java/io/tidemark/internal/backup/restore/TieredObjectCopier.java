@@ -1,0 +1,123 @@
+package io.tidemark.internal.backup.restore;
+
+import io.tidemark.internal.archive.ArchiveListing;
+import io.tidemark.internal.archive.ObjectRewrite;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.context.BackupPort;
+import io.tidemark.internal.catalog.BackupCatalogProvider;
+import io.tidemark.internal.catalog.BackupLogReader;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * Copies the old records of restored tiered topics to the new cluster's own folders, because the
+ * backup's may expire. It begins when a topic's replicas are complete, so it sees each object that
+ * they rely on.
+ */
+final class TieredObjectCopier {
+
+  private static final int AT_ONCE = 4;
+
+  private record Work(UUID topicId, Function<BackupCatalogProvider, List<Work>> run) {}
+
+  private final BackupPort port;
+  private final RestoreState restore;
+  private final UUID own;
+  private final Deque<Work> queue = new ArrayDeque<>();
+
+  /** How much work of each topic waits or runs. */
+  private final Map<UUID, Integer> unfinished = new HashMap<>();
+
+  private int running;
+  private RuntimeException failure;
+
+  TieredObjectCopier(BackupPort port, RestoreState restore) {
+    this.port = port;
+    this.restore = restore;
+    this.own = port.image().clusterId();
+  }
+
+  /** Starts or continues the topic's copies, and returns whether all are done. */
+  boolean haveCopied(TopicImage topic) {
+    if (unfinished.putIfAbsent(topic.id(), topic.partitions()) == null) {
+      for (int i = 0; i < topic.partitions(); i++) {
+        PartitionId id = new PartitionId(topic.id(), i);
+        queue.add(new Work(topic.id(), catalogs -> copiesOf(id, it -> true, catalogs)));
+      }
+    }
+    start();
+    return unfinished.get(topic.id()) == 0;
+  }
+
+  private List<Work> copiesOf(
+      PartitionId id, Predicate<ObjectName> wanted, BackupCatalogProvider catalogs) {
+    Set<ObjectName> copied =
+        Set.copyOf(ArchiveListing.list(catalogs.at("").folder(own, id)).names());
+    return new BackupLogReader(catalogs, restore, id)
+        .remote().stream()
+            .filter(it -> wanted.test(it) && !copied.contains(it))
+            .map(name -> new Work(id.topicId(), it -> copy(id, name, it)))
+            .toList();
+  }
+
+  private List<Work> copy(PartitionId id, ObjectName name, BackupCatalogProvider catalogs) {
+    PartitionFolder from = catalogs.at(restore.url()).folder(restore.backup().clusterId(), id);
+    PartitionFolder to = catalogs.at("").folder(own, id);
+    try {
+      ObjectRewrite.copy(name, from, to);
+      return List.of();
+    } catch (ObjectStoreException e) {
+      if (!e.isLost() || from.has(name)) {
+        throw e;
+      }
+      // The source's controller has merged it. Otherwise this fails, too.
+      return copiesOf(id, it -> it.first() < name.end() && name.first() < it.end(), catalogs);
+    }
+  }
+
+  /** Failed work waits for the next poll. */
+  private void start() {
+    for (;
+        running < AT_ONCE && !port.image().backups().restore().cancelled() && !queue.isEmpty();
+        running++) {
+      Work work = queue.remove();
+      port.offload(
+          work.run(),
+          more -> {
+            running--;
+            failure = null;
+            queue.addAll(more);
+            unfinished.merge(work.topicId(), more.size() - 1, Integer::sum);
+            start();
+          },
+          failed -> {
+            running--;
+            failure = failed;
+            queue.add(work);
+          });
+    }
+  }
+
+  String step() {
+    return failure == null
+        ? "copying the objects of tiered topics; %s are left".formatted(queue.size() + running)
+        : "retrying, because " + failure.getMessage();
+  }
+
+  /** Names a missing object; null for none. */
+  String lost() {
+    return failure instanceof ObjectStoreException it && it.isLost() ? it.getMessage() : null;
+  }
+}

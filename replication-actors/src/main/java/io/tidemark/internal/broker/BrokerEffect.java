@@ -1,0 +1,81 @@
+package io.tidemark.internal.broker;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.repair.MissingRange;
+import io.tidemark.internal.log.repair.ReplacementBatches;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.replica.model.PartitionView;
+
+/** An action that a {@code BrokerCore} requests; actions must be executed in order. */
+public sealed interface BrokerEffect {
+  /** An action on the files of a replica, or for their repair. */
+  sealed interface LogFileEffect extends BrokerEffect {
+    PartitionId partition();
+  }
+
+  /** Sends a request to the leader of the quorum. */
+  record AskController(long requestId, ControllerRequest request) implements BrokerEffect {}
+
+  /** Answers a {@code BrokerInput.Requested}. */
+  record Answer(long token, ControllerResponse response) implements BrokerEffect {}
+
+  /** Gives a replica its metadata, and starts the replica if necessary. */
+  record TakeView(PartitionView view) implements BrokerEffect {}
+
+  /** Stops a replica for ever. Repeated until {@code ReplicaNotice.ReplicaRemoved} confirms it. */
+  record Remove(PartitionId partition) implements BrokerEffect {}
+
+  /** Deletes a removed replica's log. Repeated until {@code BrokerInput.ReplicaErased}. */
+  record EraseLog(PartitionId partition) implements LogFileEffect {}
+
+  /** Stops a replica normally. */
+  record Stop(PartitionId partition) implements BrokerEffect {}
+
+  /**
+   * Moves a replica's log to a separate folder, so that the replica starts with an empty one. If it
+   * is running, stop it first. This effect is repeated until {@code BrokerInput.LogQuarantined}
+   * confirms it.
+   */
+  record QuarantineLog(PartitionId partition) implements LogFileEffect {}
+
+  /**
+   * Does the next step in mending a log; {@code BrokerInput.RepairProgressed} has the result.
+   *
+   * @param supplied for the range that the last step lacked
+   * @param stopsReplica whether the replica must be stopped. If it still runs, it is told to stop,
+   *     and the result is {@code RepairProgress.NeedsStop}
+   */
+  record RepairLog(PartitionId partition, ReplacementBatches supplied, boolean stopsReplica)
+      implements LogFileEffect {}
+
+  /** Asks a broker for records that this broker's log has lost. */
+  record FetchRange(PartitionId partition, RegisteredBroker from, MissingRange range)
+      implements LogFileEffect {}
+
+  /** Answers a {@code BrokerInput.RangeRequested} with the intact batches on this disk. */
+  record SupplyRange(PartitionId partition, RegisteredBroker to, MissingRange range, int maxBytes)
+      implements LogFileEffect {}
+
+  /** Deletes those files of a log in the separate folder whose records the new log has. */
+  record TrimQuarantined(PartitionId partition) implements LogFileEffect {}
+
+  /** Leaves a log in the separate folder to the operator: the broker never uses or deletes it. */
+  record KeepQuarantined(PartitionId partition) implements LogFileEffect {}
+
+  /** Deletes a log in the separate folder. */
+  record DeleteQuarantined(PartitionId partition) implements LogFileEffect {}
+
+  /** The broker leads no partition and is in no ISR, so it can stop. */
+  record Left() implements BrokerEffect {}
+
+  /**
+   * This broker can never join: its directory is another cluster's, or its version does not fit.
+   */
+  record RegistrationRejected(ErrorCode error, String reason) implements BrokerEffect {}
+
+  /** A message for the log. */
+  record Report(boolean error, String message) implements BrokerEffect {}
+}

@@ -1,0 +1,85 @@
+package io.tidemark.internal.broker;
+
+import io.tidemark.internal.log.repair.MissingRange;
+import io.tidemark.internal.log.repair.RepairProgress;
+import io.tidemark.internal.metadata.MetadataChange;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+
+/** An input of a {@code BrokerCore}. */
+public sealed interface BrokerInput {
+
+  /** New committed metadata. */
+  record MetadataChanged(MetadataChange change) implements BrokerInput {}
+
+  /**
+   * The leader of the quorum has changed.
+   *
+   * @param leader −1 when unknown
+   * @param reachable whether requests can be sent to it
+   */
+  record ControllerMoved(int leader, boolean reachable) implements BrokerInput {}
+
+  /** The answer to a {@link BrokerEffect.AskController}. */
+  record ControllerAnswered(long requestId, ControllerResponse response) implements BrokerInput {}
+
+  /**
+   * A request to forward to the controller.
+   *
+   * @param token returned in {@link BrokerEffect.Answer}
+   */
+  record Requested(long token, ControllerRequest request) implements BrokerInput {}
+
+  /** A client has asked for a topic; {@code BrokerCore.describe} returns the answer. */
+  record TopicRequested(String topic) implements BrokerInput {}
+
+  /** The result of a {@link BrokerEffect.RepairLog}. */
+  record RepairProgressed(PartitionId partition, RepairProgress progress) implements BrokerInput {}
+
+  /** Another broker's replica has lost these records. */
+  record RangeRequested(PartitionId partition, int brokerId, MissingRange range)
+      implements BrokerInput {}
+
+  /**
+   * The answer to a {@link BrokerEffect.FetchRange}.
+   *
+   * @param from the first offset of the requested range
+   * @param cleaned whether that broker's compaction may have removed the first batch
+   */
+  record RangeFetched(
+      PartitionId partition, int brokerId, long from, ByteBuffer batches, boolean cleaned)
+      implements BrokerInput {}
+
+  /** The replica's log was moved to the separate folder. */
+  record LogQuarantined(PartitionId partition) implements BrokerInput {}
+
+  /**
+   * The state of the disk; expected before each {@link TimePassed}.
+   *
+   * @param busyNanos how long the oldest unfinished write or flush has lasted; 0 without one
+   * @param full whether the node rejects records
+   */
+  record DiskChecked(long busyNanos, boolean full, long freeBytes) implements BrokerInput {}
+
+  /** The wall clock in ms since the epoch; expected before each {@link TimePassed}. */
+  record ClockRead(long wallClockMs) implements BrokerInput {}
+
+  /** The replica's log is deleted. */
+  record ReplicaErased(PartitionId partition) implements BrokerInput {}
+
+  /** Another broker's process was seen to end. */
+  record PeerDied(int brokerId, UUID incarnation) implements BrokerInput {}
+
+  /** This node is about to stop: hand over the leaderships. */
+  record LeaveRequested() implements BrokerInput {}
+
+  /** Expected every {@code BrokerCore.TICK_NANOS}. */
+  record TimePassed() implements BrokerInput {}
+
+  /** All partitions whose hot standbys on this broker could lead at once. */
+  record StandbysLoaded(List<PartitionId> partitions) implements BrokerInput {}
+}

@@ -1,0 +1,190 @@
+package io.tidemark.internal.broker;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.clock.AgreedClock;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.ControllerResponse.BrokerRegistered;
+import io.tidemark.internal.protocol.controller.ControllerResponse.HeartbeatAnswered;
+import io.tidemark.internal.retry.RequestIdGenerator;
+import io.tidemark.internal.retry.RetryState;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * A broker's state at the controller (KIP-631): registering → alive → leaving → gone. A pure core.
+ *
+ * <p>Invariant: at most one request is outstanding. The answer to any of its attempts counts: the
+ * controller gives one incarnation one epoch, and a heartbeat grants no lease.
+ */
+final class BrokerLifecycle {
+  static final long HEARTBEAT_NANOS = 400_000_000;
+
+  /** So that a heartbeat fits into any frame. */
+  private static final int MAX_LOADED = 2_000;
+
+  private static final long ANSWER_NANOS = 1_000_000_000;
+  private static final long RETRY_NANOS = 100_000_000;
+
+  enum Phase {
+    REGISTERING,
+    ALIVE,
+    LEAVING,
+    GONE
+  }
+
+  private final RetryState request;
+  private RegisterBroker registration;
+
+  /** Heartbeats carry its readings. */
+  final AgreedClock clock = new AgreedClock();
+
+  private Phase phase = Phase.REGISTERING;
+  private long brokerEpoch = -1;
+  private boolean leaveRequested;
+  private List<PartitionId> loaded = List.of();
+
+  BrokerLifecycle(RegisterBroker registration, RequestIdGenerator ids) {
+    this.registration = registration;
+    this.request = new RetryState(ids);
+  }
+
+  /** A request with the ID that its answer must have. */
+  record Ask(long requestId, ControllerRequest request) {}
+
+  /** The request to send now, if any. */
+  Optional<Ask> due(long metadataOffset, long now) {
+    if (phase == Phase.GONE || !request.isDue(now)) {
+      return Optional.empty();
+    }
+    if (!request.isOpen()) {
+      clock.asked(now);
+    }
+    return Optional.of(
+        new Ask(
+            request.send(now + ANSWER_NANOS),
+            phase == Phase.REGISTERING
+                ? registration.at(metadataOffset)
+                : new Heartbeat(
+                    registration.brokerId(),
+                    brokerEpoch,
+                    metadataOffset,
+                    phase == Phase.LEAVING,
+                    loaded,
+                    clock.reading(now))));
+  }
+
+  void setLoaded(Collection<PartitionId> standbys) {
+    loaded = standbys.stream().limit(MAX_LOADED).toList();
+  }
+
+  /**
+   * @param freshIncarnation used when the controller no longer knows the current incarnation
+   */
+  void answered(long answeredId, ControllerResponse response, UUID freshIncarnation, long now) {
+    if (!awaits(answeredId)) {
+      return;
+    }
+    request.retryAt(now + RETRY_NANOS);
+    if (response instanceof BrokerRegistered registered && registered.error() == ErrorCode.NONE) {
+      brokerEpoch = registered.brokerEpoch();
+      phase = leaveRequested ? Phase.LEAVING : Phase.ALIVE;
+      request.end(now);
+    } else if (response instanceof HeartbeatAnswered heartbeat
+        && heartbeat.error() == ErrorCode.NONE) {
+      clock.answered(heartbeat.time(), now);
+      phase = phase == Phase.LEAVING && heartbeat.mayShutdown() ? Phase.GONE : phase;
+      request.end(
+          now + (phase == Phase.LEAVING || heartbeat.fenced() ? RETRY_NANOS : HEARTBEAT_NANOS));
+    } else if (response.error() == ErrorCode.STALE_BROKER_EPOCH
+        || response.error() == ErrorCode.BROKER_ID_NOT_REGISTERED) {
+      if (phase == Phase.REGISTERING) {
+        register(freshIncarnation, registration.clean(), registration.lost(), now);
+      } else {
+        // Losses from before this process were already reported, and those logs have been
+        // restored since.
+        register(freshIncarnation, true, List.of(), now);
+      }
+    }
+  }
+
+  /** Returns whether this request is outstanding. */
+  boolean awaits(long answeredId) {
+    return request.awaits(answeredId);
+  }
+
+  /**
+   * Registers again. Other brokers take over this broker's leaderships, or it leads again in a
+   * newer epoch.
+   */
+  private void register(UUID freshIncarnation, boolean clean, List<PartitionId> lost, long now) {
+    registration =
+        new RegisterBroker(
+            registration.brokerId(),
+            freshIncarnation,
+            registration.directoryId(),
+            registration.clusterId(),
+            registration.address(),
+            registration.livenessPort(),
+            registration.rack(),
+            registration.maxMessageBytes(),
+            clean,
+            lost,
+            registration.kafkaAddress(),
+            registration.clientPort(),
+            registration.withoutStorage(),
+            0,
+            registration.version(),
+            registration.minLevel(),
+            registration.maxLevel(),
+            registration.restore());
+    phase = Phase.REGISTERING;
+    brokerEpoch = -1;
+    request.end(now);
+  }
+
+  /** Starts a controlled shutdown. */
+  void leave(long now) {
+    leaveRequested = true;
+    if (phase == Phase.ALIVE) {
+      phase = Phase.LEAVING;
+      request.end(now);
+    } else if (phase == Phase.REGISTERING) {
+      phase = Phase.GONE;
+      request.end(now);
+    }
+  }
+
+  /** Repeats the request, because the controller has changed and may never answer the old one. */
+  void askAgain(long now) {
+    if (request.isOpen()) {
+      request.retryAt(now);
+    }
+  }
+
+  long dueAt() {
+    return request.dueAt();
+  }
+
+  Phase phase() {
+    return phase;
+  }
+
+  int brokerId() {
+    return registration.brokerId();
+  }
+
+  UUID incarnation() {
+    return registration.incarnation();
+  }
+
+  /** −1 while it is not registered. */
+  long brokerEpoch() {
+    return brokerEpoch;
+  }
+}

@@ -1,0 +1,139 @@
+package io.tidemark.internal.broker;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.retry.InFlightRequests;
+import io.tidemark.internal.retry.InFlightRequests.Entry;
+import io.tidemark.internal.retry.RequestIdGenerator;
+import java.util.List;
+
+/**
+ * Forwards requests to the active controller. It repeats a request when the controller has changed,
+ * is not active or cannot handle it yet, until a timeout. The controller accepts repeated requests.
+ * A pure core.
+ */
+final class ControllerRequestForwarder {
+  /** Marks a request whose answer is not needed. */
+  static final long NO_TOKEN = -1;
+
+  /** Marks the batch of {@link IsrProposalBatcher}. */
+  private static final long PROPOSALS = -2;
+
+  private static final int MAX_PENDING = 10_000;
+  private static final long TIMEOUT_NANOS = 30_000_000_000L;
+  private static final long RETRY_NANOS = 100_000_000;
+  private static final long ANSWER_NANOS = 2_000_000_000;
+
+  private static final ControllerResponse UNANSWERED =
+      new ControllerResponse.Failed(
+          ErrorCode.REQUEST_TIMED_OUT,
+          "no controller answered in time; it is unknown whether the request was done");
+
+  private static final class Pending {
+    private final long token;
+    private final ControllerRequest request;
+
+    /** The answer if the time runs out: the last one that a retry could have changed. */
+    private ControllerResponse last = UNANSWERED;
+
+    Pending(long token, ControllerRequest request) {
+      this.token = token;
+      this.request = request;
+    }
+  }
+
+  private final InFlightRequests<Pending> pending;
+  private final IsrProposalBatcher proposals = new IsrProposalBatcher();
+  private boolean reachable;
+
+  ControllerRequestForwarder(RequestIdGenerator ids) {
+    // The batch of proposals always has room.
+    this.pending = new InFlightRequests<>(ids, MAX_PENDING + 1);
+  }
+
+  void ask(long token, ControllerRequest request, long now, List<BrokerEffect> out) {
+    if (request instanceof ControllerRequest.AlterPartition proposal) {
+      proposals.add(token, proposal, out);
+      sendProposals(now, out);
+      return;
+    }
+    Pending asked = new Pending(token, request);
+    if (pending.size() >= MAX_PENDING) {
+      answer(
+          asked,
+          new ControllerResponse.Failed(
+              ErrorCode.REQUEST_TIMED_OUT,
+              MAX_PENDING + " requests are already waiting for the controller; try again later"),
+          out);
+      return;
+    }
+    start(asked, now, out);
+  }
+
+  private void sendProposals(long now, List<BrokerEffect> out) {
+    proposals.nextBatch().ifPresent(batch -> start(new Pending(PROPOSALS, batch), now, out));
+  }
+
+  private void start(Pending asked, long now, List<BrokerEffect> out) {
+    send(pending.add(asked, now + TIMEOUT_NANOS), now, out);
+  }
+
+  private void send(Entry<Pending> call, long now, List<BrokerEffect> out) {
+    long id = call.state().send(now + (reachable ? ANSWER_NANOS : RETRY_NANOS));
+    if (reachable) {
+      out.add(new BrokerEffect.AskController(id, call.value().request));
+    }
+  }
+
+  void answered(long requestId, ControllerResponse response, long now, List<BrokerEffect> out) {
+    Entry<Pending> call = pending.get(requestId);
+    if (call == null) {
+      return;
+    }
+    ErrorCode error = response.error();
+    // The controller knows every topic, so a topic that is unknown there will not appear soon.
+    // A client must learn of a restore, because it then waits longer.
+    boolean isFinal =
+        !error.isRetriable()
+            || error == ErrorCode.RESTORING
+            || error == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    if (!isFinal) {
+      call.state().retryAt(now + RETRY_NANOS);
+      // That node may have done an earlier attempt, before it was deposed.
+      call.value().last = error == ErrorCode.NOT_CONTROLLER ? UNANSWERED : response;
+      return;
+    }
+    answer(pending.remove(requestId).value(), response, out);
+    sendProposals(now, out);
+  }
+
+  boolean isReachable() {
+    return reachable;
+  }
+
+  boolean isIdle() {
+    return pending.isEmpty();
+  }
+
+  /** Sends all waiting requests to the new controller. */
+  void controllerMoved(boolean isReachable, long now, List<BrokerEffect> out) {
+    reachable = isReachable;
+    if (reachable) {
+      pending.forEach(call -> send(call, now, out));
+    }
+  }
+
+  void timePassed(long now, List<BrokerEffect> out) {
+    pending.timePassed(now, call -> send(call, now, out), it -> answer(it, it.last, out));
+    sendProposals(now, out);
+  }
+
+  private void answer(Pending asked, ControllerResponse response, List<BrokerEffect> out) {
+    if (asked.token == PROPOSALS) {
+      proposals.answered(response, out);
+    } else if (asked.token != NO_TOKEN) {
+      out.add(new BrokerEffect.Answer(asked.token, response));
+    }
+  }
+}

@@ -1,0 +1,311 @@
+package io.tidemark.internal.broker;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.log.repair.RepairProgress;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.wire.WireSerializer;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * Repairs this broker's damaged logs. A pure core.
+ *
+ * <p>A log is <em>mended</em>: only its lost batches are fetched, see {@link LogRepairAttempts}. If
+ * that is impossible, it is <em>replaced</em>. First the controller removes the replica from ISR
+ * and ELR. The replica then stops, its log is moved to a separate folder, and it starts again with
+ * an empty log that it copies from its leader.
+ *
+ * <p>Invariants: a log is moved only while another replica leads or a backup is being read, and
+ * this one is neither in sync nor eligible. So the last replica with a partition's records always
+ * keeps them. A record of a moved log is deleted only when the new log has it.
+ */
+final class DamagedLogRepairer {
+  /** Interval for retries, because the replica may have to stop first, and the disk may fail. */
+  static final long AGAIN_NANOS = 1_000_000_000;
+
+  /** Bounds memory and disk space when a disk damages many logs. */
+  static final int MAX_MENDING = 4;
+
+  /** Keeps other messages between the brokers from waiting long behind an answer. */
+  private static final int ANSWER_BYTES = 512 << 10;
+
+  private static final String REPLACED =
+      "cannot be mended, because %s. The broker replaces it as soon as another replica is in sync";
+
+  private static final class Repair {
+    private final LogRepairAttempts attempts;
+
+    /** Whether the damage has stopped the replica. */
+    private boolean stopped;
+
+    /** Whether the log works, and lacks only records that no replica has supplied. */
+    private boolean tolerated;
+
+    private boolean replaceable;
+    private boolean begun;
+    private long dueAt;
+    private String reported = "";
+
+    Repair(LogRepairAttempts attempts) {
+      this.attempts = attempts;
+    }
+  }
+
+  private final int self;
+  private final Map<PartitionId, Repair> damaged = new LinkedHashMap<>();
+  private final Set<PartitionId> quarantined;
+
+  /** Logs that were mended, but have not been recovered since. */
+  private final Set<PartitionId> unproven = new HashSet<>();
+
+  private long trimAt;
+
+  /**
+   * @param quarantined replicas with a damaged log in the separate folder on this broker's disk
+   */
+  DamagedLogRepairer(int self, Collection<PartitionId> quarantined) {
+    this.self = self;
+    this.quarantined = new HashSet<>(quarantined);
+  }
+
+  /** Returns whether the damage was unknown before. */
+  boolean found(PartitionId partition) {
+    return damaged.putIfAbsent(partition, new Repair(new LogRepairAttempts(self, partition)))
+        == null;
+  }
+
+  /** The replica has stopped because of damage. */
+  void failed(PartitionId partition) {
+    found(partition);
+    Repair repair = damaged.get(partition);
+    repair.stopped = true;
+    repair.tolerated = false;
+    repair.replaceable |= unproven.contains(partition);
+  }
+
+  void recovered(PartitionId partition) {
+    unproven.remove(partition);
+    Repair repair = damaged.get(partition);
+    if (repair != null) {
+      repair.stopped = false;
+    }
+  }
+
+  private boolean is(PartitionId partition, Predicate<Repair> condition) {
+    Repair repair = damaged.get(partition);
+    return repair != null && condition.test(repair);
+  }
+
+  Set<PartitionId> damaged() {
+    return damaged.keySet();
+  }
+
+  boolean isDamaged(PartitionId partition) {
+    return damaged.containsKey(partition);
+  }
+
+  /** Returns whether the replica should leave its readers and its lead to the others. */
+  boolean stepsAside(PartitionId partition) {
+    return is(partition, it -> !it.tolerated);
+  }
+
+  boolean isReplaceable(PartitionId partition) {
+    return is(partition, it -> it.replaceable);
+  }
+
+  /** Returns whether the log is being moved. */
+  boolean hasBegun(PartitionId partition) {
+    return is(partition, it -> it.begun);
+  }
+
+  /** Returns whether the replica must not start now. */
+  boolean holdsBack(PartitionId partition) {
+    return is(
+        partition,
+        it -> it.begun || it.attempts.stopsReplica() || it.stopped && it.attempts.isRunning());
+  }
+
+  /** Returns whether the replica must stop, so that its log can be mended. */
+  boolean stopsReplica(PartitionId partition) {
+    return is(partition, it -> it.attempts.stopsReplica());
+  }
+
+  /**
+   * Returns whether the controller has removed this replica from ISR and ELR, and another one or a
+   * backup can restore it.
+   */
+  boolean isAbandoned(PartitionId partition, MetadataImage image) {
+    PartitionState state = image.partition(partition);
+    return state != null
+        && state.offline().contains(self)
+        && (state.leader() != PartitionState.NO_LEADER || isFilled(partition, image))
+        && state.leader() != self
+        && !state.isr().contains(self)
+        && !state.elr().contains(self);
+  }
+
+  /** Returns whether the log is being read from a backup, so that it has no records of its own. */
+  static boolean isFilled(PartitionId partition, MetadataImage image) {
+    return image.backups().fills(partition.topicId());
+  }
+
+  /** Returns the replicas whose replacement begins now. */
+  List<PartitionId> step(MetadataImage image, long now, List<BrokerEffect> out) {
+    List<PartitionId> beginning = new ArrayList<>();
+    long mending = damaged.values().stream().filter(it -> it.attempts.isRunning()).count();
+    for (Map.Entry<PartitionId, Repair> entry : damaged.entrySet()) {
+      Repair repair = entry.getValue();
+      PartitionState state = image.partition(entry.getKey());
+      repair.replaceable |= isFilled(entry.getKey(), image);
+      repair.attempts.notePeers(image, now);
+      if (repair.attempts.isRunning()) {
+        repair.attempts.timePassed(now, out);
+      } else if (repair.replaceable && isAbandoned(entry.getKey(), image)) {
+        if (now >= repair.dueAt) {
+          out.add(new BrokerEffect.QuarantineLog(entry.getKey()));
+          repair.dueAt = now + AGAIN_NANOS;
+        }
+        if (!repair.begun) {
+          repair.begun = true;
+          beginning.add(entry.getKey());
+        }
+      } else if (!repair.begun && mending < MAX_MENDING && hasReplica(state, self)) {
+        repair.attempts.startIfDue(now, out);
+        mending += repair.attempts.isRunning() ? 1 : 0;
+      }
+    }
+    for (PartitionId partition : List.copyOf(quarantined)) {
+      PartitionState state = image.partition(partition);
+      boolean isWhole = state != null && state.isr().contains(self) && !isDamaged(partition);
+      if (state != null && hasReplica(state, self) && mayBeElectedUncleanly(state)) {
+        keep(partition, image, out);
+      } else if (isWhole
+          || state != null && !hasReplica(state, self)
+          || image.isDeleted(partition)) {
+        deleteQuarantined(partition, out);
+      }
+    }
+    return beginning;
+  }
+
+  /** Leading alone shows an election that this broker has not seen while it was recovering. */
+  private boolean mayBeElectedUncleanly(PartitionState state) {
+    return state.recovering() || state.leader() == self && state.isr().size() == 1;
+  }
+
+  /** The old log may have the last copy of lost records, and their offsets are used again. */
+  private void keep(PartitionId partition, MetadataImage image, List<BrokerEffect> out) {
+    quarantined.remove(partition);
+    out.add(new BrokerEffect.KeepQuarantined(partition));
+    String message =
+        "The old log of %s on broker %s may have records that an unclean election has lost. The broker moves it to the folder 'kept' in its storage directory, and never deletes it";
+    out.add(new BrokerEffect.Report(true, message.formatted(image.nameOf(partition), self)));
+  }
+
+  private static boolean hasReplica(PartitionState state, int broker) {
+    return state != null && state.replicas().contains(broker);
+  }
+
+  /** Returns whether an attempt has ended. */
+  boolean mended(
+      BrokerInput.RepairProgressed step, MetadataImage image, long now, List<BrokerEffect> out) {
+    PartitionId partition = step.partition();
+    Repair repair = damaged.get(partition);
+    if (repair == null || !repair.attempts.mended(step.progress(), image, now, out)) {
+      return false;
+    }
+    String result;
+    if (step.progress() instanceof RepairProgress.NeedsStop) {
+      repair.stopped = true;
+      repair.tolerated = false;
+      result = "has lost compacted records. Its replica stops until the broker has mended it";
+    } else if (step.progress() instanceof RepairProgress.Impossible impossible) {
+      repair.replaceable = true;
+      repair.tolerated = false;
+      result = REPLACED.formatted(impossible.reason());
+    } else if (step.progress() instanceof RepairProgress.Failed failed) {
+      repair.tolerated = !repair.stopped && !repair.replaceable;
+      result = "cannot be mended now: %s. The broker tries again".formatted(failed.reason());
+    } else if (repair.attempts.hasSkipped()) {
+      // A log that cannot be recovered may need records that were never committed, or are deleted.
+      repair.replaceable =
+          repair.attempts.leaderCleanedSkipped()
+              || repair.stopped && repair.attempts.leaderLacksSkipped();
+      repair.tolerated = !repair.stopped && !repair.replaceable;
+      result =
+          repair.replaceable
+              ? REPLACED.formatted("no replica has the lost batches")
+              : "lacks records that no replica has supplied. The broker keeps asking for them";
+    } else {
+      damaged.remove(partition);
+      if (repair.stopped) {
+        unproven.add(partition);
+      }
+      result = "is whole again";
+    }
+    if (!result.equals(repair.reported)) {
+      repair.reported = result;
+      String message = "Log of %s on broker %s %s".formatted(image.nameOf(partition), self, result);
+      out.add(new BrokerEffect.Report(isDamaged(partition), message));
+    }
+    return true;
+  }
+
+  void fetched(
+      BrokerInput.RangeFetched answer, MetadataImage image, long now, List<BrokerEffect> out) {
+    Repair repair = damaged.get(answer.partition());
+    PartitionState state = image.partition(answer.partition());
+    if (repair != null && state != null) {
+      repair.attempts.fetched(answer, state.leader(), now, out);
+    }
+  }
+
+  /** Only a replica of the partition gets its records. */
+  static void supply(
+      BrokerInput.RangeRequested request, MetadataImage image, List<BrokerEffect> out) {
+    RegisteredBroker to = image.brokers().get(request.brokerId());
+    if (to != null && hasReplica(image.partition(request.partition()), to.id())) {
+      int frame = image.smallestMaxMessageBytes() - WireSerializer.OVERHEAD_BYTES;
+      out.add(
+          new BrokerEffect.SupplyRange(
+              request.partition(), to, request.range(), Math.min(frame, ANSWER_BYTES)));
+    }
+  }
+
+  /** The disk is full, and may have no space for both the old and the new copy of a log. */
+  void makeRoom(long now, List<BrokerEffect> out) {
+    if (now >= trimAt) {
+      trimAt = now + AGAIN_NANOS;
+      quarantined.stream()
+          .filter(it -> !isDamaged(it))
+          .forEach(it -> out.add(new BrokerEffect.TrimQuarantined(it)));
+    }
+  }
+
+  void isQuarantined(PartitionId partition) {
+    damaged.remove(partition);
+    unproven.remove(partition);
+    quarantined.add(partition);
+  }
+
+  /** The replica is being deleted, so no further step may touch its log. */
+  void removed(PartitionId partition, List<BrokerEffect> out) {
+    damaged.remove(partition);
+    unproven.remove(partition);
+    deleteQuarantined(partition, out);
+  }
+
+  private void deleteQuarantined(PartitionId partition, List<BrokerEffect> out) {
+    if (quarantined.remove(partition)) {
+      out.add(new BrokerEffect.DeleteQuarantined(partition));
+    }
+  }
+}

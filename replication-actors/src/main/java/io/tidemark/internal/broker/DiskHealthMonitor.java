@@ -1,0 +1,149 @@
+package io.tidemark.internal.broker;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.broker.BrokerEffect.Report;
+import io.tidemark.internal.controller.partition.OfflineReplicas;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.StepAside;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Decides when a broker's disk is too sick for a leader. The broker then hands over its
+ * leaderships, and keeps sending heartbeats. Its followers need no such rule, because their leaders
+ * remove them from the ISR. A pure core.
+ *
+ * <p>A disk that hangs commits nothing, so only a last in-sync replica stays. A slow or full disk
+ * still does some work, and the other disks may be no better. So its replicas also stay where min
+ * ISR needs them.
+ */
+final class DiskHealthMonitor {
+  /** So much new space on a full disk is a reason to retry the logs that have failed. */
+  private static final long NEW_SPACE_BYTES = 1 << 20;
+
+  /** A write or flush that lasts this long makes the disk a suspect, for {@link #SUSPECT_NANOS}. */
+  private static final long SLOW_STEP_NANOS = 100_000_000;
+
+  private static final long SUSPECT_NANOS = 1_000_000_000;
+
+  private enum State {
+    HEALTHY,
+    FULL,
+    SLOW,
+    HANGING
+  }
+
+  private final int self;
+  private final long limitNanos;
+  private State state = State.HEALTHY;
+  private long busyNanos;
+  private long suspectUntil = Long.MIN_VALUE;
+  private long slowUntil = Long.MIN_VALUE;
+
+  /** The least free space since the last retry; the maximum while the disk is not full. */
+  private long leastFreeBytes = Long.MAX_VALUE;
+
+  /** The metadata in which nothing is left to hand over. */
+  private MetadataImage settled;
+
+  DiskHealthMonitor(int self, long limitNanos) {
+    this.self = self;
+    this.limitNanos = limitNanos;
+  }
+
+  /**
+   * A leader's writes also wait in mailboxes and for a processor. So its report counts only if the
+   * disk itself has taken long. A slow disk is tried again after a while. It leads only after it
+   * has kept up as a follower.
+   */
+  void isSlow(long now) {
+    if (now < suspectUntil) {
+      slowUntil = now + 2 * limitNanos;
+    }
+  }
+
+  /** Returns whether the disk's state has changed. */
+  boolean checked(BrokerInput.DiskChecked disk, long now, List<BrokerEffect> out) {
+    // If the last check saw nothing, it was the process that stood still.
+    boolean hangs = disk.busyNanos() >= limitNanos && busyNanos >= limitNanos / 2;
+    busyNanos = disk.busyNanos();
+    if (busyNanos >= SLOW_STEP_NANOS) {
+      suspectUntil = now + SUSPECT_NANOS;
+    }
+    State before = state;
+    if (hangs) {
+      state = State.HANGING;
+    } else if (now < slowUntil) {
+      state = State.SLOW;
+    } else {
+      state = disk.full() ? State.FULL : State.HEALTHY;
+    }
+    if (state != before) {
+      settled = null;
+      out.add(new Report(state != State.HEALTHY, describe()));
+    }
+    return state != before;
+  }
+
+  private String describe() {
+    long limitMs = limitNanos / 1_000_000;
+    String limit = limitMs + " ms (tidemark.replication.flush-time-max)";
+    String handsOver = "The broker hands over its leaderships";
+    String keepsMin = handsOver + " where enough other replicas are in sync";
+    return "Disk of broker "
+        + self
+        + switch (state) {
+          case HANGING ->
+              " hangs: a write or flush has not ended for "
+                  + limit
+                  + ". "
+                  + handsOver
+                  + ", except as the last in-sync replica. It returns when the disk answers";
+          case SLOW ->
+              " is slow: it has held up writes that other brokers had flushed, for "
+                  + limit
+                  + ". "
+                  + keepsMin;
+          case FULL -> " is full. " + keepsMin;
+          case HEALTHY -> " is in use again; replicas that handed over their leaderships go online";
+        };
+  }
+
+  /** Returns whether space was freed on a full disk since the last such answer. */
+  boolean hasNewSpace(BrokerInput.DiskChecked disk) {
+    boolean wasFull = leastFreeBytes != Long.MAX_VALUE;
+    boolean freed =
+        wasFull && (!disk.full() || disk.freeBytes() - leastFreeBytes >= NEW_SPACE_BYTES);
+    long least = freed ? disk.freeBytes() : Math.min(leastFreeBytes, disk.freeBytes());
+    leastFreeBytes = disk.full() ? least : Long.MAX_VALUE;
+    return freed;
+  }
+
+  /** The controller resigns before the limit, so that its successor can move the leaderships. */
+  boolean isUnfitForController() {
+    return busyNanos >= limitNanos / 5 * 4 || state == State.SLOW;
+  }
+
+  /** The request that hands over leaderships, if there are any that can move. */
+  Optional<StepAside> handOver(MetadataImage image, long brokerEpoch) {
+    if (state == State.HEALTHY || image == settled) {
+      return Optional.empty();
+    }
+    StepAside request = new StepAside(self, brokerEpoch, state != State.HANGING);
+    for (PartitionId partition : image.partitionsOn(self)) {
+      if (OfflineReplicas.handsOver(request, partition, image)) {
+        return Optional.of(request);
+      }
+    }
+    settled = image;
+    return Optional.empty();
+  }
+
+  /** Returns whether an offline replica whose log works may go online. */
+  boolean mayReturn(MetadataImage image, PartitionId partition) {
+    PartitionState now = image.partition(partition);
+    boolean isNeeded = now.isr().size() < OfflineReplicas.minInsync(image, partition);
+    return state == State.HEALTHY || (state != State.HANGING && isNeeded);
+  }
+}

@@ -1,0 +1,81 @@
+package io.tidemark.internal.broker;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartitions;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Collects the ISR proposals of a broker's leaders into batches, as Kafka's brokers do (KIP-497). A
+ * pure core.
+ *
+ * <p>Invariants: at most one batch is in flight, and at most one proposal of each partition waits.
+ * So a slow controller gets larger requests, and never more of them.
+ */
+final class IsrProposalBatcher {
+  /** More than a broker can lead. */
+  private static final int MAX_WAITING = 20_000;
+
+  private static final ControllerResponse REPLACED =
+      new ControllerResponse.Failed(
+          ErrorCode.REQUEST_TIMED_OUT,
+          "a later proposal has replaced this one; it is unknown whether this one was accepted");
+  private static final ControllerResponse FULL =
+      new ControllerResponse.Failed(
+          ErrorCode.REQUEST_TIMED_OUT,
+          MAX_WAITING + " proposals are already waiting for the controller; try again later");
+
+  private record Proposal(long token, AlterPartition request) {}
+
+  private final Map<PartitionId, Proposal> waiting = new LinkedHashMap<>();
+  private final Map<PartitionId, Proposal> inFlight = new LinkedHashMap<>();
+
+  /** A leader that repeats the proposal in flight gets that one's answer. */
+  void add(long token, AlterPartition request, List<BrokerEffect> out) {
+    if (waiting.size() >= MAX_WAITING) {
+      out.add(new BrokerEffect.Answer(token, FULL));
+      return;
+    }
+    Proposal sent = inFlight.get(request.partition());
+    boolean isRepeated = sent != null && sent.request().equals(request);
+    Proposal older =
+        (isRepeated ? inFlight : waiting).put(request.partition(), new Proposal(token, request));
+    if (older != null) {
+      out.add(new BrokerEffect.Answer(older.token(), REPLACED));
+    }
+  }
+
+  /** The batch to send now, if any. It must get an answer. */
+  Optional<AlterPartitions> nextBatch() {
+    if (!inFlight.isEmpty() || waiting.isEmpty()) {
+      return Optional.empty();
+    }
+    Iterator<Proposal> oldest = waiting.values().iterator();
+    while (oldest.hasNext() && inFlight.size() < AlterPartitions.MAX_PROPOSALS) {
+      Proposal next = oldest.next();
+      oldest.remove();
+      inFlight.put(next.request().partition(), next);
+    }
+    return Optional.of(
+        new AlterPartitions(inFlight.values().stream().map(Proposal::request).toList()));
+  }
+
+  /** A failure of the whole batch is the answer to each of its proposals. */
+  void answered(ControllerResponse response, List<BrokerEffect> out) {
+    int index = 0;
+    for (Proposal proposal : inFlight.values()) {
+      ControllerResponse answer =
+          response instanceof ControllerResponse.PartitionsAltered all
+              ? all.answers().get(index++)
+              : response;
+      out.add(new BrokerEffect.Answer(proposal.token(), answer));
+    }
+    inFlight.clear();
+  }
+}

@@ -1,0 +1,211 @@
+package io.tidemark.internal.broker;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.controller.partition.OfflineReplicas;
+import io.tidemark.internal.metadata.MatchingPartitions;
+import io.tidemark.internal.metadata.MetadataChange;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ReportReplicas;
+import io.tidemark.internal.replica.model.PartitionView;
+import io.tidemark.internal.retry.Backoff;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Tracks which of this broker's replicas have a working log. If a log fails, only that replica goes
+ * offline (KIP-112). It is restarted with its own back-off, and the controller is notified. A pure
+ * core.
+ *
+ * <p>Invariant: a replica never leads again in an epoch in which its log failed. Its followers may
+ * have records of that epoch that the log has lost, and it would write different ones at the same
+ * offsets.
+ */
+final class LogFailureTracker {
+  /** Pause before the first restart; it doubles with each further failure, up to one minute. */
+  static final long FIRST_RETRY_NANOS = 1_000_000_000;
+
+  static final long LAST_RETRY_NANOS = 60_000_000_000L;
+
+  private static final class Log {
+    private String failure;
+    private int ledEpoch = -1;
+    private final Backoff delay = new Backoff(FIRST_RETRY_NANOS, LAST_RETRY_NANOS);
+    private long retryAt = Long.MAX_VALUE;
+    private long worksSince;
+  }
+
+  private final int self;
+
+  /** All logs that were recovered or have failed since the process started. */
+  private final Map<PartitionId, Log> logs = new HashMap<>();
+
+  /** Those of them that are offline now. */
+  private final Map<PartitionId, Log> failed = new LinkedHashMap<>();
+
+  /** The replicas that are offline in the metadata. */
+  private final MatchingPartitions reportedOffline;
+
+  /** The metadata that already contains all reports. */
+  private MetadataImage reported;
+
+  LogFailureTracker(int self) {
+    this.self = self;
+    this.reportedOffline = new MatchingPartitions(state -> state.offline().contains(self));
+  }
+
+  /** Returns whether the replica was offline before. */
+  boolean recovered(PartitionId partition, long now) {
+    Log log = logs.computeIfAbsent(partition, id -> new Log());
+    boolean wasOffline = log.failure != null;
+    failed.remove(partition);
+    log.failure = null;
+    log.retryAt = Long.MAX_VALUE;
+    log.worksSince = now;
+    reported = null;
+    return wasOffline;
+  }
+
+  /**
+   * @param ledEpoch the epoch in which it was the leader; −1 for none
+   * @return whether the log worked before, or its state was unknown
+   */
+  boolean failed(PartitionId partition, int ledEpoch, String failure, long now) {
+    Log log = logs.computeIfAbsent(partition, id -> new Log());
+    boolean isNews = log.failure == null;
+    if (isNews && now - log.worksSince > LAST_RETRY_NANOS) {
+      log.delay.reset();
+    }
+    log.retryAt = now + log.delay.next();
+    log.failure = failure;
+    failed.put(partition, log);
+    log.ledEpoch = Math.max(log.ledEpoch, ledEpoch);
+    reported = null;
+    return isNews;
+  }
+
+  void changed(MetadataChange change) {
+    reportedOffline.changed(change);
+  }
+
+  /** Other facts have changed that the controller may need. */
+  void changed() {
+    reported = null;
+  }
+
+  void removed(PartitionId partition) {
+    logs.remove(partition);
+    failed.remove(partition);
+  }
+
+  /** Why the replica is offline; null when it is online. */
+  String failureOf(PartitionId partition) {
+    Log log = logs.get(partition);
+    return log == null ? null : log.failure;
+  }
+
+  /** The replicas to restart now. */
+  List<PartitionId> dueForRestart(long now) {
+    List<PartitionId> due = new ArrayList<>();
+    failed.forEach(
+        (partition, log) -> {
+          if (now >= log.retryAt) {
+            log.retryAt = Long.MAX_VALUE;
+            due.add(partition);
+          }
+        });
+    return due;
+  }
+
+  /** Returns whether the replica may apply this metadata. */
+  boolean mayTake(PartitionView view) {
+    Log log = logs.get(view.partition());
+    boolean leadsAgain =
+        log != null && view.state().leader() == self && view.state().leaderEpoch() <= log.ledEpoch;
+    return log == null || (log.retryAt == Long.MAX_VALUE && !leadsAgain);
+  }
+
+  /** Ends the pauses of all failed logs, because the disk has space again. */
+  void retryAll(long now) {
+    for (Log log : logs.values()) {
+      log.delay.reset();
+      log.retryAt = log.retryAt == Long.MAX_VALUE ? log.retryAt : now;
+    }
+  }
+
+  /** Allows the replica to start immediately. */
+  void startNow(PartitionId partition) {
+    logs.computeIfAbsent(partition, id -> new Log()).retryAt = Long.MAX_VALUE;
+  }
+
+  /** The facts that the controller does not have yet. */
+  Optional<ReportReplicas> unreported(
+      MetadataImage image, long brokerEpoch, DamagedLogRepairer repairs, DiskHealthMonitor disk) {
+    RegisteredBroker me = image.brokers().get(self);
+    if (image == reported || me == null || me.epoch() != brokerEpoch) {
+      return Optional.empty();
+    }
+    List<PartitionId> offline = new ArrayList<>();
+    List<PartitionId> damaged = new ArrayList<>();
+    List<PartitionId> online = new ArrayList<>();
+    for (PartitionId partition : suspects(image, repairs)) {
+      Log log = logs.get(partition);
+      PartitionState state = image.partition(partition);
+      boolean isOffline = state.offline().contains(self);
+      boolean isAbandoned = repairs.isAbandoned(partition, image);
+      if (repairs.isDamaged(partition) && DamagedLogRepairer.isFilled(partition, image)) {
+        if (!isOffline) {
+          offline.add(partition);
+        }
+      } else if (repairs.stepsAside(partition)
+          && (isAbandoned || OfflineReplicas.hasOtherInSyncReplica(image, partition, self))) {
+        // A replica that is being mended stays eligible: it may be the best one that is left.
+        if (repairs.isReplaceable(partition) && !isAbandoned) {
+          damaged.add(partition);
+        } else if (!isOffline && (failureOf(partition) != null || mayLeave(image, partition))) {
+          offline.add(partition);
+        }
+      } else if (log != null && log.failure != null && !isOffline) {
+        offline.add(partition);
+      } else if (log != null
+          && log.failure == null
+          && isOffline
+          && disk.mayReturn(image, partition)) {
+        online.add(partition);
+      }
+    }
+    if (offline.isEmpty() && damaged.isEmpty() && online.isEmpty()) {
+      reported = image;
+      return Optional.empty();
+    }
+    return Optional.of(
+        new ReportReplicas(self, brokerEpoch, first(offline), first(damaged), first(online)));
+  }
+
+  /** All other replicas of this broker work, and the controller knows that. */
+  private List<PartitionId> suspects(MetadataImage image, DamagedLogRepairer repairs) {
+    return Stream.of(failed.keySet(), repairs.damaged(), reportedOffline.all())
+        .flatMap(Set::stream)
+        .distinct()
+        .filter(it -> image.partition(it) != null && image.partition(it).replicas().contains(self))
+        .toList();
+  }
+
+  /** A follower that still works must not stop the writes. A leader's readers have no other way. */
+  private boolean mayLeave(MetadataImage image, PartitionId partition) {
+    PartitionState state = image.partition(partition);
+    return state.leader() == self
+        || state.isr().size() > OfflineReplicas.minInsync(image, partition);
+  }
+
+  private static List<PartitionId> first(List<PartitionId> all) {
+    return all.subList(0, Math.min(all.size(), ReportReplicas.MAX_REPLICAS));
+  }
+}

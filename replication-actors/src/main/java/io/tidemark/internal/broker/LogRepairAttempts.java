@@ -1,0 +1,217 @@
+package io.tidemark.internal.broker;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.log.repair.MissingRange;
+import io.tidemark.internal.log.repair.RepairProgress;
+import io.tidemark.internal.log.repair.ReplacementBatches;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.retry.Backoff;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * The attempts to mend one damaged log. In an attempt, the disk checks the log step by step and
+ * names each lost range. The other replicas are asked for it in turn, whether they are in sync or
+ * not. A range that none of them supplies is skipped, and needs a later attempt. A pure core.
+ */
+final class LogRepairAttempts {
+  /** How long an answer may take, plus the pause before the attempt: a slow disk needs longer. */
+  static final long ANSWER_NANOS = 3_000_000_000L;
+
+  /** The pause between attempts doubles from the first value to the last. */
+  static final long FIRST_PAUSE_NANOS = 1_000_000_000;
+
+  static final long LAST_PAUSE_NANOS = 60_000_000_000L;
+
+  /** An attempt reads the whole log. So it is followed by a pause of this many times its length. */
+  private static final int REST = 10;
+
+  private enum Phase {
+    PAUSED,
+    AT_DISK,
+    FETCHING
+  }
+
+  /**
+   * Another replica in service. It may have more records after a restart, or once it is in sync.
+   */
+  private record Peer(long brokerEpoch, boolean isOnline, boolean isInSync) {}
+
+  private final int self;
+  private final PartitionId partition;
+  private Phase phase = Phase.PAUSED;
+  private long dueAt;
+  private final Backoff pause = new Backoff(FIRST_PAUSE_NANOS, LAST_PAUSE_NANOS);
+  private long diskSince;
+  private long diskNanos;
+  private long restsUntil;
+  private MissingRange range;
+
+  private List<Peer> peers = List.of();
+
+  /** The brokers that may still supply the range. The first one has been asked. */
+  private final Deque<RegisteredBroker> sources = new ArrayDeque<>();
+
+  private int lastSupplier = -1;
+
+  /** The leader's answer that it lacks the range; null when there is none. */
+  private BrokerInput.RangeFetched refusal;
+
+  private boolean leaderCleanedSkipped;
+  private boolean skipped;
+  private boolean leaderLacksSkipped;
+  private boolean stopsReplica;
+
+  LogRepairAttempts(int self, PartitionId partition) {
+    this.self = self;
+    this.partition = partition;
+  }
+
+  boolean isRunning() {
+    return phase != Phase.PAUSED;
+  }
+
+  /** Returns whether this attempt, or else the next one, needs the log for itself. */
+  boolean stopsReplica() {
+    return stopsReplica;
+  }
+
+  /** Returns whether the last attempt has skipped a range. */
+  boolean hasSkipped() {
+    return skipped;
+  }
+
+  /** Returns whether the leader has answered that it has no copy of a skipped range. */
+  boolean leaderLacksSkipped() {
+    return leaderLacksSkipped;
+  }
+
+  /** Returns whether it lacks the range because it has compacted it, so that its log is whole. */
+  boolean leaderCleanedSkipped() {
+    return leaderCleanedSkipped;
+  }
+
+  /** The back-off only holds for replicas that were asked as they are now. */
+  void notePeers(MetadataImage image, long now) {
+    PartitionState state = image.partition(partition);
+    List<Peer> before = peers;
+    peers =
+        sourcesIn(image).stream()
+            .filter(it -> it.id() != self && it.eligible())
+            .map(
+                it ->
+                    new Peer(
+                        it.epoch(),
+                        !state.offline().contains(it.id()),
+                        state.isr().contains(it.id())))
+            .toList();
+    if (!before.containsAll(peers)) {
+      pause.reset();
+      dueAt = Math.min(dueAt, Math.max(restsUntil, now + ANSWER_NANOS));
+    }
+  }
+
+  void startIfDue(long now, List<BrokerEffect> out) {
+    if (phase == Phase.PAUSED && now >= dueAt) {
+      skipped = false;
+      leaderLacksSkipped = false;
+      leaderCleanedSkipped = false;
+      diskNanos = 0;
+      mend(ReplacementBatches.NONE, now, out);
+    }
+  }
+
+  private void mend(ReplacementBatches batches, long now, List<BrokerEffect> out) {
+    phase = Phase.AT_DISK;
+    diskSince = now;
+    out.add(new BrokerEffect.RepairLog(partition, batches, stopsReplica));
+  }
+
+  /** Returns whether the attempt has ended. */
+  boolean mended(RepairProgress progress, MetadataImage image, long now, List<BrokerEffect> out) {
+    if (phase != Phase.AT_DISK) {
+      return false;
+    }
+    diskNanos += now - diskSince;
+    if (progress instanceof RepairProgress.Advanced) {
+      mend(ReplacementBatches.NONE, now, out);
+    } else if (progress instanceof RepairProgress.NeedsRecords lacks) {
+      range = lacks.range();
+      refusal = null;
+      sources.clear();
+      sources.addAll(sourcesIn(image));
+      askNext(now, out);
+    } else if (progress instanceof RepairProgress.Rejected) {
+      // After a late answer, that is not the broker that was asked last.
+      sources.removeIf(it -> it.id() == lastSupplier);
+      askNext(now, out);
+    } else if (progress instanceof RepairProgress.NeedsStop) {
+      stopsReplica = true;
+      phase = Phase.PAUSED;
+      dueAt = now + FIRST_PAUSE_NANOS;
+    } else {
+      stopsReplica = false;
+      phase = Phase.PAUSED;
+      restsUntil = now + REST * diskNanos;
+      dueAt = Math.max(now + pause.next(), restsUntil);
+    }
+    return phase == Phase.PAUSED;
+  }
+
+  /** The likeliest come first. This broker is among them, as it may have a quarantined copy. */
+  private List<RegisteredBroker> sourcesIn(MetadataImage image) {
+    PartitionState state = image.partition(partition);
+    return (state == null ? List.<Integer>of() : state.replicas())
+        .stream()
+            .map(image.brokers()::get)
+            .filter(Objects::nonNull)
+            .sorted(
+                Comparator.comparing((RegisteredBroker it) -> it.id() != lastSupplier)
+                    .thenComparing(it -> !it.eligible())
+                    .thenComparing(it -> it.id() == self))
+            .toList();
+  }
+
+  private void askNext(long now, List<BrokerEffect> out) {
+    if (sources.isEmpty()) {
+      skipped = true;
+      leaderLacksSkipped |= refusal != null;
+      leaderCleanedSkipped |= refusal != null && refusal.cleaned();
+      mend(ReplacementBatches.NONE, now, out);
+    } else {
+      phase = Phase.FETCHING;
+      dueAt = now + ANSWER_NANOS + pause.last();
+      out.add(new BrokerEffect.FetchRange(partition, sources.getFirst(), range));
+    }
+  }
+
+  /** Takes the right batches from any broker, also from one that answers late. */
+  void fetched(BrokerInput.RangeFetched answer, int leader, long now, List<BrokerEffect> out) {
+    if (phase != Phase.FETCHING || answer.from() != range.from()) {
+      return;
+    }
+    ReplacementBatches batches = range.batchesIn(answer.batches());
+    if (!batches.isEmpty()) {
+      lastSupplier = answer.brokerId();
+      mend(batches, now, out);
+    } else if (answer.brokerId() == sources.getFirst().id()) {
+      if (answer.brokerId() == leader && !answer.batches().hasRemaining()) {
+        refusal = answer;
+      }
+      sources.removeFirst();
+      askNext(now, out);
+    }
+  }
+
+  void timePassed(long now, List<BrokerEffect> out) {
+    if (phase == Phase.FETCHING && now >= dueAt) {
+      sources.removeFirst();
+      askNext(now, out);
+    }
+  }
+}

@@ -1,0 +1,295 @@
+package io.tidemark.internal.broker;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.metadata.MetadataChange;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.metadata.TopicRestoreState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.replica.model.PartitionView;
+import io.tidemark.internal.replica.model.PartitionView.Peer;
+import io.tidemark.internal.replica.model.ReplicaTopicConfig;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * Tracks which metadata each of this broker's replicas needs and has confirmed, and which replicas
+ * must be removed. A pure core.
+ *
+ * <p>It looks only at partitions that have changed. Only a change of a broker concerns all of them.
+ */
+final class PartitionViewTracker {
+  /** Unconfirmed metadata is sent again after this time. */
+  static final long RESEND_NANOS = 1_000_000_000;
+
+  /**
+   * Further views wait for confirmations. So thousands of replicas never start or change their
+   * roles at the same time, and the broker's other messages do not wait behind theirs.
+   */
+  static final int MAX_UNCONFIRMED = 500;
+
+  private record SentView(PartitionView view, boolean confirmed) {}
+
+  private final int self;
+  private final Predicate<PartitionView> mayTake;
+  private final Map<PartitionId, SentView> sentViews = new HashMap<>();
+
+  /** Replicas with data on the disk at the start. */
+  private final Set<PartitionId> stored;
+
+  /** Replicas that were assigned to this broker since then. */
+  private final Set<PartitionId> started = new HashSet<>();
+
+  /** The replicas to remove, with the time of the last request. */
+  private final Map<PartitionId, Long> removing = new HashMap<>();
+
+  /** Those of them whose logs are being deleted. This ends before the replica may start again. */
+  private final Set<PartitionId> erasing = new HashSet<>();
+
+  /** The partitions that have changed since the last current image. */
+  private Set<PartitionId> changed = new LinkedHashSet<>();
+
+  private boolean allChanged = true;
+
+  /** The assigned replicas that may need a view, in the order of sending. */
+  private final Set<PartitionId> waiting = new LinkedHashSet<>();
+
+  /** When each unconfirmed view was sent, oldest first. */
+  private final Map<PartitionId, Long> unconfirmed = new LinkedHashMap<>();
+
+  /** The same for views that their replicas could not take, and that were not sent. */
+  private final Map<PartitionId, Long> heldBack = new LinkedHashMap<>();
+
+  private long newestOffset;
+
+  /**
+   * @param stored replicas with data on this broker's disk
+   * @param mayTake whether the state of a replica's log allows it to apply a view
+   */
+  PartitionViewTracker(int self, Collection<PartitionId> stored, Predicate<PartitionView> mayTake) {
+    this.self = self;
+    this.stored = new HashSet<>(stored);
+    this.mayTake = mayTake;
+  }
+
+  void changed(MetadataChange change) {
+    if (!allChanged) {
+      changed.addAll(change.partitions());
+      allChanged = change.changesBrokers() || change.changesRestore();
+    }
+  }
+
+  /** Finds out which of the changed partitions need a view, and which must be removed. */
+  private void sortChanged(MetadataImage image) {
+    if (allChanged) {
+      allChanged = false;
+      changed.addAll(image.partitionsOn(self));
+      changed.addAll(started);
+      changed.addAll(stored);
+    }
+    for (PartitionId partition : changed) {
+      if (isAssigned(image, partition)) {
+        started.add(partition);
+        waiting.add(partition);
+        if (!erasing.contains(partition)) {
+          removing.remove(partition);
+        }
+      } else if (started.contains(partition)
+          || stored.contains(partition) && isOfThisCluster(image, partition)) {
+        remove(partition);
+      }
+    }
+    // Not cleared, because that takes as long as the set was once large.
+    changed = new LinkedHashSet<>();
+  }
+
+  private static boolean isOfThisCluster(MetadataImage image, PartitionId partition) {
+    return image.topicsById().containsKey(partition.topicId()) || image.isDeleted(partition);
+  }
+
+  /**
+   * Returns the metadata to send now, new or unconfirmed. Returns nothing until the image contains
+   * this broker's incarnation: an older image may show this broker as a leader in an epoch of an
+   * earlier incarnation.
+   */
+  Map<PartitionId, PartitionView> due(MetadataImage image, long brokerEpoch, long now) {
+    if (!isCurrent(image, brokerEpoch)) {
+      return Map.of();
+    }
+    sortChanged(image);
+    repeatOverdue(unconfirmed, now);
+    repeatOverdue(heldBack, now);
+    Map<PartitionId, PartitionView> due = new LinkedHashMap<>();
+    Iterator<PartitionId> next = waiting.iterator();
+    while (next.hasNext() && unconfirmed.size() < MAX_UNCONFIRMED) {
+      PartitionId partition = next.next();
+      next.remove();
+      PartitionView view = viewOf(image, partition, brokerEpoch);
+      if (isNeeded(view)) {
+        forgetSent(partition);
+        sentViews.put(partition, new SentView(view, false));
+        if (mayTake.test(view)) {
+          unconfirmed.put(partition, now);
+          due.put(partition, view);
+        } else {
+          heldBack.put(partition, now);
+        }
+      }
+    }
+    return due;
+  }
+
+  private void repeatOverdue(Map<PartitionId, Long> sentAt, long now) {
+    for (var all = sentAt.entrySet().iterator(); all.hasNext(); ) {
+      Map.Entry<PartitionId, Long> oldest = all.next();
+      if (now - oldest.getValue() < RESEND_NANOS) {
+        return;
+      }
+      waiting.add(oldest.getKey());
+      all.remove();
+    }
+  }
+
+  private boolean isNeeded(PartitionView view) {
+    PartitionId partition = view.partition();
+    SentView before = sentViews.get(partition);
+    boolean isPending = unconfirmed.containsKey(partition) || heldBack.containsKey(partition);
+    return before == null || !before.view().equals(view) || !before.confirmed() && !isPending;
+  }
+
+  /**
+   * The replicas that are no longer assigned to this broker and must be deleted. Data of topics
+   * that this cluster has never had is kept, because the disk may come from another cluster by
+   * mistake.
+   */
+  List<PartitionId> obsolete(MetadataImage image, long brokerEpoch, long now) {
+    if (!isCurrent(image, brokerEpoch)) {
+      return List.of();
+    }
+    sortChanged(image);
+    List<PartitionId> due = new ArrayList<>();
+    for (Map.Entry<PartitionId, Long> entry : removing.entrySet()) {
+      if (now >= entry.getValue()) {
+        entry.setValue(now + RESEND_NANOS);
+        due.add(entry.getKey());
+      }
+    }
+    return due;
+  }
+
+  /**
+   * Returns whether the metadata contains this incarnation and is not older than what this broker
+   * has already seen. A quorum member that restarts begins with older metadata; a partition that is
+   * missing there may still exist.
+   */
+  boolean isCurrent(MetadataImage image, long brokerEpoch) {
+    RegisteredBroker me = image.brokers().get(self);
+    if (me == null || me.epoch() != brokerEpoch || image.nextOffset() < newestOffset) {
+      return false;
+    }
+    newestOffset = image.nextOffset();
+    return true;
+  }
+
+  private void remove(PartitionId partition) {
+    forgetSent(partition);
+    waiting.remove(partition);
+    started.remove(partition);
+    stored.remove(partition);
+    removing.putIfAbsent(partition, Long.MIN_VALUE);
+  }
+
+  private boolean isAssigned(MetadataImage image, PartitionId partition) {
+    PartitionState state = image.partition(partition);
+    return state != null && state.replicas().contains(self);
+  }
+
+  /** The replica has stopped. Returns whether the deletion of its log begins now. */
+  boolean stopped(PartitionId partition) {
+    return removing.containsKey(partition) && erasing.add(partition);
+  }
+
+  boolean isErasing(PartitionId partition) {
+    return erasing.contains(partition);
+  }
+
+  void removed(PartitionId partition) {
+    removing.remove(partition);
+    erasing.remove(partition);
+  }
+
+  private PartitionView viewOf(MetadataImage image, PartitionId partition, long brokerEpoch) {
+    PartitionState state = image.partition(partition);
+    TopicImage topic = image.topicsById().get(partition.topicId());
+    TopicConfig config = topic.config();
+    Map<Integer, Peer> peers = new HashMap<>();
+    for (int replica : state.replicas()) {
+      RegisteredBroker broker = image.brokers().get(replica);
+      if (replica != self && broker != null) {
+        boolean eligible = broker.eligible() && !state.offline().contains(replica);
+        peers.put(replica, new Peer(broker.epoch(), eligible, broker.rack()));
+      }
+    }
+    TopicRestoreState restore = image.backups().of(topic.id());
+    return new PartitionView(
+        partition,
+        state,
+        brokerEpoch,
+        image.brokers().get(self).rack(),
+        new ReplicaTopicConfig(
+            config.minInsyncReplicas(),
+            maxBatchBytes(image, config),
+            restore.kept() ? ReplicaTopicConfig.UNLIMITED : config.retentionBytes(),
+            restore.kept() ? ReplicaTopicConfig.UNLIMITED : config.retentionMs(),
+            config.timestamps(),
+            TopicName.isInternal(topic.name()),
+            config.compaction(),
+            config.tiering()),
+        peers,
+        restore);
+  }
+
+  /**
+   * Limits the size of batches to what the transport of every broker accepts, because larger ones
+   * could not be replicated.
+   */
+  static int maxBatchBytes(MetadataImage image, TopicConfig config) {
+    return Math.min(config.maxMessageBytes(), image.maxBatchBytes());
+  }
+
+  void confirmed(PartitionId partition, PartitionView view) {
+    SentView before = sentViews.get(partition);
+    if (before != null && before.view().equals(view)) {
+      sentViews.put(partition, new SentView(view, true));
+      unconfirmed.remove(partition);
+    }
+  }
+
+  /** The replica gets its view again. */
+  void forget(PartitionId partition) {
+    forgetSent(partition);
+    changed.add(partition);
+  }
+
+  private void forgetSent(PartitionId partition) {
+    sentViews.remove(partition);
+    unconfirmed.remove(partition);
+    heldBack.remove(partition);
+  }
+
+  Iterable<PartitionId> started() {
+    return sentViews.keySet();
+  }
+}

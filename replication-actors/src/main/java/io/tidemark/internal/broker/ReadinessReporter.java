@@ -1,0 +1,129 @@
+package io.tidemark.internal.broker;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.metadata.MatchingPartitions;
+import io.tidemark.internal.metadata.MetadataChange;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Reports when a node is ready: it is in service and all of its replicas are in sync. A pure core.
+ */
+final class ReadinessReporter {
+  /** Collects changes for this time, so that nodes that start together are reported together. */
+  private static final long OTHERS_NANOS = 5_000_000_000L;
+
+  private static final long NEVER = -1;
+
+  private final int self;
+  private final int voters;
+
+  /** Its replicas that are neither in sync nor offline. */
+  private final MatchingPartitions behind;
+
+  private boolean reported;
+  private long readyAt = NEVER;
+  private List<Integer> running = List.of();
+  private MetadataImage seen;
+  private long seenEpoch;
+
+  /**
+   * @param voters number of voters in the controller quorum, which is the minimum number of nodes
+   */
+  ReadinessReporter(int self, int voters) {
+    this.self = self;
+    this.voters = voters;
+    this.behind =
+        new MatchingPartitions(
+            it -> it.replicas().contains(self) && !isInSync(it) && !it.offline().contains(self));
+  }
+
+  void changed(MetadataChange change) {
+    behind.changed(change);
+  }
+
+  /** Returns a message when the state has changed. */
+  Optional<String> report(MetadataImage image, long brokerEpoch, long now) {
+    boolean waitsForOthers = readyAt != NEVER && !reported;
+    if (image == seen && brokerEpoch == seenEpoch && !waitsForOthers) {
+      return Optional.empty();
+    }
+    seen = image;
+    seenEpoch = brokerEpoch;
+    boolean serves = isInService(image.brokers().get(self), brokerEpoch);
+    if (reported) {
+      return serves ? othersChanged(image) : Optional.of(outOfService());
+    }
+    if (!serves || !behind.all().isEmpty() || image.backups().isClosed()) {
+      readyAt = NEVER;
+      return Optional.empty();
+    }
+    readyAt = readyAt == NEVER ? now : readyAt;
+    running = running(image);
+    if (all(image) > up(image) && now - readyAt < OTHERS_NANOS) {
+      return Optional.empty();
+    }
+    reported = true;
+    return Optional.of(
+        "Node %s ready: %s of %s nodes, %s"
+            .formatted(self, up(image), all(image), replicas(image)));
+  }
+
+  private String outOfService() {
+    reported = false;
+    readyAt = NEVER;
+    return "Node %s is out of service, because the controller received no heartbeat in time. It returns to service automatically"
+        .formatted(self);
+  }
+
+  private Optional<String> othersChanged(MetadataImage image) {
+    List<Integer> before = running;
+    List<Integer> down = down(image);
+    running = running(image);
+    // A new node is fenced for a moment after its registration, which is no news.
+    return running.equals(before)
+        ? Optional.empty()
+        : Optional.of(
+            "%s of %s nodes are running%s"
+                .formatted(up(image), all(image), down.isEmpty() ? "" : ", not running: " + down));
+  }
+
+  private static List<Integer> down(MetadataImage image) {
+    return image.brokers().values().stream()
+        .filter(RegisteredBroker::fenced)
+        .map(RegisteredBroker::id)
+        .toList();
+  }
+
+  private static List<Integer> running(MetadataImage image) {
+    return image.brokers().values().stream()
+        .filter(it -> !it.fenced())
+        .map(RegisteredBroker::id)
+        .toList();
+  }
+
+  private static int up(MetadataImage image) {
+    return running(image).size();
+  }
+
+  private int all(MetadataImage image) {
+    return Math.max(voters, image.brokers().size());
+  }
+
+  private static boolean isInService(RegisteredBroker me, long brokerEpoch) {
+    return me != null && me.epoch() == brokerEpoch && !me.fenced();
+  }
+
+  private boolean isInSync(PartitionState partition) {
+    return partition.isr().contains(self);
+  }
+
+  private String replicas(MetadataImage image) {
+    List<PartitionId> mine = image.partitionsOn(self);
+    long inSync = mine.stream().map(image::partition).filter(this::isInSync).count();
+    return "%s of its %s replicas in sync".formatted(inSync, mine.size());
+  }
+}

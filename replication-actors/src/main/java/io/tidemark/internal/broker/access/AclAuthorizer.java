@@ -1,0 +1,36 @@
+package io.tidemark.internal.broker.access;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.security.Authorizer;
+import io.tidemark.internal.security.Caller;
+import io.tidemark.internal.security.SecuritySettings;
+import java.util.function.Supplier;
+
+/**
+ * Applies the ACLs of the metadata to clients. The application and other nodes may do everything.
+ */
+public final class AclAuthorizer implements Authorizer {
+  private final SecuritySettings settings;
+  private final Supplier<MetadataImage> image;
+
+  public AclAuthorizer(SecuritySettings settings, Supplier<MetadataImage> image) {
+    this.settings = settings;
+    this.image = image;
+  }
+
+  @Override
+  public boolean allows(Caller caller, RequiredPermission access) {
+    if (caller.kind() != Caller.Kind.CLIENT) {
+      return true;
+    }
+    if (access.operation() == Operation.CLUSTER_ACTION) {
+      // No rule makes a client a node: it could acknowledge records that no follower has.
+      return false;
+    }
+    return !settings.authorization()
+        || settings.superUsers().contains(caller.user())
+        || image.get().acls().allow(caller.user(), caller.host(), access);
+  }
+}

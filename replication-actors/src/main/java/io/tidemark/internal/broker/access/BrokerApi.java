@@ -1,0 +1,132 @@
+package io.tidemark.internal.broker.access;
+
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.security.Caller;
+import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Access to a broker from within its process, for other protocols, management and tools. It
+ * authorizes, counts and times each request once.
+ *
+ * <p>Any thread may call these methods, and they return immediately. A thread of the broker
+ * delivers the answer, possibly before the method returns. The receiver must not block.
+ */
+public interface BrokerApi {
+
+  /** The metadata that this broker knows: brokers, topics and the leaders of partitions. */
+  MetadataImage image();
+
+  /**
+   * The last epoch in which this broker's replica has served as the leader; −1 for none. The {@link
+   * #image} names a leader earlier, while its replica is still starting.
+   */
+  int ledEpoch(PartitionId partition);
+
+  /**
+   * Sends a request to this broker's replica of a partition.
+   *
+   * @param answer receives exactly one answer. It is NOT_LEADER_OR_FOLLOWER when this broker has no
+   *     such replica, or when the replica stops; in that case a record may or may not have been
+   *     written. The request or the replication settings limit the time
+   * @param <A> type of the response
+   */
+  <A extends ReplicaResponse> void ask(
+      Caller caller, ReplicaRequest<A> request, Consumer<A> answer);
+
+  /**
+   * Like {@link #ask}, for the ports of clients. It decompresses and checks the batch on the
+   * caller's thread, so that no replica has to.
+   *
+   * @return how many bytes it has decompressed
+   */
+  default int produce(Caller caller, ProduceRequest request, Consumer<ProduceResponse> answer) {
+    ask(caller, request, answer);
+    return 0;
+  }
+
+  /**
+   * Waits until one of this broker's replicas has more records to read. Use it for fetches from
+   * many partitions: first request each one without a wait, then wait here for those without
+   * records.
+   *
+   * @param beyond the next offset to read, by partition
+   * @param isolation with READ_COMMITTED, records of open transactions do not end the wait
+   * @param limit maximum time to wait
+   * @param ready called once, with a partition that has new records or a new leader; with an empty
+   *     value when the time is up
+   */
+  void await(
+      Map<PartitionId, Long> beyond,
+      IsolationLevel isolation,
+      Duration limit,
+      Consumer<Optional<PartitionId>> ready);
+
+  /**
+   * Sends a request to a group's coordinator on this broker. The coordinator is the leader of the
+   * group's partition of the internal topic. If it is on another broker, the answer is
+   * NOT_COORDINATOR.
+   *
+   * @param answer receives at most one answer. It receives none when the coordinator fails, so use
+   *     a timeout
+   */
+  void group(Caller caller, GroupRequest request, Consumer<GroupResponse> answer);
+
+  /**
+   * Sends a request to the active controller, on whichever node it runs.
+   *
+   * @param answer receives exactly one answer, within 30 s
+   */
+  void control(Caller caller, ControllerRequest request, Consumer<ControllerResponse> answer);
+
+  /**
+   * Returns whether a caller may do something. Ask before you show a client parts of {@link
+   * #image}.
+   */
+  boolean allows(Caller caller, RequiredPermission access);
+
+  /**
+   * Describes a topic and the brokers, with the addresses of their actor systems.
+   *
+   * @param topic null for only the brokers
+   * @param answer receives exactly one answer
+   */
+  void describeTopic(Caller caller, String topic, Consumer<TopicDescribed> answer);
+
+  /**
+   * Describes this broker's replica of a partition, and starts it if it does not run.
+   *
+   * @param answer receives exactly one answer; an empty one when the replica does not answer, or is
+   *     hidden from the caller
+   */
+  void describeReplica(
+      Caller caller, PartitionId partition, Consumer<Optional<ReplicaMessage.Described>> answer);
+
+  /** The state of this broker and its replicas. Authorize each caller that sees it. */
+  void status(Consumer<BrokerStatus> answer);
+
+  /**
+   * The size of the records in this broker's replica; 0 when {@link #describeReplica} finds none.
+   */
+  default void replicaBytes(Caller caller, PartitionId partition, Consumer<Long> answer) {
+    describeReplica(
+        caller,
+        partition,
+        found -> answer.accept(found.map(ReplicaMessage.Described::bytes).orElse(0L)));
+  }
+}

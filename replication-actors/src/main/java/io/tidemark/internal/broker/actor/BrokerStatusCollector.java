@@ -1,0 +1,37 @@
+package io.tidemark.internal.broker.actor;
+
+import io.tidemark.internal.broker.BrokerEffect;
+import io.tidemark.internal.broker.access.BrokerStatus;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.replica.ReplicaStatus;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+
+/** Keeps the parts of a {@link BrokerStatus} that no decision of the broker needs. */
+final class BrokerStatusCollector {
+  private static final int MAX_NOTICES = 50;
+
+  private final Deque<BrokerStatus.Notice> notices = new ArrayDeque<>();
+  private List<Voter> voters = List.of();
+  private int controller = -1;
+
+  void controllerMoved(int leader) {
+    controller = leader;
+  }
+
+  void votersKnown(List<Voter> known) {
+    voters = known;
+  }
+
+  void reported(BrokerEffect.Report report, long timeMs) {
+    if (notices.size() == MAX_NOTICES) {
+      notices.removeFirst();
+    }
+    notices.add(new BrokerStatus.Notice(timeMs, report.error(), report.message()));
+  }
+
+  BrokerStatus status(List<ReplicaStatus> replicas) {
+    return new BrokerStatus(controller, voters, replicas, List.copyOf(notices));
+  }
+}

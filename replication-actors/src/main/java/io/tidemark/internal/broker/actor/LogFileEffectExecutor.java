@@ -1,0 +1,173 @@
+package io.tidemark.internal.broker.actor;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.javadsl.ActorContext;
+import io.tidemark.internal.broker.BrokerEffect;
+import io.tidemark.internal.broker.BrokerInput;
+import io.tidemark.internal.log.repair.MissingRange;
+import io.tidemark.internal.log.repair.RepairProgress;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.actor.BackgroundLogger;
+import io.tidemark.internal.replica.actor.LocalReplicas;
+import io.tidemark.internal.replica.actor.PartitionReplica;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.wire.BrokerActorLookup;
+import io.tidemark.internal.wire.BrokerMessage;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Executes a broker's effects on the files of its logs, and sends the results to the broker. */
+final class LogFileEffectExecutor {
+  private static final Logger LOG = LoggerFactory.getLogger(LogFileEffectExecutor.class);
+
+  /** Further requests for ranges are dropped; their senders ask another broker, or again. */
+  private static final int MAX_SUPPLIES = 16;
+
+  private final int self;
+  private final LogFileOperations disk;
+  private final LocalReplicas running;
+  private final ActorContext<BrokerMessage> context;
+  private final BrokerActorLookup brokers;
+  private final Semaphore supplies = new Semaphore(MAX_SUPPLIES);
+
+  /** Effects that the core repeats until they are done. */
+  private final Set<BrokerEffect> inProgress = new HashSet<>();
+
+  /**
+   * An effect of {@link #inProgress} has ended; {@code result} is null when the core needs none.
+   */
+  record Ended(BrokerEffect effect, BrokerInput result, Throwable failure)
+      implements BrokerMessage.Local {}
+
+  LogFileEffectExecutor(
+      int self,
+      LogFileOperations disk,
+      LocalReplicas running,
+      ActorContext<BrokerMessage> context) {
+    this.self = self;
+    this.disk = disk;
+    this.running = running;
+    this.context = context;
+    this.brokers = new BrokerActorLookup(context.getSystem());
+  }
+
+  void perform(BrokerEffect.LogFileEffect effect) {
+    PartitionId partition = effect.partition();
+    if (effect instanceof BrokerEffect.RepairLog mend) {
+      context.pipeToSelf(
+          mend(mend),
+          (progress, failure) ->
+              new Ended(
+                  effect,
+                  new BrokerInput.RepairProgressed(
+                      partition,
+                      failure == null ? progress : new RepairProgress.Failed(failure.toString())),
+                  null));
+    } else if (effect instanceof BrokerEffect.FetchRange fetch) {
+      MissingRange range = fetch.range();
+      brokers.tell(
+          fetch.from().address(),
+          new BrokerMessage.FetchRange(
+              partition, self, range.from(), range.until(), range.epoch(), range.isCleaned()));
+    } else if (effect instanceof BrokerEffect.SupplyRange supply) {
+      supply(supply);
+    } else if (effect instanceof BrokerEffect.QuarantineLog) {
+      whenStopped(effect, disk::quarantine, new BrokerInput.LogQuarantined(partition));
+    } else if (effect instanceof BrokerEffect.EraseLog) {
+      whenStopped(effect, disk::erase, new BrokerInput.ReplicaErased(partition));
+    } else if (effect instanceof BrokerEffect.DeleteQuarantined) {
+      once(effect, disk::deleteQuarantined, null);
+    } else if (effect instanceof BrokerEffect.KeepQuarantined) {
+      once(effect, disk::keepQuarantined, null);
+    } else if (effect instanceof BrokerEffect.TrimQuarantined) {
+      once(effect, disk::trimQuarantined, null);
+    } else {
+      throw new IllegalArgumentException("unknown effect " + effect);
+    }
+  }
+
+  private CompletionStage<RepairProgress> mend(BrokerEffect.RepairLog mend) {
+    ActorRef<ReplicaMessage> replica = running.find(mend.partition());
+    if (mend.stopsReplica() && replica != null) {
+      replica.tell(new PartitionReplica.Stop());
+      return CompletableFuture.completedFuture(new RepairProgress.NeedsStop());
+    }
+    return disk.mend(mend.partition(), mend.supplied(), mend.stopsReplica());
+  }
+
+  private void supply(BrokerEffect.SupplyRange supply) {
+    if (!supplies.tryAcquire()) {
+      return;
+    }
+    PartitionId partition = supply.partition();
+    disk.supply(partition, supply.range(), supply.maxBytes())
+        .whenComplete(
+            (batches, failure) -> {
+              supplies.release();
+              if (failure == null) {
+                brokers.tell(
+                    supply.to().address(),
+                    new BrokerMessage.RangeFetched(
+                        partition,
+                        self,
+                        supply.range().from(),
+                        batches,
+                        disk.hasCleaned(partition, supply.range())));
+              } else {
+                LOG.warn(
+                    "Cannot read {} of {} for broker {}, which asks again: {}",
+                    supply.range(),
+                    partition,
+                    supply.to().id(),
+                    failure.toString());
+              }
+            });
+  }
+
+  private void whenStopped(
+      BrokerEffect.LogFileEffect effect,
+      Function<PartitionId, CompletionStage<Void>> work,
+      BrokerInput result) {
+    ActorRef<ReplicaMessage> replica = running.find(effect.partition());
+    if (replica == null) {
+      once(effect, work, result);
+    } else {
+      replica.tell(new PartitionReplica.Stop());
+    }
+  }
+
+  private void once(
+      BrokerEffect.LogFileEffect effect,
+      Function<PartitionId, CompletionStage<Void>> work,
+      BrokerInput result) {
+    if (inProgress.add(effect)) {
+      context.pipeToSelf(
+          work.apply(effect.partition()), (none, failure) -> new Ended(effect, result, failure));
+    }
+  }
+
+  /** Returns the input for the core, if there is one. */
+  Optional<BrokerInput> ended(Ended ended) {
+    inProgress.remove(ended.effect());
+    String work = "Moving or deleting a log (%s)".formatted(ended.effect());
+    if (ended.failure() != null) {
+      BackgroundFailures.get(context.getSystem()).report(work, ended.failure());
+      new BackgroundLogger(context)
+          .warn(
+              "Cannot move or delete a log ({}); the broker tries again, at the latest after its next start",
+              ended.effect(),
+              ended.failure());
+      return Optional.empty();
+    }
+    BackgroundFailures.get(context.getSystem()).clear(work);
+    return Optional.ofNullable(ended.result());
+  }
+}

@@ -1,0 +1,47 @@
+package io.tidemark.internal.broker.actor;
+
+import io.tidemark.internal.broker.BrokerInput;
+import io.tidemark.internal.log.repair.MissingRange;
+import io.tidemark.internal.log.repair.RepairProgress;
+import io.tidemark.internal.log.repair.ReplacementBatches;
+import io.tidemark.internal.protocol.PartitionId;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+
+/** Works on the files of this node's replicas, on other threads than the caller's. */
+public interface LogFileOperations {
+  /** See {@code BrokerEffect.RepairLog}. Never fails. */
+  CompletionStage<RepairProgress> mend(
+      PartitionId partition, ReplacementBatches batches, boolean isStopped);
+
+  /** Reads the first intact batches of a range, also from a quarantined log; may find none. */
+  CompletionStage<byte[]> supply(PartitionId partition, MissingRange range, int maxBytes);
+
+  /** Returns whether compaction may have removed the range's first batch. Does not block. */
+  boolean hasCleaned(PartitionId partition, MissingRange range);
+
+  /** Moves the log of a stopped replica to a separate folder; it then starts with an empty one. */
+  CompletionStage<Void> quarantine(PartitionId partition);
+
+  /** Deletes the log of a stopped replica, with its snapshots and folders. */
+  CompletionStage<Void> erase(PartitionId partition);
+
+  /** Moves a quarantined log to a folder that only the operator empties. */
+  CompletionStage<Void> keepQuarantined(PartitionId partition);
+
+  /** Deletes a quarantined log. */
+  CompletionStage<Void> deleteQuarantined(PartitionId partition);
+
+  /** Deletes those files of a quarantined log whose records the new log has. */
+  CompletionStage<Void> trimQuarantined(PartitionId partition);
+
+  /** Sets the listener for damage that the disk's scrub finds in logs in use. It must not block. */
+  void onDamage(BiConsumer<PartitionId, String> listener);
+
+  /** The state of the disk. Does not block, even while the disk hangs. */
+  BrokerInput.DiskChecked check();
+
+  /** The replicas that have a quarantined log. */
+  List<PartitionId> quarantined();
+}

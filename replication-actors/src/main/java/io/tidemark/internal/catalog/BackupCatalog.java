@@ -1,0 +1,122 @@
+package io.tidemark.internal.catalog;
+
+import io.tidemark.common.Backup;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.archive.store.ObjectStore;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.protocol.PartitionId;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The backups in one store. A cut is written only when all of its records are there, so each object
+ * {@code <cluster id>/cuts/<id>-<time>} is a complete backup. A cut in {@code partial/} lacks
+ * topics, so only single topics are restored from it.
+ */
+public record BackupCatalog(ObjectStore store) {
+
+  private static final String WHOLE = "/cuts/";
+  private static final String PARTIAL = "/partial/";
+  private static final String ID = "(\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12})";
+  private static final Pattern CLUSTER = Pattern.compile(ID + "/");
+  private static final Pattern CUT = Pattern.compile(ID + "/\\w+/(\\d{18})-(\\d{1,18})");
+  private static final Pattern PARTITION = Pattern.compile(ID + "/" + ID + "-(\\d{1,9})/");
+
+  /** The backups of all clusters, by time. */
+  public List<Backup> list() {
+    return matching(CLUSTER, store.folders(""))
+        .flatMap(it -> list(UUID.fromString(it.group(1))).stream())
+        .sorted(Comparator.comparingLong(Backup::timeMs))
+        .toList();
+  }
+
+  /** The backups of one cluster in the order in which they were taken, whatever the clocks said. */
+  public List<Backup> list(UUID cluster) {
+    return list(cluster, WHOLE);
+  }
+
+  public List<Backup> listPartial(UUID cluster) {
+    return list(cluster, PARTIAL);
+  }
+
+  private List<Backup> list(UUID cluster, String kind) {
+    return matching(CUT, store.list(cluster + kind, "", Integer.MAX_VALUE))
+        .map(it -> new Backup(cluster, Long.parseLong(it.group(2)), Long.parseLong(it.group(3))))
+        .toList();
+  }
+
+  /** The partitions of a cluster that have a folder, including those of deleted topics. */
+  public List<PartitionId> partitions(UUID cluster) {
+    return matching(PARTITION, store.folders(cluster + "/"))
+        .map(it -> new PartitionId(UUID.fromString(it.group(2)), Integer.parseInt(it.group(3))))
+        .toList();
+  }
+
+  private static Stream<Matcher> matching(Pattern form, List<String> names) {
+    return names.stream().map(form::matcher).filter(Matcher::matches);
+  }
+
+  public PartitionFolder folder(UUID cluster, PartitionId partition) {
+    return PartitionFolder.of(store, cluster, partition.topicId(), partition.partition());
+  }
+
+  /** Reads a whole or a partial cut. */
+  public Cut read(Backup backup) {
+    try {
+      return read(backup, WHOLE);
+    } catch (ObjectStoreException e) {
+      if (e.isLost() && listPartial(backup.clusterId()).contains(backup)) {
+        return read(backup, PARTIAL);
+      }
+      throw e;
+    }
+  }
+
+  /** Returns null if the cut is missing or damaged. */
+  public Cut readIfIntact(Backup backup) {
+    try {
+      return read(backup);
+    } catch (ObjectStoreException e) {
+      if (e.isLost()) {
+        return null;
+      }
+      throw e;
+    }
+  }
+
+  private Cut read(Backup backup, String kind) {
+    Cut cut = Cut.decode(store.get(nameOf(backup, kind), 0, Integer.MAX_VALUE));
+    if (cut == null || !cut.backup().equals(backup)) {
+      throw ObjectStoreException.damaged(
+          store.urlOf(nameOf(backup, kind)),
+          cut == null ? "it has a wrong checksum" : "it has the content of another backup");
+    }
+    return cut;
+  }
+
+  public void write(Cut cut) {
+    store.put(nameOf(cut.backup(), WHOLE), List.of(cut.encode()));
+  }
+
+  public void delete(Backup backup) {
+    store.delete(nameOf(backup, WHOLE));
+  }
+
+  public void writePartial(Cut cut) {
+    store.put(nameOf(cut.backup(), PARTIAL), List.of(cut.encode()));
+  }
+
+  public void deletePartial(Backup backup) {
+    store.delete(nameOf(backup, PARTIAL));
+  }
+
+  private static String nameOf(Backup backup, String kind) {
+    return String.format(
+        Locale.ROOT, "%s%018d-%d", backup.clusterId() + kind, backup.id(), backup.timeMs());
+  }
+}

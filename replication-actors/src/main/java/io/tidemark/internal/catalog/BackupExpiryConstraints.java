@@ -1,0 +1,84 @@
+package io.tidemark.internal.catalog;
+
+import io.tidemark.common.Backup;
+import io.tidemark.internal.protocol.metadata.StoreWriter;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.List;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** The wishes of others that a cluster's controller respects before it deletes backups. */
+public record BackupExpiryConstraints(BackupCatalog catalog, UUID cluster) {
+  private static final Pattern PIN = Pattern.compile(".*_(\\d{1,18})_(\\d{1,18})");
+
+  /** A pin that was not renewed for so long belongs to a cluster that is gone. */
+  private static final long ABANDONED_MS = 86_400_000;
+
+  private List<String> list(String folder) {
+    return catalog.store().list(cluster + folder, "", Integer.MAX_VALUE);
+  }
+
+  /**
+   * Keeps a backup and all later ones for another cluster's restore. The pin's name has the owner's
+   * stopwatch, so its age needs no clock.
+   */
+  public void pin(UUID reader, Backup backup) {
+    StoreWriter.Mark now = new FencingTokenFolder(catalog.store(), cluster).list().top();
+    String name =
+        cluster
+            + "/readers/"
+            + reader
+            + "_"
+            + backup.id()
+            + "_"
+            + (now == null ? backup.id() : now.number());
+    catalog.store().put(name, List.of());
+    pinsOf(reader).filter(it -> !it.equals(name)).forEach(catalog.store()::delete);
+  }
+
+  public void unpin(UUID reader) {
+    pinsOf(reader).forEach(catalog.store()::delete);
+  }
+
+  private Stream<String> pinsOf(UUID reader) {
+    return list("/readers/").stream().filter(it -> it.contains(reader + "_"));
+  }
+
+  /**
+   * The lowest ID that a restore reads; {@link Long#MAX_VALUE} for none. Deletes abandoned pins.
+   */
+  public long pinnedFrom(Backup newest) {
+    long lowest = Long.MAX_VALUE;
+    for (String name : list("/readers/")) {
+      Matcher it = PIN.matcher(name);
+      if (it.matches() && newest.id() - Long.parseLong(it.group(2)) <= ABANDONED_MS) {
+        lowest = Math.min(lowest, Long.parseLong(it.group(1)));
+      } else {
+        catalog.store().delete(name);
+      }
+    }
+    return lowest;
+  }
+
+  public void setRetention(int node, long ms) {
+    catalog
+        .store()
+        .put(
+            cluster + "/retention/" + node,
+            List.of(ByteBuffer.allocate(Long.BYTES).putLong(0, ms)));
+  }
+
+  /** The longest retention of these nodes, so that one mistyped setting deletes nothing. */
+  public long retentionMs(Collection<Integer> nodes, long ownMs) {
+    return nodes.stream()
+        .map(it -> cluster + "/retention/" + it)
+        .filter(list("/retention/")::contains)
+        .map(it -> catalog.store().get(it, 0, Long.BYTES))
+        .filter(it -> it.remaining() == Long.BYTES)
+        .mapToLong(ByteBuffer::getLong)
+        .reduce(ownMs, Math::max);
+  }
+}

@@ -1,0 +1,248 @@
+package io.tidemark.internal.catalog;
+
+import io.tidemark.internal.archive.ArchiveListing;
+import io.tidemark.internal.archive.CoveringObjects;
+import io.tidemark.internal.archive.ObjectPrefetcher;
+import io.tidemark.internal.archive.format.ArchivedObject;
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.record.TransactionMarker;
+import io.tidemark.internal.replication.follower.FollowerLogRules;
+import io.tidemark.internal.replication.leader.PendingBatches;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/**
+ * Reads one partition of a backup as the events of a log. It continues wherever that log ends. Use
+ * it from one thread at a time.
+ *
+ * <p>Invariant: all replicas get the same batches, unless they are compacted.
+ */
+public final class BackupLogReader {
+
+  /**
+   * A copy of a topic has producer IDs with this bit, which no running producer has. Otherwise a
+   * producer's first batches in the copy would count as retries.
+   */
+  private static final long COPIED_PRODUCER = 1L << 39;
+
+  private static final int MAX_OBJECTS_PER_EVENT = 1_024;
+  private static final int ATTEMPTS = 3;
+
+  private final BackupCatalogProvider catalogs;
+  private final RestoreState restore;
+  private final PartitionId partition;
+  private Cut.Part part;
+  private PartitionFolder folder;
+  private List<ObjectName> remote;
+  private CoveringObjects cover;
+
+  /** The last object with several ranges. No batches stay in memory between two events. */
+  private ArchivedObject large;
+
+  /**
+   * @param partition as the restored cluster names it
+   */
+  public BackupLogReader(
+      BackupCatalogProvider catalogs, RestoreState restore, PartitionId partition) {
+    this.catalogs = catalogs;
+    this.restore = restore;
+    this.partition = partition;
+  }
+
+  /** The same partition in the backup. */
+  public static PartitionId sourceOf(PartitionId partition, RestoreState restore, Cut cut) {
+    return restore.whole()
+        ? partition
+        : cut.metadata().partitionsOf(restore.copy().topic()).get(partition.partition());
+  }
+
+  /** Returns whether the topic's old records stay in the store. */
+  public static boolean staysTiered(UUID topicId, RestoreState restore, Cut cut) {
+    return restore.tiers() && cut.metadata().topicsById().get(topicId).config().tiering() != null;
+  }
+
+  /** The source's controller may merge objects meanwhile. So only a new listing shows a loss. */
+  private <T> T withObjects(Supplier<T> read) {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        if (cover == null || attempt > 1) {
+          list();
+        }
+        return read.get();
+      } catch (ObjectStoreException e) {
+        if (!e.isLost() || attempt == ATTEMPTS) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private void list() {
+    Cut cut = catalogs.cutOf(restore);
+    PartitionId source = sourceOf(partition, restore, cut);
+    part = cut.partitions().get(source);
+    folder = catalogs.at(restore.url()).folder(cut.backup().clusterId(), source);
+    // The base is chosen once, because the parts of two bases must not be mixed.
+    List<ObjectName> names =
+        ArchiveListing.list(folder).names().stream()
+            .filter(it -> cover == null || it.base() == null || it.base().equals(cover.base()))
+            .toList();
+    CoveringObjects found = new ArchiveListing(names).cover(part.range());
+    if (cover != null && found.start() != cover.start()) {
+      throw folder.lacks(cover.start());
+    }
+    if (!found.isComplete()) {
+      throw folder.lacks(found.firstMissingFrom(found.start()));
+    }
+    // A later trailer may know how a transaction ended that is open in the backup.
+    boolean tiers =
+        staysTiered(source.topicId(), restore, cut) && found.cleanedHighWatermark() == 0;
+    List<ObjectName> stable = tiers ? found.upTo(part.stable()) : List.of();
+    int count = stable.size();
+    // A new follower takes its log's start from the last trailer. One that was written after the
+    // backup may know of a later deletion.
+    while (count > 0 && startIn(stable.get(count - 1)) > found.start()) {
+      count--;
+    }
+    remote = stable.subList(0, count);
+    cover = found;
+  }
+
+  private long startIn(ObjectName name) {
+    return ArchivedObject.open(folder, name).trailer().state().startOffset();
+  }
+
+  /** The objects that the log does not get. It reads them from its own cluster's store later. */
+  public List<ObjectName> remote() {
+    return withObjects(() -> remote);
+  }
+
+  /** The next event for the log; null when the log is complete. */
+  public LogEvent next(LogState log) {
+    return withObjects(() -> eventAfter(log));
+  }
+
+  private LogEvent eventAfter(LogState log) {
+    ObjectName last = remote.isEmpty() ? null : remote.get(remote.size() - 1);
+    if (last != null && log.endOffset() < last.end()) {
+      return ArchivedObject.open(folder, last)
+          .installFor(new LogRange(cover.start(), cover.end(), part.range().epochs()));
+    }
+    long cleaned = cover.cleanedHighWatermark();
+    if (log.startOffset() != cover.start()
+        || log.endOffset() < cleaned && log.cleaning().highWatermark() != cleaned) {
+      return cover.firstEvent(folder);
+    }
+    return log.endOffset() < cover.end() ? batchesAfter(log) : markers(log);
+  }
+
+  private LogEvent batchesAfter(LogState log) {
+    long from = log.endOffset();
+    List<RecordBatch> batches =
+        read(from).stream()
+            .map(
+                it ->
+                    restore.whole() || !it.hasProducerId() || !it.checksumMatches()
+                        ? it
+                        : it.withProducerId(it.producerId() | COPIED_PRODUCER))
+            .toList();
+    FollowerLogRules.ValidatedBatches checked =
+        FollowerLogRules.check(log, RecordBatches.join(batches), part.range().epochs().latest());
+    if (checked.problem() != null || batches.isEmpty()) {
+      List<RecordBatch> good = checked.good().list();
+      ObjectName name =
+          cover.objectAt(good.isEmpty() ? from : good.get(good.size() - 1).nextOffset());
+      throw ObjectStoreException.damaged(
+          folder.store().urlOf(folder.path() + name),
+          Objects.requireNonNullElse(checked.problem(), "it lacks offset " + from));
+    }
+    return appended(checked.good());
+  }
+
+  /** One range of a large object, or as many small objects. They share one write to the disk. */
+  private List<RecordBatch> read(long from) {
+    List<ObjectName> small = smallObjectsAt(from);
+    if (small.isEmpty()) {
+      if (large == null || !large.name().equals(cover.objectAt(from))) {
+        large = ArchivedObject.open(folder, cover.objectAt(from));
+      }
+      return batchesIn(large, large.rangeOf(from), from);
+    }
+    ObjectPrefetcher objects = catalogs.readers().open(folder, small);
+    List<RecordBatch> batches = new ArrayList<>();
+    try {
+      long next = from;
+      for (ObjectName name : small) {
+        ArchivedObject object = objects.next();
+        for (int i = object.rangeOf(next); i < object.ranges(); i++) {
+          batches.addAll(batchesIn(object, i, next));
+        }
+        next = name.end();
+      }
+    } catch (ObjectStoreException e) {
+      // The next event begins with that object. So a store that often fails still delivers.
+      if (batches.isEmpty()) {
+        throw e;
+      }
+    }
+    return batches;
+  }
+
+  private List<ObjectName> smallObjectsAt(long from) {
+    long until = from < cover.cleanedHighWatermark() ? cover.cleanedHighWatermark() : cover.end();
+    List<ObjectName> rest =
+        cover.objects().subList(cover.indexOf(from), cover.indexOf(until - 1) + 1);
+    int count = 0;
+    for (long bytes = 0; count < Math.min(rest.size(), MAX_OBJECTS_PER_EVENT); count++) {
+      bytes += rest.get(count).bytes();
+      if (bytes > ArchivedObject.RANGE_BYTES) {
+        break;
+      }
+    }
+    return rest.subList(0, count);
+  }
+
+  private List<RecordBatch> batchesIn(ArchivedObject object, int range, long from) {
+    long until = Math.min(cover.end(), object.name().end());
+    return RecordBatches.list(object.read(range)).stream()
+        .filter(it -> it.nextOffset() > from && it.baseOffset() < until)
+        .toList();
+  }
+
+  /** No coordinator knows the copy of a topic, so its open transactions end here. */
+  private LogEvent markers(LogState log) {
+    if (restore.whole() || log.transactions().open().isEmpty()) {
+      return null;
+    }
+    PendingBatches markers = new PendingBatches(log.lastEpoch(), log.endOffset());
+    new TreeMap<>(log.transactions().open())
+        .forEach(
+            (id, open) -> {
+              boolean commit =
+                  restore.copy().commits().stream().anyMatch(it -> (it | COPIED_PRODUCER) == id);
+              markers.add(
+                  new TransactionMarker(id, open.producerEpoch(), commit, 0)
+                      .batch(restore.backup().timeMs()));
+            });
+    return appended(markers.take());
+  }
+
+  private static LogEvent appended(ParsedBatches batches) {
+    return new LogEvent.BatchesAppended(
+        batches, batches.list().get(batches.list().size() - 1).nextOffset());
+  }
+}

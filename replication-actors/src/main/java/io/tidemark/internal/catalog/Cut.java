@@ -1,0 +1,163 @@
+package io.tidemark.internal.catalog;
+
+import io.tidemark.common.Backup;
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.log.index.LeaderEpochs;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.MetadataSnapshotCodec;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.record.encoding.Crc32cCombiner;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * The committed state of a cluster at one instant.
+ *
+ * @param partitions all of the metadata's, except those that were being restored
+ * @param older the partitions that were unavailable, each with the time of the earlier backup whose
+ *     part it has
+ */
+public record Cut(
+    Backup backup,
+    MetadataImage metadata,
+    Map<PartitionId, Part> partitions,
+    Map<PartitionId, Long> older) {
+
+  private static final byte VERSION = 4;
+  private static final int HEAD_BYTES = 1 + 4 * Long.BYTES + 2 * Integer.BYTES;
+  private static final int PART_BYTES = 6 * Long.BYTES + 2 * Integer.BYTES;
+  private static final int EPOCH_BYTES = Integer.BYTES + Long.BYTES;
+
+  /**
+   * @param range from the log's start to its high watermark
+   * @param stable the last stable offset
+   */
+  public record Part(LogRange range, long stable) {}
+
+  public Cut(Backup backup, MetadataImage metadata, Map<PartitionId, Part> partitions) {
+    this(backup, metadata, partitions, Map.of());
+  }
+
+  /** Leaves out the whole topics of these partitions. */
+  public Cut withoutTopicsOf(Collection<PartitionId> ids) {
+    Set<UUID> topics = ids.stream().map(PartitionId::topicId).collect(Collectors.toSet());
+    Map<PartitionId, Part> others = new LinkedHashMap<>(partitions);
+    others.keySet().removeIf(it -> topics.contains(it.topicId()));
+    return new Cut(backup, metadata, others, older);
+  }
+
+  /** Names the first of the older partitions; empty if there is none. */
+  public String olderText() {
+    return older.entrySet().stream()
+        .limit(5)
+        .map(
+            it ->
+                "%s was unavailable, so the backup has it as of %s"
+                    .formatted(metadata.nameOf(it.getKey()), Instant.ofEpochMilli(it.getValue())))
+        .collect(
+            Collectors.joining(
+                "; ",
+                "",
+                older.size() > 5
+                    ? "; %s partitions are older in all".formatted(older.size())
+                    : ""));
+  }
+
+  /** The topics whose partitions are in the cut, by name. */
+  public List<TopicImage> topics() {
+    return metadata.topicsByName().values().stream()
+        .filter(it -> partitions.containsKey(new PartitionId(it.id(), 0)))
+        .toList();
+  }
+
+  public static ByteBuffer encode(LeaderEpochs epochs) {
+    ByteBuffer out = ByteBuffer.allocate(EPOCH_BYTES * epochs.entries().size());
+    epochs.entries().forEach(it -> out.putInt(it.epoch()).putLong(it.startOffset()));
+    return out.flip();
+  }
+
+  public static LeaderEpochs epochsIn(ByteBuffer bytes) {
+    List<LeaderEpochs.Entry> entries = new ArrayList<>();
+    for (ByteBuffer in = bytes.duplicate(); in.hasRemaining(); ) {
+      entries.add(new LeaderEpochs.Entry(in.getInt(), in.getLong()));
+    }
+    return LeaderEpochs.of(entries);
+  }
+
+  /** A checksum of all that follows, the version, and the fields. */
+  ByteBuffer encode() {
+    ByteBuffer snapshot = MetadataSnapshotCodec.of(metadata);
+    int bytes = Integer.BYTES + HEAD_BYTES + snapshot.remaining();
+    for (Part part : partitions.values()) {
+      bytes += PART_BYTES + EPOCH_BYTES * part.range().epochs().entries().size();
+    }
+    ByteBuffer out = ByteBuffer.allocate(bytes).putInt(0).put(VERSION);
+    put(out, backup.clusterId()).putLong(backup.id()).putLong(backup.timeMs());
+    out.putInt(snapshot.remaining()).put(snapshot).putInt(partitions.size());
+    partitions.forEach(
+        (id, part) -> {
+          ByteBuffer epochs = encode(part.range().epochs());
+          put(out, id.topicId()).putInt(id.partition()).putLong(older.getOrDefault(id, -1L));
+          out.putLong(part.range().start()).putLong(part.stable()).putLong(part.range().end());
+          out.putInt(epochs.remaining()).put(epochs);
+        });
+    return out.putInt(0, checksumOf(out.flip()));
+  }
+
+  /** Returns null when the checksum is wrong. */
+  static Cut decode(ByteBuffer object) {
+    ByteBuffer in = object.slice();
+    if (in.remaining() < Integer.BYTES + HEAD_BYTES || in.getInt() != checksumOf(in)) {
+      return null;
+    }
+    byte version = in.get();
+    NewerFormatException.check("backup", version, VERSION);
+    if (version < VERSION) {
+      throw new IllegalArgumentException(
+          "the backup has format version %s, from a build before the first release. This version of Tidemark needs version %s. Restore it with the build that wrote it"
+              .formatted(version, VERSION));
+    }
+    Backup backup = new Backup(uuid(in), in.getLong(), in.getLong());
+    MetadataImage metadata = MetadataSnapshotCodec.load(bytes(in), backup.id());
+    Map<PartitionId, Part> partitions = new LinkedHashMap<>();
+    Map<PartitionId, Long> older = new LinkedHashMap<>();
+    for (int left = in.getInt(); left > 0; left--) {
+      PartitionId id = new PartitionId(uuid(in), in.getInt());
+      long olderMs = in.getLong();
+      if (olderMs >= 0) {
+        older.put(id, olderMs);
+      }
+      long start = in.getLong();
+      long stable = in.getLong();
+      partitions.put(id, new Part(new LogRange(start, in.getLong(), epochsIn(bytes(in))), stable));
+    }
+    return new Cut(backup, metadata, partitions, older);
+  }
+
+  private static int checksumOf(ByteBuffer object) {
+    return Crc32cCombiner.of(object, Integer.BYTES, object.limit() - Integer.BYTES);
+  }
+
+  private static ByteBuffer put(ByteBuffer out, UUID id) {
+    return out.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
+  }
+
+  private static UUID uuid(ByteBuffer in) {
+    return new UUID(in.getLong(), in.getLong());
+  }
+
+  private static ByteBuffer bytes(ByteBuffer in) {
+    int length = in.getInt();
+    return in.position(in.position() + length).slice(in.position() - length, length);
+  }
+}

@@ -1,0 +1,71 @@
+package io.tidemark.internal.catalog;
+
+import io.tidemark.internal.archive.format.ArchivedObject;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.archive.store.ObjectStore;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * The objects that a read has found damaged. An empty object below {@code <cluster id>/damaged/}
+ * notes each one, so that the next controller knows it, too.
+ */
+public record DamagedObjects(ObjectStore store, UUID cluster) {
+  private static final int MAX_LISTED = 1_000;
+
+  private String path() {
+    return cluster + "/damaged/";
+  }
+
+  private String noteOf(String object) {
+    return path() + object.substring(object.indexOf('/') + 1);
+  }
+
+  /**
+   * Reads the object with this full name, and notes or forgets its damage. Returns whether it is
+   * damaged.
+   */
+  public boolean check(String object) {
+    int split = object.lastIndexOf('/') + 1;
+    PartitionFolder folder = new PartitionFolder(store, object.substring(0, split));
+    ObjectName name = ObjectName.parse(object.substring(split));
+    boolean isDamaged = name != null && !isIntact(folder, name) && folder.has(name);
+    if (isDamaged) {
+      store.put(noteOf(object), List.of());
+    } else {
+      store.delete(noteOf(object));
+    }
+    return isDamaged;
+  }
+
+  public static boolean isIntact(PartitionFolder folder, ObjectName name) {
+    try {
+      ArchivedObject.open(folder, name.whole()).verify();
+      return true;
+    } catch (ObjectStoreException e) {
+      if (e.isLost()) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  /** The full names of the noted objects. */
+  public List<String> list() {
+    return store.list(path(), "", MAX_LISTED).stream()
+        .map(it -> cluster + "/" + it.substring(path().length()))
+        .toList();
+  }
+
+  /** Deletes the object if one more read finds it damaged. Returns whether it has. */
+  public boolean delete(String object) {
+    boolean isDamaged = check(object);
+    if (isDamaged) {
+      store.delete(object);
+      store.delete(noteOf(object));
+    }
+    return isDamaged;
+  }
+}

@@ -1,0 +1,148 @@
+package io.tidemark.internal.catalog;
+
+import io.tidemark.internal.archive.store.ObjectStore;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.metadata.StoreWriter;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/**
+ * A node's own store. It changes the cluster's folder only while the metadata admits this process,
+ * and the folder's highest mark is of the cluster's term. Reads always work.
+ */
+public final class FencedObjectStore implements ObjectStore {
+  public static final String FENCED =
+      "another cluster with the same ID has written to this cluster's folder in the store, so this"
+          + " one is fenced, and uploads nothing. One of them runs on a copy of the other's"
+          + " directories. Stop this cluster, and give it an ID of its own with 'tidemark quorum fork'";
+
+  /** The node around the store. */
+  public interface Host {
+    MetadataImage image();
+
+    /** The lower half of this node's incarnation. */
+    long process();
+
+    /**
+     * May skip the check if one has passed that began within a lease. A new owner waits as long.
+     */
+    default void renewLease(Runnable check) {
+      check.run();
+    }
+
+    /** May block for a limited time, until the condition holds. */
+    void await(BooleanSupplier condition);
+  }
+
+  private final ObjectStore store;
+  private final Host host;
+
+  public FencedObjectStore(ObjectStore store, Host host) {
+    this.store = store;
+    this.host = host;
+  }
+
+  private StoreWriter writer() {
+    return host.image().backups().writer();
+  }
+
+  public boolean isAdmitted() {
+    return writer().admits(host.process());
+  }
+
+  private boolean isFenced() {
+    return writer().standing() == StoreWriter.Standing.FENCED;
+  }
+
+  /** For work that relies on listings: another writer's objects look like this cluster's own. */
+  public <T> T asWriter(Supplier<T> work) {
+    requireWriter();
+    T result = work.get();
+    requireWriter();
+    return result;
+  }
+
+  private FencingTokenFolder folder() {
+    return new FencingTokenFolder(store, host.image().clusterId());
+  }
+
+  private void requireWriter() {
+    if (!isAdmitted() && !isFenced()) {
+      // If the store does not work, its error says more, and comes at once.
+      folder().list();
+      host.await(() -> isAdmitted() || isFenced());
+    }
+
+    if (!isAdmitted()) {
+      throw refusal();
+    }
+    host.renewLease(
+        () -> {
+          StoreWriter.Mark top = folder().list().top();
+          if (top == null || top.term() != writer().mark().term()) {
+            throw refusal();
+          }
+        });
+  }
+
+  private ObjectStoreException refusal() {
+    return new ObjectStoreException(
+        isFenced()
+            ? FENCED
+            : "the controller has not confirmed that this cluster owns %s. All nodes need the same tidemark.backup.url"
+                .formatted(store.urlOf(host.image().clusterId() + "/")),
+        null);
+  }
+
+  private void beforeChangeOf(String name) {
+    if (name.startsWith(host.image().clusterId() + "/") && !name.startsWith(folder().path())) {
+      requireWriter();
+    }
+  }
+
+  @Override
+  public void put(String name, List<ByteBuffer> content) {
+    beforeChangeOf(name);
+    store.put(name, content);
+  }
+
+  @Override
+  public void delete(String name) {
+    beforeChangeOf(name);
+    store.delete(name);
+  }
+
+  @Override
+  public void copy(String from, String to) {
+    beforeChangeOf(to);
+    store.copy(from, to);
+  }
+
+  @Override
+  public List<String> list(String folder, String after, int limit) {
+    return store.list(folder, after, limit);
+  }
+
+  @Override
+  public List<String> folders(String folder) {
+    return store.folders(folder);
+  }
+
+  @Override
+  public ByteBuffer get(String name, long position, int maxBytes) {
+    return store.get(name, position, maxBytes);
+  }
+
+  @Override
+  public void close() {
+    store.close();
+  }
+
+  @Override
+  public String urlOf(String name) {
+    return store.urlOf(name);
+  }
+}

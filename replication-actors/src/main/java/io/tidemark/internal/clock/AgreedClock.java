@@ -1,0 +1,118 @@
+package io.tidemark.internal.clock;
+
+import static io.tidemark.internal.clock.AgreedTimeOffsets.NANOS_PER_MS;
+import static io.tidemark.internal.clock.AgreedTimeOffsets.UNKNOWN;
+
+import io.tidemark.internal.protocol.controller.ClockReading;
+import io.tidemark.internal.protocol.controller.MedianTime;
+import java.util.Optional;
+
+/**
+ * A node's part of the agreed time. It follows the results of {@link ClockMedianTracker}, but
+ * believes a jump only after it has lasted, as NTP does. That protects a single node, and hides
+ * late answers. A pure core; {@code now} is monotonic, in nanoseconds.
+ */
+public final class AgreedClock {
+  private static final long JUMP_NANOS = 5_000_000_000L;
+
+  /** For a jump ahead that only one clock shows: it makes things expire. */
+  private static final long LONE_JUMP_NANOS = 60_000_000_000L;
+
+  private AgreedTimeOffsets offsets = UNKNOWN;
+
+  /** Whether several clocks have agreed on {@link #offsets}. */
+  private boolean isConfirmed;
+
+  /** The offsets before the last jump. */
+  private AgreedTimeOffsets earlier = UNKNOWN;
+
+  /** A jump that has not lasted long enough. */
+  private AgreedTimeOffsets candidate = UNKNOWN;
+
+  private long candidateSince;
+  private long wallClockMs;
+
+  /** −1 before the first reading. */
+  private long readAt = -1;
+
+  private long reportedMs;
+
+  /** When the open heartbeat was first sent. */
+  private long askedAt;
+
+  /** Whether the last heartbeat was answered late. The next one may mislead the other nodes. */
+  private boolean isDelayed;
+
+  /** Takes the node's wall clock. Returns a message for the log when its error has changed. */
+  public Optional<String> read(long ownMs, long now) {
+    wallClockMs = ownMs;
+    readAt = now;
+    long aheadMs = ClockSkew.of(ownMs, offsets.at(now, ownMs)).aheadMs();
+    if (Math.abs(aheadMs - reportedMs) <= ClockSkew.REPORTED_MS) {
+      return Optional.empty();
+    }
+    reportedMs = aheadMs;
+    return Optional.of(
+        aheadMs == 0
+            ? "This node's clock agrees with the cluster's time again"
+            : ("This node's clock is %s s %s the cluster's time, which timers and retention use."
+                    + " Synchronize the clocks of all nodes, for example with NTP")
+                .formatted(Math.abs(aheadMs) / 1_000, aheadMs > 0 ? "ahead of" : "behind"));
+  }
+
+  /** A new heartbeat begins. Its repetitions do not count, because the answer may be to any. */
+  public void asked(long now) {
+    askedAt = now;
+  }
+
+  /** The node's clock, for a heartbeat. */
+  public ClockReading reading(long now) {
+    if (readAt < 0 || isDelayed || now - askedAt > AgreedTimeOffsets.MAX_DELAY_NANOS) {
+      return ClockReading.NONE;
+    }
+    long ownMs = wallClockMs + (now - readAt) / NANOS_PER_MS;
+    return new ClockReading(ownMs, isConfirmed && offsets.at(now, ownMs).earliestMs() == ownMs);
+  }
+
+  /** Takes the answer to the open heartbeat. A late one would make this node's clock seem ahead. */
+  public void answered(MedianTime median, long now) {
+    isDelayed = now - askedAt > AgreedTimeOffsets.MAX_DELAY_NANOS;
+    if (isDelayed || median.clocks() == 0) {
+      return;
+    }
+    long nowMs = now / NANOS_PER_MS;
+    boolean isLone = median.clocks() == 1;
+    AgreedTimeOffsets heard =
+        new AgreedTimeOffsets(median.earliestMs() - nowMs, median.latestMs() - nowMs, true, isLone);
+
+    if (!heard.isNear(offsets)) {
+      candidateSince = heard.isNear(candidate) ? candidateSince : now;
+      candidate = heard;
+      if (now - candidateSince < waitBefore(heard, isLone)) {
+        return;
+      }
+      earlier = offsets;
+      isConfirmed = false;
+    }
+    offsets = heard;
+    candidate = UNKNOWN;
+    isConfirmed = isLone ? isConfirmed : median.earliestMs() == median.latestMs();
+  }
+
+  private long waitBefore(AgreedTimeOffsets jump, boolean isLone) {
+    if (!offsets.isKnown() || !isConfirmed && !isLone) {
+      return 0;
+    }
+    boolean isAhead = jump.earliestMs() > offsets.earliestMs() && !jump.isNear(earlier);
+    return isLone && isAhead ? LONE_JUMP_NANOS : JUMP_NANOS;
+  }
+
+  /** Returns whether the last message of {@link #read} was a warning. */
+  public boolean isWrong() {
+    return reportedMs != 0;
+  }
+
+  public AgreedTimeOffsets offsets() {
+    return offsets;
+  }
+}

@@ -1,0 +1,38 @@
+package io.tidemark.internal.clock;
+
+/**
+ * The {@link AgreedTime} minus a node's monotonic clock, in ms. So the agreed time runs on while
+ * the wall clock jumps, or the controller is silent.
+ *
+ * @param isLone whether only one clock has shown this time
+ */
+public record AgreedTimeOffsets(long earliestMs, long latestMs, boolean isKnown, boolean isLone) {
+  public static final AgreedTimeOffsets UNKNOWN = new AgreedTimeOffsets(0, 0, false, false);
+
+  static final long NANOS_PER_MS = 1_000_000;
+
+  /** Clocks agree if they differ by at most this time. It includes the delay of heartbeats. */
+  static final long TOLERANCE_MS = 1_000;
+
+  /** A message that may have waited longer says nothing about the time. */
+  static final long MAX_DELAY_NANOS = 5_000_000_000L;
+
+  /** A wall clock that agrees is used itself, because it has no error from the network's delay. */
+  public AgreedTime at(long nowNanos, long wallClockMs) {
+    long nowMs = nowNanos / NANOS_PER_MS;
+    return isKnown
+        ? new AgreedTime(
+            nearest(nowMs + earliestMs, wallClockMs), nearest(nowMs + latestMs, wallClockMs), true)
+        : new AgreedTime(wallClockMs, wallClockMs, false);
+  }
+
+  private static long nearest(long agreedMs, long wallClockMs) {
+    return Math.abs(wallClockMs - agreedMs) <= TOLERANCE_MS ? wallClockMs : agreedMs;
+  }
+
+  boolean isNear(AgreedTimeOffsets other) {
+    return other.isKnown
+        && Math.abs(earliestMs - other.earliestMs) <= TOLERANCE_MS
+        && Math.abs(latestMs - other.latestMs) <= TOLERANCE_MS;
+  }
+}

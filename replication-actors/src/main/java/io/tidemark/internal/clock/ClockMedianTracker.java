@@ -1,0 +1,74 @@
+package io.tidemark.internal.clock;
+
+import static io.tidemark.internal.clock.AgreedTimeOffsets.NANOS_PER_MS;
+import static io.tidemark.internal.clock.AgreedTimeOffsets.TOLERANCE_MS;
+
+import io.tidemark.internal.protocol.controller.ClockReading;
+import io.tidemark.internal.protocol.controller.MedianTime;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The active controller's part of the agreed time: the median of the clocks in recent heartbeats.
+ * Its own clock counts like any other. A pure core.
+ *
+ * <p>A late heartbeat makes a clock seem behind, never ahead. So delays make nothing expire early.
+ */
+public final class ClockMedianTracker {
+  /** Each node that runs sends several heartbeats in this time. */
+  private static final long VALID_NANOS = 3_000_000_000L;
+
+  private record Sample(long offsetMs, boolean confirmed, long atNanos) {}
+
+  private final Map<Integer, Sample> samples = new TreeMap<>();
+  private final long startNanos;
+  private boolean isOnlyVoter;
+  private long heardAt;
+
+  /** After a pause of the controller, the first heartbeats are those that have waited for it. */
+  private long staleUntil = Long.MIN_VALUE;
+
+  public ClockMedianTracker(long nowNanos) {
+    this.startNanos = nowNanos;
+  }
+
+  public void setVoters(int voters) {
+    isOnlyVoter = voters == 1;
+  }
+
+  /**
+   * Counts a node's clock, and returns the time for the answer.
+   *
+   * @param nodes how many are registered, including those that are down
+   */
+  public MedianTime on(int node, ClockReading reading, int nodes, long nowNanos) {
+    if (!samples.isEmpty() && nowNanos - heardAt > AgreedTimeOffsets.MAX_DELAY_NANOS) {
+      staleUntil = nowNanos + TOLERANCE_MS * NANOS_PER_MS;
+    }
+    heardAt = nowNanos;
+    if (reading.equals(ClockReading.NONE) || nowNanos < staleUntil) {
+      return MedianTime.NONE;
+    }
+    long nowMs = nowNanos / NANOS_PER_MS;
+    samples.put(node, new Sample(reading.wallClockMs() - nowMs, reading.confirmed(), nowNanos));
+    samples.values().removeIf(it -> nowNanos - it.atNanos() > VALID_NANOS);
+    // With several voters, a second node runs. A single voter may have no company for good.
+    boolean mayBeAlone = nodes == 1 || isOnlyVoter && nowNanos - startNanos > VALID_NANOS;
+    if (samples.size() == 1 && !mayBeAlone) {
+      return MedianTime.NONE;
+    }
+    List<Sample> sorted =
+        samples.values().stream().sorted(Comparator.comparingLong(Sample::offsetMs)).toList();
+    Sample low = sorted.get((sorted.size() - 1) / 2);
+    Sample high = sorted.get(sorted.size() / 2);
+    // In a tie, the clock that has not jumped since the last agreement wins.
+    if (high.offsetMs() - low.offsetMs() <= TOLERANCE_MS || low.confirmed() && !high.confirmed()) {
+      high = low;
+    } else if (high.confirmed() && !low.confirmed()) {
+      low = high;
+    }
+    return new MedianTime(nowMs + low.offsetMs(), nowMs + high.offsetMs(), sorted.size());
+  }
+}

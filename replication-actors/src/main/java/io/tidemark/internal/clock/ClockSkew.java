@@ -1,0 +1,21 @@
+package io.tidemark.internal.clock;
+
+/**
+ * How a node's wall clock differs from the agreed time.
+ *
+ * @param aheadMs negative if it is behind; 0 for a difference that is not worth a warning
+ * @param disputed whether no majority agrees, so that the other clocks may be the wrong ones
+ */
+public record ClockSkew(long aheadMs, boolean disputed) {
+  public static final ClockSkew NONE = new ClockSkew(0, false);
+
+  static final long REPORTED_MS = 10_000;
+
+  public static ClockSkew of(long wallClockMs, AgreedTime agreed) {
+    long ahead = wallClockMs - agreed.earliestMs();
+    long behind = agreed.latestMs() - wallClockMs;
+    return Math.max(ahead, behind) <= REPORTED_MS
+        ? NONE
+        : new ClockSkew(ahead > behind ? ahead : -behind, ahead + behind > REPORTED_MS);
+  }
+}

@@ -1,0 +1,401 @@
+package io.tidemark.internal.controller;
+
+import static io.tidemark.internal.controller.ControllerExceptionGuard.answer;
+import static io.tidemark.internal.controller.ControllerExceptionGuard.attempt;
+import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.clock.ClockMedianTracker;
+import io.tidemark.internal.controller.config.AclChanges;
+import io.tidemark.internal.controller.config.FeatureLevelChanges;
+import io.tidemark.internal.controller.config.SettingsChanges;
+import io.tidemark.internal.controller.decision.ControllerEffect;
+import io.tidemark.internal.controller.decision.ControllerEffect.Append;
+import io.tidemark.internal.controller.decision.ControllerEffect.Reply;
+import io.tidemark.internal.controller.decision.ControllerInput;
+import io.tidemark.internal.controller.decision.ControllerInput.Activated;
+import io.tidemark.internal.controller.decision.ControllerInput.LogEndReported;
+import io.tidemark.internal.controller.decision.ControllerInput.Requested;
+import io.tidemark.internal.controller.decision.LoadedStandbys;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.controller.decision.PartitionLeaderElection;
+import io.tidemark.internal.controller.healing.SelfHealing;
+import io.tidemark.internal.controller.node.BrokerLiveness;
+import io.tidemark.internal.controller.node.BrokerRegistration;
+import io.tidemark.internal.controller.node.BrokerSessions;
+import io.tidemark.internal.controller.node.NodeChanges;
+import io.tidemark.internal.controller.partition.IsrAlteration;
+import io.tidemark.internal.controller.partition.LeaderRebalancer;
+import io.tidemark.internal.controller.partition.OfflineReplicas;
+import io.tidemark.internal.controller.partition.PartitionReassignment;
+import io.tidemark.internal.controller.partition.RequestedElection;
+import io.tidemark.internal.controller.partition.UncleanElections;
+import io.tidemark.internal.controller.placement.ReassignmentPlan;
+import io.tidemark.internal.controller.recovery.BackupChanges;
+import io.tidemark.internal.controller.recovery.StartupRestoreChanges;
+import io.tidemark.internal.controller.topic.StateTopicChanges;
+import io.tidemark.internal.controller.topic.StateTopicGuard;
+import io.tidemark.internal.controller.topic.TopicChanges;
+import io.tidemark.internal.controller.topic.TopicCreation;
+import io.tidemark.internal.controller.topic.UnlimitedRetentionWarning;
+import io.tidemark.internal.metadata.FeaturesImage;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartitionReassignment;
+import io.tidemark.internal.protocol.controller.ControllerRequest.BrokerDied;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmSession;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateInternalTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ReportReplicas;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.LeaderStarted;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.internal.version.RequiredFeatureLevel;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+
+/**
+ * The active controller in one quorum epoch.
+ *
+ * <p>It decides on its latest image, including uncommitted records, because it is the only writer.
+ * Its answers contain only committed facts, because another controller may not have the rest.
+ */
+final class ActiveController {
+  private final int epoch;
+  private final BrokerSessions sessions;
+  private final BrokerRegistration registration;
+  private final LoadedStandbys standbys = new LoadedStandbys();
+  private final ClockMedianTracker clocks;
+  private final BrokerLiveness liveness;
+  private final ProducerIdAllocator producerIds;
+  private final PendingReplies pending;
+  private final UncleanElections uncleanElections;
+  private final LeaderRebalancer balance;
+  private final SelfHealing healing;
+  private final FeatureLevelChanges levels;
+  private final UnlimitedRetentionWarning unlimitedRetention = new UnlimitedRetentionWarning();
+  private final Map<String, String> topicDefaults;
+  private MetadataImage latest;
+  private long highWatermark;
+
+  /** The end of the last records that {@link #heal} has appended. */
+  private long healedAt;
+
+  ActiveController(
+      Activated activated,
+      ControllerSettings settings,
+      Function<MetadataImage, ReassignmentPlan> planner,
+      BuildVersion build,
+      long nowNanos) {
+    if (activated.committed().nextOffset() != activated.nextOffset()) {
+      throw new IllegalArgumentException(
+          "the metadata image ends at offset %s, but the log at %s"
+              .formatted(activated.committed().nextOffset(), activated.nextOffset()));
+    }
+    epoch = activated.epoch();
+    latest = activated.committed();
+    highWatermark = activated.nextOffset();
+    sessions = new BrokerSessions(settings.sessionTimeout().toNanos(), nowNanos);
+    latest.brokers().keySet().forEach(id -> sessions.recordHeartbeat(id, nowNanos));
+    registration = new BrokerRegistration(sessions);
+    clocks = new ClockMedianTracker(nowNanos);
+    liveness = new BrokerLiveness(sessions, standbys, clocks, activated.nextOffset());
+    producerIds = new ProducerIdAllocator(latest.nextProducerId());
+    pending = new PendingReplies(settings.maxPendingReplies());
+    uncleanElections = new UncleanElections(latest, settings.sessionTimeout().toNanos());
+    balance = new LeaderRebalancer(settings.leaderBalanceInterval().toNanos(), nowNanos);
+    healing = new SelfHealing(settings.healing(), registration, planner);
+    levels = new FeatureLevelChanges(build, settings.raiseLevelAfter().toNanos(), nowNanos);
+    topicDefaults = settings.topicDefaults();
+  }
+
+  void requested(Requested requested, long nowNanos, List<ControllerEffect> effects) {
+    if (pending.isFull()) {
+      // The quorum is the reason for the delay, not the broker, so the broker must not lose its
+      // session.
+      if (requested.request() instanceof Heartbeat heartbeat) {
+        heartbeatWhileFull(requested, heartbeat, nowNanos, effects);
+      }
+      effects.add(new Reply(requested.token(), overloaded()));
+      return;
+    }
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
+    FeaturesImage versions = latest.versions();
+    ControllerResponse response =
+        versions.allowsAllOf(requested.request())
+            ? answer(changes, effects, it -> decide(requested, it, nowNanos, effects))
+            : null;
+    if (response == null || !versions.allowsAllOf(changes.records())) {
+      int needed = RequiredFeatureLevel.of(List.of(requested.request(), changes.records()));
+      response =
+          FeatureLevelChanges.tooEarly(
+              requested.request().getClass().getSimpleName(), needed, versions);
+      changes = new MetadataBatchBuilder(latest, standbys);
+    } else if (requested.request().validateOnly()) {
+      changes = new MetadataBatchBuilder(latest, standbys);
+    }
+    if (requested.request() instanceof CreateTopic topic && !changes.isEmpty()) {
+      unlimitedRetention.created(topic, changes.image(), effects);
+    }
+    append(changes, effects);
+    Reply reply = new Reply(requested.token(), response);
+    // A failed decision may have noted an offset that it has not appended.
+    if (Math.min(dependsOn(requested.request()), latest.nextOffset()) <= highWatermark) {
+      effects.add(reply);
+    } else {
+      pending.add(latest.nextOffset(), reply);
+    }
+  }
+
+  void decided(ControllerInput.Decide input, List<ControllerEffect> effects) {
+    if (pending.isFull()) {
+      effects.add(new Reply(input.token(), overloaded()));
+      return;
+    }
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
+    Reply reply = new Reply(input.token(), answer(changes, effects, input.decision()));
+    if (!latest.versions().allowsAllOf(changes.records())) {
+      int needed = RequiredFeatureLevel.of(changes.records());
+      effects.add(
+          new Reply(
+              input.token(), FeatureLevelChanges.tooEarly("restore", needed, latest.versions())));
+      return;
+    }
+    append(changes, effects);
+    pending.add(latest.nextOffset(), reply);
+    pending.release(highWatermark, effects);
+  }
+
+  void runs(long nowNanos) {
+    sessions.controllerRuns(nowNanos);
+  }
+
+  void committed(long offset, List<ControllerEffect> effects) {
+    highWatermark = Math.max(highWatermark, offset);
+    pending.release(highWatermark, effects);
+  }
+
+  boolean fencesBy(long nanos) {
+    return !sessions.expired(latest, nanos).isEmpty();
+  }
+
+  void tick(long nowNanos, List<ControllerEffect> effects) {
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
+    attempt(changes, effects, () -> liveness.expire(changes, nowNanos));
+    attempt(
+        changes,
+        effects,
+        () ->
+            standbys
+                .toMove(changes.image(), nowNanos)
+                .forEach(it -> changes.reelect(it, PartitionLeaderElection::preferFirst)));
+    attempt(changes, effects, () -> uncleanElections.decide(changes, nowNanos, effects));
+    attempt(changes, effects, () -> balance.step(changes, nowNanos));
+    append(changes, effects);
+  }
+
+  /** Waits while earlier records are not committed, so that a slow quorum gets no extra work. */
+  void heal(ControllerInput.Heal input, long nowNanos, List<ControllerEffect> effects) {
+    clocks.setVoters(input.voters().size());
+    if (highWatermark >= healedAt) {
+      MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
+      List<ControllerEffect> afterwards = new ArrayList<>();
+      attempt(changes, effects, () -> afterwards.addAll(healing.step(input, changes, nowNanos)));
+      append(changes, effects);
+      healedAt = changes.isEmpty() ? healedAt : latest.nextOffset();
+      effects.addAll(afterwards);
+    }
+  }
+
+  void checkLevel(ControllerInput.CheckLevel input, long nowNanos, List<ControllerEffect> effects) {
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
+    attempt(changes, effects, () -> levels.step(input.voters(), changes, nowNanos, effects));
+    append(changes, effects);
+  }
+
+  void reported(LogEndReported report) {
+    uncleanElections.reported(report);
+  }
+
+  /** The record contains no metadata, but uses an offset. */
+  void controlRecordAppended(long offset) {
+    latest = latest.apply(offset, new LeaderStarted(-1, epoch));
+  }
+
+  void deactivated(List<ControllerEffect> effects) {
+    pending.failAll(
+        refuse(
+            ErrorCode.NOT_CONTROLLER,
+            "the controller of epoch %s was replaced, and it is unknown whether this request was done; ask"
+                + " the new controller",
+            epoch),
+        effects);
+  }
+
+  private ControllerResponse decide(
+      Requested requested,
+      MetadataBatchBuilder changes,
+      long nowNanos,
+      List<ControllerEffect> effects) {
+    ControllerRequest request = requested.request();
+    ControllerResponse refusal = StateTopicGuard.refusal(request, changes.image());
+    refusal = refusal != null ? refusal : StartupRestoreChanges.refusal(request, changes.image());
+    if (refusal != null) {
+      return refusal;
+    }
+    if (request instanceof RegisterBroker r) {
+      return registration.register(r, changes, nowNanos);
+    }
+    if (request instanceof ControllerRequest.UnregisterBroker r) {
+      return registration.unregister(r.brokerId(), changes, nowNanos);
+    }
+    if (request instanceof Heartbeat r) {
+      return liveness.heartbeat(r, changes, highWatermark, nowNanos);
+    }
+    if (request instanceof BrokerDied r) {
+      return liveness.died(r, changes);
+    }
+    if (request instanceof ConfirmSession r) {
+      return liveness.confirm(r, changes, nowNanos);
+    }
+    if (request instanceof ControllerRequest.RevokeLease r) {
+      return liveness.revoke(r, changes);
+    }
+    if (request instanceof ReportReplicas r) {
+      return OfflineReplicas.report(r, changes);
+    }
+    if (request instanceof ControllerRequest.StepAside r) {
+      return OfflineReplicas.stepAside(r, changes);
+    }
+    if (request instanceof ControllerRequest.FinishRestore) {
+      return BackupChanges.finish(changes);
+    }
+    if (request instanceof ControllerRequest.DescribeBackups) {
+      return new ControllerResponse.BackupsDescribed(
+          ErrorCode.NONE, changes.image().backups().status());
+    }
+    if (request instanceof CreateTopic r) {
+      return TopicCreation.createRequested(r, topicDefaults, healing.expectedVoters(), changes);
+    }
+    if (request instanceof ControllerRequest.HostState r) {
+      return StateTopicChanges.host(r, changes);
+    }
+    if (request instanceof ControllerRequest.RemoveMachineType r) {
+      return StateTopicChanges.remove(r, changes);
+    }
+    if (request instanceof CreateInternalTopic r) {
+      return TopicCreation.createInternal(r, healing.expectedVoters(), changes);
+    }
+    if (request instanceof ControllerRequest.DeleteTopic r) {
+      return TopicChanges.delete(r, changes);
+    }
+    if (request instanceof ControllerRequest.CreatePartitions r) {
+      return TopicChanges.extend(r, changes);
+    }
+    if (request instanceof ControllerRequest.AlterTopicConfigs r) {
+      return TopicChanges.configure(r, changes);
+    }
+    if (request instanceof ControllerRequest.DescribeTopicConfigs r) {
+      return TopicChanges.configs(r.topic(), changes.image());
+    }
+    if (request instanceof ControllerRequest.ElectLeader r) {
+      return RequestedElection.elect(r, uncleanElections, changes);
+    }
+    if (request instanceof ControllerRequest.DrainBroker r) {
+      return NodeChanges.drain(r.brokerId(), changes);
+    }
+    if (request instanceof ControllerRequest.ActivateBroker r) {
+      return NodeChanges.setMode(r.brokerId(), NodeState.Mode.ACTIVE, changes);
+    }
+    if (request instanceof ControllerRequest.ReportDisk r) {
+      return NodeChanges.change(r.brokerId(), node -> node.with(r.disk()), changes);
+    }
+    if (request instanceof ControllerRequest.RaiseLevel) {
+      return levels.raise(changes, effects);
+    }
+    if (request instanceof ControllerRequest.UnpinTopic r) {
+      return PartitionReassignment.unpin(r.topic(), changes);
+    }
+    if (request instanceof ControllerRequest.AlterSettings r) {
+      return SettingsChanges.alter(r, changes);
+    }
+    if (request instanceof AlterPartition r) {
+      return alter(r, changes, nowNanos);
+    }
+    if (request instanceof ControllerRequest.AlterPartitions r) {
+      return IsrAlteration.alterAll(r, each -> alter(each, changes, nowNanos));
+    }
+    if (request instanceof AlterPartitionReassignment r) {
+      return PartitionReassignment.alter(r, changes);
+    }
+    if (request instanceof ControllerRequest.AlterAcls r) {
+      return AclChanges.alter(r, changes);
+    }
+    if (request instanceof ControllerRequest.ListAcls r) {
+      return AclChanges.list(r, changes.image());
+    }
+    if (request instanceof ControllerRequest.InitProducerId) {
+      return producerIds.give(changes);
+    }
+    throw new IllegalArgumentException("the controller does not decide " + request);
+  }
+
+  private ControllerResponse alter(AlterPartition request, MetadataBatchBuilder changes, long now) {
+    ControllerResponse response = IsrAlteration.alter(request, changes);
+    if (response instanceof ControllerResponse.PartitionAltered altered
+        && altered.error() == ErrorCode.NONE) {
+      balance.isrChanged(altered.state(), now);
+    }
+    return response;
+  }
+
+  /**
+   * A heartbeat's answer depends only on its own broker. Any other answer may depend on all earlier
+   * records.
+   */
+  private long dependsOn(ControllerRequest request) {
+    return request instanceof Heartbeat heartbeat
+        ? sessions.statusOffset(heartbeat.brokerId())
+        : latest.nextOffset();
+  }
+
+  private void append(MetadataBatchBuilder changes, List<ControllerEffect> effects) {
+    if (!changes.isEmpty()) {
+      if (!latest.versions().allowsAllOf(changes.records())) {
+        // Older nodes could never read the log again.
+        throw new IllegalStateException(
+            "%s is too low for %s".formatted(latest.versions().level(), changes.records()));
+      }
+      effects.add(new Append(latest.nextOffset(), changes.records()));
+      latest = changes.image();
+      changes.records().forEach(uncleanElections::noticed);
+    }
+  }
+
+  private void heartbeatWhileFull(
+      Requested requested, Heartbeat heartbeat, long nowNanos, List<ControllerEffect> effects) {
+    RegisteredBroker broker = latest.brokers().get(heartbeat.brokerId());
+    if (broker != null && broker.epoch() == heartbeat.brokerEpoch()) {
+      sessions.recordHeartbeat(broker.id(), nowNanos);
+      if (broker.fenced() && !heartbeat.wantShutdown()) {
+        // Others end a broker that stays fenced. It learns of its return from the metadata.
+        MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
+        answer(changes, effects, it -> decide(requested, it, nowNanos, effects));
+        append(changes, effects);
+      }
+    }
+  }
+
+  private static ControllerResponse overloaded() {
+    return refuse(
+        ErrorCode.REQUEST_TIMED_OUT,
+        "too many requests are waiting for the controller quorum; nothing was done, try again");
+  }
+}

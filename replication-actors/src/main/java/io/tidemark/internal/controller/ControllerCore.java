@@ -1,0 +1,125 @@
+package io.tidemark.internal.controller;
+
+import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.decision.ControllerEffect;
+import io.tidemark.internal.controller.decision.ControllerEffect.Reply;
+import io.tidemark.internal.controller.decision.ControllerInput;
+import io.tidemark.internal.controller.decision.ControllerInput.Activated;
+import io.tidemark.internal.controller.decision.ControllerInput.Committed;
+import io.tidemark.internal.controller.decision.ControllerInput.ControlRecordAppended;
+import io.tidemark.internal.controller.decision.ControllerInput.Deactivated;
+import io.tidemark.internal.controller.decision.ControllerInput.LogEndReported;
+import io.tidemark.internal.controller.decision.ControllerInput.Requested;
+import io.tidemark.internal.controller.decision.ControllerInput.Tick;
+import io.tidemark.internal.controller.placement.ReassignmentPlan;
+import io.tidemark.internal.controller.placement.ReassignmentPlanner;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.version.BuildVersion;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * The controller as a deterministic state machine. It decides, and its actor writes records and
+ * sends answers. Not thread-safe. It uses no clock, randomness or I/O.
+ *
+ * <p>States: inactive → active (Activated) → inactive (Deactivated). While it is active, an
+ * Activated with a newer epoch does both. Only the log carries state from one epoch to the next.
+ */
+public final class ControllerCore {
+  private final ControllerSettings settings;
+  private final BuildVersion build;
+  private final Function<MetadataImage, ReassignmentPlan> planner;
+  private ActiveController active;
+
+  public ControllerCore(ControllerSettings settings) {
+    this(settings, BuildVersion.CURRENT);
+  }
+
+  /**
+   * @param build what this node runs
+   */
+  public ControllerCore(ControllerSettings settings, BuildVersion build) {
+    this(settings, build, ReassignmentPlanner::plan);
+  }
+
+  /** Tests pass planners with mistakes. */
+  ControllerCore(
+      ControllerSettings settings,
+      BuildVersion build,
+      Function<MetadataImage, ReassignmentPlan> planner) {
+    this.settings = settings;
+    this.build = build;
+    this.planner = planner;
+  }
+
+  /**
+   * @param nowNanos monotonic clock
+   * @return the actions to execute, in this order
+   */
+  public List<ControllerEffect> on(ControllerInput input, long nowNanos) {
+    List<ControllerEffect> effects = new ArrayList<>();
+    ifActive(it -> it.runs(nowNanos));
+    if (input instanceof Activated activated) {
+      deactivate(effects);
+      active = new ActiveController(activated, settings, planner, build, nowNanos);
+    } else if (input instanceof Deactivated) {
+      deactivate(effects);
+    } else if (input instanceof Requested requested) {
+      answer(requested.token(), effects, it -> it.requested(requested, nowNanos, effects));
+    } else if (input instanceof ControllerInput.Decide decide) {
+      answer(decide.token(), effects, it -> it.decided(decide, effects));
+    } else if (input instanceof Committed committed) {
+      ifActive(it -> it.committed(committed.highWatermark(), effects));
+    } else if (input instanceof Tick) {
+      ifActive(it -> it.tick(nowNanos, effects));
+    } else if (input instanceof ControllerInput.Heal heal) {
+      ifActive(it -> it.heal(heal, nowNanos, effects));
+    } else if (input instanceof ControllerInput.CheckLevel check) {
+      ifActive(it -> it.checkLevel(check, nowNanos, effects));
+    } else if (input instanceof LogEndReported report) {
+      ifActive(it -> it.reported(report));
+    } else if (input instanceof ControlRecordAppended appended) {
+      ifActive(it -> it.controlRecordAppended(appended.offset()));
+    } else {
+      throw new IllegalArgumentException("unknown input " + input);
+    }
+    return effects;
+  }
+
+  /** Returns whether a broker is fenced by that time, unless it sends a heartbeat. */
+  public boolean fencesBy(long nanos) {
+    return active != null && active.fencesBy(nanos);
+  }
+
+  private void ifActive(Consumer<ActiveController> action) {
+    if (active != null) {
+      action.accept(active);
+    }
+  }
+
+  private void answer(
+      long token, List<ControllerEffect> effects, Consumer<ActiveController> action) {
+    if (active == null) {
+      effects.add(
+          new Reply(
+              token,
+              refuse(
+                  ErrorCode.NOT_CONTROLLER,
+                  "this node is not the active controller, so it did nothing; ask the quorum's"
+                      + " leader")));
+    } else {
+      action.accept(active);
+    }
+  }
+
+  private void deactivate(List<ControllerEffect> effects) {
+    if (active != null) {
+      active.deactivated(effects);
+      active = null;
+    }
+  }
+}

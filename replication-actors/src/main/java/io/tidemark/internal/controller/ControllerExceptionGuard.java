@@ -1,0 +1,38 @@
+package io.tidemark.internal.controller;
+
+import io.tidemark.internal.controller.decision.ControllerEffect;
+import io.tidemark.internal.controller.decision.ControllerRejections;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.controller.decision.MetadataDecision;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import java.util.List;
+
+/** Runs steps of the controller. If one throws, a fault replaces its records and effects. */
+final class ControllerExceptionGuard {
+  private ControllerExceptionGuard() {}
+
+  static ControllerResponse answer(
+      MetadataBatchBuilder changes, List<ControllerEffect> effects, MetadataDecision decision) {
+    Runnable rollBack = changes.savepoint();
+    int earlier = effects.size();
+    try {
+      return decision.decide(changes);
+    } catch (RuntimeException e) {
+      rollBack.run();
+      effects.subList(earlier, effects.size()).clear();
+      effects.add(new ControllerEffect.Fault(e));
+      return ControllerRejections.after(e);
+    }
+  }
+
+  /** For a step that nobody has requested. */
+  static void attempt(MetadataBatchBuilder changes, List<ControllerEffect> effects, Runnable step) {
+    answer(
+        changes,
+        effects,
+        it -> {
+          step.run();
+          return null;
+        });
+  }
+}

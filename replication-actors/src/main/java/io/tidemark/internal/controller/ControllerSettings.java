@@ -1,0 +1,58 @@
+package io.tidemark.internal.controller;
+
+import io.tidemark.internal.controller.healing.HealingSettings;
+import io.tidemark.internal.metadata.TopicConfig;
+import java.time.Duration;
+import java.util.Map;
+
+/**
+ * @param sessionTimeout a broker without a heartbeat for this long is fenced. A shorter time
+ *     detects dead brokers sooner, a longer time tolerates longer pauses. A wrong decision costs a
+ *     change of leader, but never data
+ * @param maxPendingReplies maximum number of requests that wait for their records to be committed
+ * @param leaderBalanceInterval how often leaderships return to the preferred leaders
+ * @param topicDefaults settings for new topics that do not specify them, see {@link TopicConfig}
+ * @param raiseLevelAfter the feature level rises when all nodes have supported a higher one for
+ *     this long
+ */
+public record ControllerSettings(
+    Duration sessionTimeout,
+    int maxPendingReplies,
+    Duration leaderBalanceInterval,
+    Map<String, String> topicDefaults,
+    HealingSettings healing,
+    Duration raiseLevelAfter) {
+  /** Longer than any controller runs. */
+  public static final Duration NEVER = Duration.ofDays(36_500);
+
+  public static final ControllerSettings DEFAULT =
+      new ControllerSettings(Duration.ofSeconds(2), 10_000, Duration.ofSeconds(30), Map.of());
+
+  public ControllerSettings {
+    topicDefaults = Map.copyOf(topicDefaults);
+    TopicConfig.parse(topicDefaults);
+    if (sessionTimeout.isNegative() || sessionTimeout.isZero()) {
+      throw new IllegalArgumentException(
+          "sessionTimeout = " + sessionTimeout + "; allowed: above zero");
+    }
+    if (maxPendingReplies < 1) {
+      throw new IllegalArgumentException(
+          "maxPendingReplies = " + maxPendingReplies + "; allowed: from 1");
+    }
+  }
+
+  /** With the default settings for healing and for the feature level. */
+  public ControllerSettings(
+      Duration sessionTimeout,
+      int maxPendingReplies,
+      Duration leaderBalanceInterval,
+      Map<String, String> topicDefaults) {
+    this(
+        sessionTimeout,
+        maxPendingReplies,
+        leaderBalanceInterval,
+        topicDefaults,
+        HealingSettings.DEFAULT,
+        NEVER);
+  }
+}

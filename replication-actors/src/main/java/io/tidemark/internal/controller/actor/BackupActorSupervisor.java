@@ -1,0 +1,85 @@
+package io.tidemark.internal.controller.actor;
+
+import akka.actor.DeadLetterSuppression;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.javadsl.ActorContext;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.retry.RestartBackoff;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** Runs the actor for backups while this node is the active controller, a new one in each epoch. */
+final class BackupActorSupervisor {
+
+  /** The actor has failed, or its pause after that is over. */
+  record Stopped(ActorRef<BackupMessage> actor, boolean paused)
+      implements ReplicaMessage.Local, DeadLetterSuppression {}
+
+  private final ActorContext<ReplicaMessage> context;
+  private final Function<ActorRef<ReplicaMessage>, Behavior<BackupMessage>> behavior;
+  private final Supplier<BackupMessage.Metadata> metadata;
+  private final RestartBackoff restarts = new RestartBackoff();
+  private ActorRef<BackupMessage> actor;
+
+  BackupActorSupervisor(
+      ActorContext<ReplicaMessage> context,
+      Function<ActorRef<ReplicaMessage>, Behavior<BackupMessage>> behavior,
+      Supplier<BackupMessage.Metadata> metadata) {
+    this.context = context;
+    this.behavior = behavior;
+    this.metadata = metadata;
+  }
+
+  void start() {
+    stop();
+    actor =
+        context.spawnAnonymous(
+            ActorFailurePolicy.OWNER_DECIDES.supervise(behavior.apply(context.getSelf())),
+            DispatcherSelector.sameAsParent());
+    context.watchWith(actor, new Stopped(actor, false));
+    metadataChanged();
+  }
+
+  void stop() {
+    if (actor != null) {
+      context.stop(actor);
+      actor = null;
+    }
+  }
+
+  void stopped(Stopped stopped) {
+    if (isCurrent(stopped.actor()) && stopped.paused()) {
+      start();
+    } else if (isCurrent(stopped.actor())) {
+      restarts
+          .pauseAfterFailure(System.nanoTime())
+          .ifPresentOrElse(
+              pause -> context.scheduleOnce(pause, context.getSelf(), new Stopped(actor, true)),
+              () ->
+                  FatalFailureMonitor.get(context.getSystem())
+                      .fail("Tidemark's actor for backups fails after each restart"));
+    }
+  }
+
+  boolean isCurrent(ActorRef<BackupMessage> sender) {
+    return sender.equals(actor);
+  }
+
+  void metadataChanged() {
+    if (actor != null) {
+      actor.tell(metadata.get());
+    }
+  }
+
+  /** Only while the controller is active. */
+  void ask(ControllerRequest task, Consumer<ControllerResponse> answer) {
+    actor.tell(new BackupMessage.Asked(task, answer));
+  }
+}

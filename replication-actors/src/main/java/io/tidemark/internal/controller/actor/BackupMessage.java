@@ -1,0 +1,17 @@
+package io.tidemark.internal.controller.actor;
+
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import java.util.function.Consumer;
+
+/** A message to the actor that works on backups. It runs only while its controller is active. */
+public interface BackupMessage {
+
+  /** The committed metadata, and the number of voters. It is the first message. */
+  record Metadata(MetadataImage image, int voters) implements BackupMessage {}
+
+  /** A client's request. Any thread may answer it. */
+  record Asked(ControllerRequest request, Consumer<ControllerResponse> answer)
+      implements BackupMessage {}
+}

@@ -1,0 +1,430 @@
+package io.tidemark.internal.controller.actor;
+
+import akka.actor.DeadLetterSuppression;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.Terminated;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.internal.controller.ControllerCore;
+import io.tidemark.internal.controller.ControllerSettings;
+import io.tidemark.internal.controller.decision.MetadataDecision;
+import io.tidemark.internal.controller.member.ControllerPort;
+import io.tidemark.internal.controller.member.ControllerReplicaComponents;
+import io.tidemark.internal.controller.member.ControllerReplicaCore;
+import io.tidemark.internal.controller.member.QuorumMemberDirectory;
+import io.tidemark.internal.controller.member.QuorumMessageFilter.Sender;
+import io.tidemark.internal.log.LogDamage;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.log.actor.PartitionLog;
+import io.tidemark.internal.metadata.MetadataChange;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.quorum.QuorumCore;
+import io.tidemark.internal.quorum.StaleDirectoryCheck;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.quorum.model.QuorumMember;
+import io.tidemark.internal.quorum.model.QuorumSettings;
+import io.tidemark.internal.replica.PendingRequests;
+import io.tidemark.internal.replica.actor.BackgroundLogger;
+import io.tidemark.internal.replica.actor.CoreFaultReporter;
+import io.tidemark.internal.replica.actor.DeadlineTimer;
+import io.tidemark.internal.replica.actor.FetchResponder;
+import io.tidemark.internal.replica.actor.LogAccess;
+import io.tidemark.internal.replica.actor.PartitionReplica;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.wire.BrokerMessage;
+import io.tidemark.internal.wire.ReplicaMessage;
+import io.tidemark.internal.wire.ReplicaMessage.FromQuorumMember;
+import io.tidemark.internal.wire.ReplicaMessage.HelloReply;
+import io.tidemark.internal.wire.ReplicaMessage.Outdated;
+import io.tidemark.internal.wire.ReplicaMessage.QuorumAsk;
+import io.tidemark.internal.wire.ReplicaMessage.Reply;
+import io.tidemark.internal.wire.ReplicaMessage.VoteReply;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * A node's member of the controller quorum, either a voter or an observer. This actor runs {@link
+ * ControllerReplicaCore}. It sends committed metadata to this node's broker.
+ *
+ * <p>It stops when its log is damaged. After a restart, it recovers the state that is on disk, and
+ * keeps the metadata that it had applied.
+ */
+public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
+    implements ControllerPort {
+  /** Tells this node's broker the metadata that this node has applied. */
+  public record ImageChanged(MetadataChange change) implements BrokerMessage.Local {
+    public MetadataImage image() {
+      return change.after();
+    }
+  }
+
+  /**
+   * Tells this node's broker which node leads the controller quorum.
+   *
+   * @param leader −1 for none
+   * @param address of the leader's node; null when there is no leader or its address is unknown
+   * @param transport sends requests to the controller, from any thread; null without an address
+   */
+  public record ControllerMoved(
+      int leader, String address, Consumer<ReplicaMessage.ControllerAsk> transport)
+      implements BrokerMessage.Local {}
+
+  /** Tells this node's broker who votes. */
+  public record VotersKnown(List<Voter> voters) implements BrokerMessage.Local {}
+
+  /** Another node saw the end of this broker's process. */
+  public record Suspect(int voterId) implements ReplicaMessage.Local {}
+
+  /** The operator confirms that the cluster never had a quorum, so this node creates it. */
+  public record CreateQuorum() implements ReplicaMessage.Local {}
+
+  /** This node is about to stop, so another one should lead. */
+  public record Resign() implements ReplicaMessage.Local {}
+
+  /** A decision that the actor for backups wants. That of an earlier epoch gets no answer. */
+  public record Decide(
+      ActorRef<BackupMessage> sender,
+      MetadataDecision decision,
+      Consumer<ControllerResponse> answer)
+      implements ReplicaMessage.Local, DeadLetterSuppression {}
+
+  private record WrappedLogNotice(PartitionLog.Notice notice) implements ReplicaMessage.Local {}
+
+  private record TimePassed() implements ReplicaMessage.Local, DeadLetterSuppression {}
+
+  private record MetadataRead(ByteBuffer batches, Throwable failure)
+      implements ReplicaMessage.Local {}
+
+  /**
+   * @param broker receives each new metadata image, and changes of the controller
+   * @param voters receives the voters with each new image; must not block
+   * @param backups creates the actor for backups, for this controller
+   */
+  public record Setup(
+      QuorumMember member,
+      QuorumSettings quorum,
+      ControllerSettings controller,
+      LogAccess.StorageContext place,
+      QuorumMemberDirectory directory,
+      ActorRef<BrokerMessage> broker,
+      BiConsumer<List<Voter>, MetadataImage> voters,
+      Function<ActorRef<ReplicaMessage>, Behavior<BackupMessage>> backups) {}
+
+  private final Setup setup;
+  private final BackgroundLogger logger = new BackgroundLogger(getContext());
+  private final CoreFaultReporter faults = new CoreFaultReporter(getContext());
+  private final AtomicReference<MetadataImage> applied;
+  private final QuorumCore quorum;
+  private final ControllerReplicaCore core;
+  private final LogAccess log;
+  private final FetchResponder reads;
+  private final DeadlineTimer deadline;
+  private final QuorumTransport transport;
+  private final BackupActorSupervisor backups;
+  private boolean stopped;
+
+  private ControllerReplica(
+      ActorContext<ReplicaMessage> context,
+      TimerScheduler<ReplicaMessage> timers,
+      Setup setup,
+      AtomicReference<MetadataImage> applied) {
+    super(context);
+    context.setLoggerName(ControllerReplica.class);
+    this.setup = setup;
+    this.applied = applied;
+    this.quorum = new QuorumCore(setup.member(), setup.quorum());
+    this.deadline = new DeadlineTimer(timers, context.getSelf(), new TimePassed());
+    this.transport = new QuorumTransport(context, setup.broker(), this::self);
+    this.log =
+        new LogAccess(
+            context,
+            setup.place(),
+            PartitionReplica.persistenceId(PartitionId.METADATA, setup.member().self()),
+            context.messageAdapter(PartitionLog.Notice.class, WrappedLogNotice::new));
+    this.backups =
+        new BackupActorSupervisor(
+            context,
+            setup.backups(),
+            () -> new BackupMessage.Metadata(applied.get(), quorum.voters().size()));
+    QuorumMember me = setup.member();
+    QuorumMemberDirectory directory = setup.directory();
+    var pending = new PendingRequests();
+    var controller = new ControllerCore(setup.controller());
+    var check =
+        new StaleDirectoryCheck(me.directoryId(), directory::generation, quorum::log, applied::get);
+    var parts =
+        new ControllerReplicaComponents(
+            me, quorum, controller, check, pending, directory, transport, this);
+    this.core = new ControllerReplicaCore(parts, applied.get());
+    this.reads = new FetchResponder(context, () -> "the metadata log", me.self(), log, pending);
+  }
+
+  public static Behavior<ReplicaMessage> create(Setup setup) {
+    // Shared by all starts of this behavior.
+    AtomicReference<MetadataImage> applied = new AtomicReference<>(MetadataImage.EMPTY);
+    return Behaviors.setup(
+        context ->
+            Behaviors.withTimers(timers -> new ControllerReplica(context, timers, setup, applied)));
+  }
+
+  @Override
+  public Receive<ReplicaMessage> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(QuorumAsk.class, m -> step(() -> onAsk(m)))
+        .onMessage(
+            ReplicaMessage.QuorumReply.class,
+            m -> answered(m, new QuorumInput.Answered(m.reply().requestId(), m.reply().response())))
+        .onMessage(WrappedLogNotice.class, this::onLogNotice)
+        .onMessage(ReplicaMessage.ControllerAsk.class, m -> step(() -> onControllerAsk(m)))
+        .onMessage(Decide.class, this::onDecide)
+        .onMessage(BackupActorSupervisor.Stopped.class, m -> step(() -> backups.stopped(m)))
+        .onMessage(TimePassed.class, this::onTimePassed)
+        .onMessage(MetadataRead.class, this::onMetadataRead)
+        .onMessage(QuorumTransport.LogEnd.class, m -> step(() -> core.control(m.report())))
+        .onMessage(FetchResponder.ReadCompleted.class, m -> step(() -> reads.wasRead(m)))
+        .onMessage(Outdated.class, m -> step(() -> core.gate().outdated(m.from(), m.expected())))
+        .onMessage(
+            ReplicaMessage.Rejected.class,
+            m -> step(() -> core.gate().rejected(m.from(), m.reason())))
+        .onMessage(ReplicaMessage.Vote.class, m -> step(() -> onVote(m)))
+        .onMessage(VoteReply.class, m -> answered(m, new QuorumInput.VoteAnswered(m.response())))
+        .onMessage(
+            ReplicaMessage.Begin.class, m -> told(m, new QuorumInput.BeginArrived(m.message())))
+        .onMessage(ReplicaMessage.End.class, m -> told(m, new QuorumInput.EndArrived(m.message())))
+        .onMessage(ReplicaMessage.Hello.class, m -> step(() -> onHello(m)))
+        .onMessage(HelloReply.class, m -> answered(m, new QuorumInput.HelloAnswered(m.response())))
+        .onMessage(Suspect.class, m -> run(new QuorumInput.Suspected(m.voterId())))
+        .onMessage(CreateQuorum.class, m -> run(new QuorumInput.CreateRequested()))
+        .onMessage(Resign.class, m -> run(new QuorumInput.ResignRequested()))
+        .onSignal(Terminated.class, this::onLogTerminated)
+        .onSignal(PostStop.class, this::onPostStop)
+        .build();
+  }
+
+  private void onAsk(QuorumAsk wrapped) {
+    ReplicaMessage.Ask ask = wrapped.ask();
+    core.gate()
+        .asked(
+            ask.request(),
+            sender(
+                wrapped,
+                ask.replyTo(),
+                it -> new ReplicaMessage.QuorumReply(self(), new Reply(ask.requestId(), it))));
+  }
+
+  private void onVote(ReplicaMessage.Vote ask) {
+    core.gate()
+        .askedToVote(
+            ask.request(),
+            ask.expected(),
+            sender(ask, ask.replyTo(), it -> new VoteReply(self(), it)));
+  }
+
+  private void onHello(ReplicaMessage.Hello hello) {
+    core.gate()
+        .greeted(hello.request(), sender(hello, hello.replyTo(), it -> new HelloReply(self(), it)));
+  }
+
+  private <A> Sender<A> sender(
+      FromQuorumMember request, ActorRef<?> replyTo, Function<A, FromQuorumMember> reply) {
+    ActorRef<FromQuorumMember> member = replyTo.unsafeUpcast();
+    return new Sender<>(
+        request.from(),
+        it -> transport.reply(member, reply.apply(it)),
+        it -> transport.reply(member, new Outdated(self(), it)),
+        it -> transport.reply(member, new ReplicaMessage.Rejected(self(), it)));
+  }
+
+  private NodeIdentity self() {
+    return core.gate().self();
+  }
+
+  private Behavior<ReplicaMessage> told(FromQuorumMember message, QuorumInput input) {
+    return step(() -> core.gate().told(message.from(), input));
+  }
+
+  private Behavior<ReplicaMessage> answered(FromQuorumMember answer, QuorumInput input) {
+    return step(() -> core.gate().answered(answer.from(), input));
+  }
+
+  private void onControllerAsk(ReplicaMessage.ControllerAsk ask) {
+    core.requested(ask.request(), it -> transport.answer(ask, it));
+  }
+
+  private Behavior<ReplicaMessage> onDecide(Decide decide) {
+    return backups.isCurrent(decide.sender())
+        ? step(() -> core.decide(decide.decision(), decide.answer()))
+        : this;
+  }
+
+  private Behavior<ReplicaMessage> onTimePassed(TimePassed tick) {
+    deadline.fired();
+    return step(core::timePassed);
+  }
+
+  private Behavior<ReplicaMessage> onLogNotice(WrappedLogNotice wrapped) {
+    if (wrapped.notice() instanceof PartitionLog.Persisted persisted) {
+      log.persisted(persisted.state());
+      return run(new QuorumInput.LogPersisted(persisted.state()));
+    }
+    if (wrapped.notice() instanceof PartitionLog.Recovered recovered) {
+      return run(new QuorumInput.LogRecovered(recovered.state()));
+    }
+    throw new IllegalArgumentException("unexpected notice " + wrapped.notice());
+  }
+
+  private Behavior<ReplicaMessage> onLogTerminated(Terminated terminated) {
+    Throwable cause = LogAccess.failureOf(terminated);
+    logger.error(
+        "metadata log of broker {} failed in epoch {}; its quorum member restarts: {}",
+        setup.member().self(),
+        quorum.epoch(),
+        LogAccess.reasonOf(cause));
+    run(new QuorumInput.LogFailed());
+    return LogDamage.isIn(cause) ? Behaviors.stopped() : this;
+  }
+
+  private Behavior<ReplicaMessage> onPostStop(PostStop signal) {
+    log.close();
+    setup.broker().tell(new ControllerMoved(-1, null, null));
+    return this;
+  }
+
+  private Behavior<ReplicaMessage> onMetadataRead(MetadataRead read) {
+    if (read.failure() != null) {
+      logger.error(
+          "cannot read the metadata log of broker {} at offset {}; its quorum member restarts",
+          setup.member().self(),
+          applied.get().nextOffset(),
+          read.failure());
+      return Behaviors.stopped();
+    }
+    return step(() -> core.wasRead(read.batches()));
+  }
+
+  private Behavior<ReplicaMessage> run(QuorumInput input) {
+    return step(() -> core.give(input));
+  }
+
+  private Behavior<ReplicaMessage> step(Runnable input) {
+    input.run();
+    return stopped ? Behaviors.stopped() : this;
+  }
+
+  @Override
+  public long now() {
+    return deadline.now();
+  }
+
+  @Override
+  public long wallClockMs() {
+    return System.currentTimeMillis();
+  }
+
+  @Override
+  public long random() {
+    return ThreadLocalRandom.current().nextLong();
+  }
+
+  @Override
+  public void wakeAt(long time) {
+    deadline.schedule(time, now());
+  }
+
+  @Override
+  public void persist(LogEvent event) {
+    log.persist(event);
+  }
+
+  @Override
+  public void recoverLog() {
+    log.recover();
+  }
+
+  @Override
+  public void answer(ReplicaEffect.ReadAndAnswer read) {
+    reads.answer(read);
+  }
+
+  @Override
+  public ByteBuffer read(long from, long limit, int maxBytes) {
+    ByteBuffer cached = log.cached(from, limit, maxBytes);
+    if (cached == null) {
+      getContext().pipeToSelf(log.read(quorum.log(), from, limit, maxBytes), MetadataRead::new);
+    }
+    return cached;
+  }
+
+  @Override
+  public void imageChanged(MetadataChange change, boolean isSnapshot) {
+    applied.set(change.after());
+    setup.voters().accept(quorum.voters(), change.after());
+    setup.broker().tell(new VotersKnown(quorum.voters()));
+    setup.broker().tell(new ImageChanged(change));
+    backups.metadataChanged();
+    if (!isSnapshot) {
+      getContext().getSystem().classicSystem().getEventStream().publish(change);
+    }
+  }
+
+  @Override
+  public void controllerMoved(int leader, String address) {
+    Consumer<ReplicaMessage.ControllerAsk> way = null;
+    if (setup.member().address().equals(address)) {
+      way = getContext().getSelf()::tell;
+    } else if (address != null) {
+      way = transport.senderTo(address);
+    }
+    setup.broker().tell(new ControllerMoved(leader, address, way));
+  }
+
+  @Override
+  public void runBackups(boolean active) {
+    if (active) {
+      backups.start();
+    } else {
+      backups.stop();
+    }
+  }
+
+  @Override
+  public void askBackups(ControllerRequest task, Consumer<ControllerResponse> answer) {
+    backups.ask(task, answer);
+  }
+
+  @Override
+  public void report(boolean warning, String message) {
+    if (warning) {
+      logger.warn(message);
+    } else {
+      logger.info(message);
+    }
+  }
+
+  @Override
+  public void fault(RuntimeException cause) {
+    faults.report("the controller", cause);
+  }
+
+  @Override
+  public void stop(String reason) {
+    String line = "broker {} leaves the controller quorum in epoch {}: {}";
+    logger.error(line, setup.member().self(), quorum.epoch(), reason);
+    stopped = true;
+  }
+}

@@ -1,0 +1,138 @@
+package io.tidemark.internal.controller.actor;
+
+import akka.actor.ActorSelection;
+import akka.actor.Address;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Adapter;
+import akka.pattern.Patterns;
+import io.tidemark.internal.controller.decision.ControllerEffect;
+import io.tidemark.internal.controller.decision.ControllerInput;
+import io.tidemark.internal.controller.member.ControllerPort;
+import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.QuorumMessage;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.wire.ArteryControlStream;
+import io.tidemark.internal.wire.BrokerMessage;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Sends messages to other members of the quorum. */
+final class QuorumTransport implements ControllerPort.Network {
+  /** The answer to {@link #askLogEnd}. */
+  record LogEnd(ControllerInput.LogEndReported report) implements ReplicaMessage.Local {}
+
+  /** Path of a node's quorum member. */
+  private static final String PATH = "/system/tidemark/controller";
+
+  /** Only frees an unanswered question. The controller repeats it sooner, and any answer counts. */
+  private static final Duration LOG_END_ANSWER = Duration.ofSeconds(10);
+
+  private final ActorContext<ReplicaMessage> context;
+  private final ActorRef<?> broker;
+  private final Supplier<NodeIdentity> self;
+  private final ArteryControlStream control;
+  private final Map<String, ActorSelection> members = new HashMap<>();
+
+  QuorumTransport(
+      ActorContext<ReplicaMessage> context, ActorRef<?> broker, Supplier<NodeIdentity> self) {
+    this.self = self;
+    this.control = new ArteryControlStream(context.getSystem());
+    this.context = context;
+    this.broker = broker;
+  }
+
+  @Override
+  public void ask(String address, ReplicaEffect.Send send) {
+    var ask = new ReplicaMessage.Ask(send.requestId(), send.request(), context.getSelf().narrow());
+    tell(address, new ReplicaMessage.QuorumAsk(self.get(), ask));
+  }
+
+  @Override
+  public void askVote(
+      String address, QuorumMessage.VoteRequest request, QuorumMessage.Expectation expected) {
+    tell(
+        address,
+        new ReplicaMessage.Vote(self.get(), request, expected, context.getSelf().narrow()));
+  }
+
+  @Override
+  public void greet(String address, QuorumMessage.HelloRequest hello) {
+    tell(address, new ReplicaMessage.Hello(self.get(), hello, context.getSelf().narrow()));
+  }
+
+  @Override
+  public void begin(String address, QuorumMessage.BeginQuorumEpoch message) {
+    tell(address, new ReplicaMessage.Begin(self.get(), message));
+  }
+
+  @Override
+  public void end(String address, QuorumMessage.EndQuorumEpoch message) {
+    tell(address, new ReplicaMessage.End(self.get(), message));
+  }
+
+  private void tell(String address, ReplicaMessage.FromQuorumMember message) {
+    control.tell(members.computeIfAbsent(address, it -> at(it, PATH)), message);
+  }
+
+  /** Asks a broker where its replica ends. The controller asks again if no answer arrives. */
+  @Override
+  public void askLogEnd(ControllerEffect.AskLogEnd ask) {
+    Patterns.askWithReplyTo(
+            at(ask.broker().address(), broker.path().toStringWithoutAddress()),
+            replyTo -> new BrokerMessage.DescribeReplica(ask.partition(), Adapter.toTyped(replyTo)),
+            LOG_END_ANSWER)
+        .thenApplyAsync(ReplicaMessage.Described.class::cast, Runnable::run)
+        .thenApply(end -> new LogEnd(ask.answer(end.lastEpoch(), end.endOffset())))
+        .thenAccept(context.getSelf()::tell);
+  }
+
+  /** Sends requests to a controller from outside this member's actor. */
+  Consumer<ReplicaMessage.ControllerAsk> senderTo(String address) {
+    ActorSelection member = at(address, PATH);
+    return ask -> {
+      if (renewsSession(ask.request())) {
+        control.tell(member, ask);
+      } else {
+        member.tell(ask, akka.actor.ActorRef.noSender());
+      }
+    };
+  }
+
+  void reply(
+      ActorRef<ReplicaMessage.FromQuorumMember> member, ReplicaMessage.FromQuorumMember reply) {
+    control.tell(member, reply);
+  }
+
+  void answer(ReplicaMessage.ControllerAsk ask, ControllerResponse response) {
+    var answer = new ReplicaMessage.ControllerAnswered(ask.requestId(), response);
+    if (renewsSession(ask.request())) {
+      control.tell(ask.replyTo(), answer);
+    } else {
+      ask.replyTo().tell(answer);
+    }
+  }
+
+  /** Other requests can come by the thousand, which is too many for the control stream. */
+  private static boolean renewsSession(ControllerRequest request) {
+    return request instanceof ControllerRequest.Heartbeat
+        || request instanceof ControllerRequest.ConfirmSession;
+  }
+
+  /**
+   * Selects an actor by its path, in whichever incarnation its node runs. Messages to a ref could
+   * be lost permanently: if the first one arrives before the actor exists, Akka's transport stores
+   * the ref as a dead one, and later replaces it by a number.
+   */
+  ActorSelection at(String address, String path) {
+    Address own = context.getSystem().address();
+    String node = own.protocol() + "://" + own.system() + "@" + address;
+    return Adapter.toClassic(context.getSystem()).actorSelection(node + path);
+  }
+}

@@ -1,0 +1,59 @@
+package io.tidemark.internal.controller.config;
+
+import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+
+import io.tidemark.common.Acl;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Set;
+
+/** Creates, deletes and lists access rules. A repeated request changes nothing. */
+public final class AclChanges {
+  public static final int MAX_ACLS = 10_000;
+
+  private AclChanges() {}
+
+  public static ControllerResponse alter(
+      ControllerRequest.AlterAcls request, MetadataBatchBuilder changes) {
+    if (request.create().size() + request.delete().size() > Acl.MAX_PER_MESSAGE) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST,
+          "one request can change at most %s ACLs; send several",
+          Acl.MAX_PER_MESSAGE);
+    }
+    for (Acl acl : request.create()) {
+      if (acl.problem() != null) {
+        return refuse(ErrorCode.INVALID_REQUEST, "%s", acl.problem());
+      }
+    }
+    Set<Acl> known = changes.image().acls().all();
+    List<Acl> created =
+        request.create().stream().distinct().filter(acl -> !known.contains(acl)).toList();
+    if (known.size() + created.size() > MAX_ACLS) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST,
+          "a cluster can have at most %s ACLs; replace some by rules for prefixes",
+          MAX_ACLS);
+    }
+    created.forEach(acl -> changes.add(new MetadataRecord.AclCreated(acl)));
+    for (Acl acl : request.delete()) {
+      if (changes.image().acls().all().contains(acl)) {
+        changes.add(new MetadataRecord.AclDeleted(acl));
+      }
+    }
+    return new ControllerResponse.Done(ErrorCode.NONE);
+  }
+
+  public static ControllerResponse list(ControllerRequest.ListAcls request, MetadataImage image) {
+    NavigableSet<Acl> all = image.acls().all();
+    Set<Acl> rest = request.after() == null ? all : all.tailSet(request.after(), false);
+    return new ControllerResponse.AclsListed(
+        ErrorCode.NONE, rest.stream().limit(Acl.MAX_PER_MESSAGE).toList());
+  }
+}

@@ -1,0 +1,168 @@
+package io.tidemark.internal.controller.config;
+
+import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.decision.ControllerEffect;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.FeaturesImage;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.ControllerResponse.Failed;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.internal.version.FeatureLevel;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Sets the feature level of a new cluster, and raises it (KIP-778).
+ *
+ * <p>It raises the level only while all registered nodes are in service. A node that is down may be
+ * in a roll-back, and would then never start.
+ */
+public final class FeatureLevelChanges {
+  /** A new cluster waits this long for the registrations of its voters. */
+  public static final long FIRST_NODES_NANOS = 10_000_000_000L;
+
+  private final BuildVersion own;
+  private final long raiseAfterNanos;
+  private final long activatedAt;
+
+  /** The level that all nodes have supported since {@link #commonSince}. */
+  private int common;
+
+  private long commonSince;
+
+  public FeatureLevelChanges(BuildVersion own, long raiseAfterNanos, long now) {
+    this.own = own;
+    this.raiseAfterNanos = raiseAfterNanos;
+    this.activatedAt = now;
+  }
+
+  /** The answer to a request that needs a higher level than the cluster has. */
+  public static Failed tooEarly(String name, int needed, FeaturesImage versions) {
+    return versions.level().number() == 0
+        ? noLevelYet()
+        : refuse(
+            ErrorCode.UNSUPPORTED_VERSION,
+            "this %s needs feature level %s, but the cluster is at level %s; upgrade all nodes, and then run 'tidemark raise-level'",
+            name,
+            needed,
+            versions.level().number());
+  }
+
+  private static Failed noLevelYet() {
+    return refuse(
+        ErrorCode.LEADER_NOT_AVAILABLE,
+        "the cluster has no feature level until its first nodes have registered theirs; try again");
+  }
+
+  public void step(
+      List<Voter> voters, MetadataBatchBuilder changes, long now, List<ControllerEffect> effects) {
+    MetadataImage image = changes.image();
+    int level = image.versions().level().number();
+    if (reachable(image) != common) {
+      common = reachable(image);
+      commonSince = now;
+    }
+    // A restored cluster begins at the level of its backup.
+    if (common <= level || image.backups().isClosed()) {
+      return;
+    }
+    boolean isDue =
+        level == 0
+            ? now - activatedAt >= FIRST_NODES_NANOS
+                || voters.stream().allMatch(it -> image.brokers().containsKey(it.id()))
+            : now - commonSince >= raiseAfterNanos && outOfService(image).isEmpty();
+    if (isDue) {
+      set(common, changes, effects);
+    }
+  }
+
+  /**
+   * Gives a new cluster the level of its backup, so that a restore never ends a roll-back.
+   *
+   * @return a refusal, or null
+   */
+  public static Failed adopt(FeatureLevel ofBackup, MetadataBatchBuilder changes) {
+    FeaturesImage versions = changes.image().versions();
+    int level = versions.level().number();
+    if (ofBackup.number() == 0 || ofBackup.number() == level) {
+      return null;
+    }
+    if (!versions.builds().values().stream().allMatch(it -> it.supports(ofBackup.number()))) {
+      return refuse(
+          ErrorCode.UNSUPPORTED_VERSION,
+          "the backup has feature level %s, which not all nodes support; restore it with the version that wrote it",
+          ofBackup.number());
+    }
+    if (level > 0) {
+      return refuse(
+          ErrorCode.UNSUPPORTED_VERSION,
+          "the backup has feature level %s, but this cluster is already at level %s. Start all nodes with empty directories and tidemark.restore.from: they then take the backup's level",
+          ofBackup.number(),
+          level);
+    }
+    changes.add(new MetadataRecord.FeatureLevelSet(ofBackup));
+    return null;
+  }
+
+  /** A repeated request succeeds without a change. */
+  public ControllerResponse raise(MetadataBatchBuilder changes, List<ControllerEffect> effects) {
+    MetadataImage image = changes.image();
+    FeaturesImage versions = image.versions();
+    int level = versions.level().number();
+    int target = reachable(image);
+    if (level == 0) {
+      return noLevelYet();
+    }
+    if (target > level) {
+      Optional<RegisteredBroker> absent = outOfService(image);
+      if (absent.isPresent()) {
+        return refuse(
+            ErrorCode.INVALID_REQUEST,
+            "the feature level stays at %s, because node %s is not in service; start that node, or drain and unregister it",
+            level,
+            absent.get().id());
+      }
+      set(target, changes, effects);
+    } else if (versions.highestLevel() > level) {
+      return refuse(
+          ErrorCode.UNSUPPORTED_VERSION,
+          "the feature level stays at %s, because %s; upgrade all nodes first",
+          level,
+          oldestNode(versions));
+    }
+    return new ControllerResponse.LevelRaised(ErrorCode.NONE, Math.max(level, target));
+  }
+
+  /** After a roll-back, this node may be the controller before it has registered its own build. */
+  private int reachable(MetadataImage image) {
+    return Math.min(own.maxLevel(), image.versions().commonLevel());
+  }
+
+  private String oldestNode(FeaturesImage versions) {
+    String text = "%s runs %s, which supports %s";
+    return versions.builds().entrySet().stream()
+        .filter(it -> it.getValue().maxLevel() <= versions.level().number())
+        .map(it -> text.formatted("node " + it.getKey(), it.getValue(), it.getValue().levels()))
+        .findFirst()
+        .orElseGet(() -> text.formatted("the controller", own, own.levels()));
+  }
+
+  private static Optional<RegisteredBroker> outOfService(MetadataImage image) {
+    return image.brokers().values().stream().filter(it -> !it.eligible()).findFirst();
+  }
+
+  private static void set(int level, MetadataBatchBuilder changes, List<ControllerEffect> effects) {
+    FeatureLevel next = FeatureLevel.of(level);
+    changes.add(new MetadataRecord.FeatureLevelSet(next));
+    effects.add(
+        new ControllerEffect.Inform(
+            "The controller sets the cluster's feature level to %s. From now on, each node needs a version that supports it"
+                .formatted(level)));
+  }
+}

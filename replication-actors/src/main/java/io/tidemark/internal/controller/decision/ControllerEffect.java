@@ -1,0 +1,53 @@
+package io.tidemark.internal.controller.decision;
+
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.quorum.model.VoterChange;
+import java.util.List;
+
+/** An action that a {@code ControllerCore} requests; actions must be executed in order. */
+public sealed interface ControllerEffect {
+
+  /**
+   * Appends the records to the metadata log as one atomic batch.
+   *
+   * @param baseOffset offset of the first record; if the log assigns another one, this node is not
+   *     the only writer and must stop
+   */
+  record Append(long baseOffset, List<MetadataRecord> records) implements ControllerEffect {
+    public Append {
+      records = List.copyOf(records);
+    }
+  }
+
+  /**
+   * @param token identifies the request
+   */
+  record Reply(long token, ControllerResponse response) implements ControllerEffect {}
+
+  /**
+   * Asks this broker's replica for its log end. The answer is a {@code
+   * ControllerInput.LogEndReported} with the broker's epoch and this leader epoch.
+   */
+  record AskLogEnd(PartitionId partition, int leaderEpoch, RegisteredBroker broker)
+      implements ControllerEffect {
+    public ControllerInput.LogEndReported answer(int lastEpoch, long endOffset) {
+      return new ControllerInput.LogEndReported(
+          partition, leaderEpoch, broker.id(), broker.epoch(), lastEpoch, endOffset);
+    }
+  }
+
+  /** A decision has thrown this exception, and has appended nothing. */
+  record Fault(RuntimeException cause) implements ControllerEffect {}
+
+  /** A message for the operator. */
+  record Warn(String message) implements ControllerEffect {}
+
+  /** Asks the quorum for this change. It needs no answer: the controller asks until it sees it. */
+  record ChangeVoters(VoterChange change) implements ControllerEffect {}
+
+  /** Tells the operator what the controller does by itself. */
+  record Inform(String message) implements ControllerEffect {}
+}

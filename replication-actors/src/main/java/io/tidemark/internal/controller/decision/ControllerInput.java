@@ -1,0 +1,76 @@
+package io.tidemark.internal.controller.decision;
+
+import io.tidemark.common.QuorumDescription;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import java.util.List;
+
+/** An input of a {@code ControllerCore}. */
+public sealed interface ControllerInput {
+
+  /**
+   * This node leads the quorum, and the first record of its epoch is committed.
+   *
+   * @param epoch the quorum epoch
+   * @param committed the metadata from all records before {@code nextOffset}
+   * @param nextOffset offset of the next record that this controller will append
+   */
+  record Activated(int epoch, MetadataImage committed, long nextOffset)
+      implements ControllerInput {}
+
+  /** This node no longer leads the quorum. */
+  record Deactivated() implements ControllerInput {}
+
+  /**
+   * @param token returned with the answer
+   */
+  record Requested(long token, ControllerRequest request) implements ControllerInput {}
+
+  /** Like a request, from another core on this node. */
+  record Decide(long token, MetadataDecision decision) implements ControllerInput {}
+
+  /**
+   * @param highWatermark all records below it are committed
+   */
+  record Committed(long highWatermark) implements ControllerInput {}
+
+  /** The quorum appended its own record at this offset, after all records of the controller. */
+  record ControlRecordAppended(long offset) implements ControllerInput {}
+
+  /** Time has passed; expected every 50 to 100 ms. */
+  record Tick() implements ControllerInput {}
+
+  /**
+   * Time to look for lost nodes, lost votes and uneven load; expected every 250 ms.
+   *
+   * @param voters the latest ones, committed or not
+   * @param lateVoters addresses of the nodes that become voters when they first run
+   */
+  record Heal(List<Voter> voters, QuorumDescription quorum, List<String> lateVoters)
+      implements ControllerInput {}
+
+  /**
+   * Time to look whether the feature level must be set or raised; expected every 250 ms.
+   *
+   * @param voters the latest ones, committed or not
+   */
+  record CheckLevel(List<Voter> voters) implements ControllerInput {}
+
+  /**
+   * A replica's answer to {@link ControllerEffect.AskLogEnd}.
+   *
+   * @param leaderEpoch the partition's leader epoch when the controller asked
+   * @param brokerEpoch the incarnation that was asked
+   * @param lastEpoch leader epoch of its last record; −1 when it has none
+   */
+  record LogEndReported(
+      PartitionId partition,
+      int leaderEpoch,
+      int brokerId,
+      long brokerEpoch,
+      int lastEpoch,
+      long endOffset)
+      implements ControllerInput {}
+}

@@ -1,0 +1,23 @@
+package io.tidemark.internal.controller.decision;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.UnexpectedServerError;
+import io.tidemark.internal.protocol.controller.ControllerResponse.Failed;
+
+/** Creates the answer to a rejected request, which has changed nothing. */
+public final class ControllerRejections {
+  private ControllerRejections() {}
+
+  /**
+   * @param message what failed, for which object, and what to do; a format for {@link
+   *     String#format}
+   */
+  public static Failed refuse(ErrorCode error, String message, Object... arguments) {
+    return new Failed(error, message.formatted(arguments));
+  }
+
+  /** For a request whose decision has thrown. */
+  public static Failed after(RuntimeException fault) {
+    return new Failed(UnexpectedServerError.ERROR, UnexpectedServerError.reasonOf(fault));
+  }
+}

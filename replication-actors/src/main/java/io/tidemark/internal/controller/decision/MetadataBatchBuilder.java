@@ -1,0 +1,140 @@
+package io.tidemark.internal.controller.decision;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.MetadataRecordCodec;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerFenced;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.IntPredicate;
+import java.util.function.UnaryOperator;
+
+/**
+ * Builds one atomic batch of metadata records. Each record is applied immediately, so that later
+ * decisions in the same batch see it.
+ */
+public final class MetadataBatchBuilder {
+  private final List<MetadataRecord> records = new ArrayList<>();
+  private final LoadedStandbys standbys;
+  private MetadataImage image;
+
+  public MetadataBatchBuilder(MetadataImage latest) {
+    this(latest, new LoadedStandbys());
+  }
+
+  public MetadataBatchBuilder(MetadataImage latest, LoadedStandbys standbys) {
+    this.image = latest;
+    this.standbys = standbys;
+  }
+
+  public MetadataImage image() {
+    return image;
+  }
+
+  public List<MetadataRecord> records() {
+    return records;
+  }
+
+  public boolean isEmpty() {
+    return records.isEmpty();
+  }
+
+  /** Applies the record as the other nodes will read it. So it throws here, if it would there. */
+  public void add(MetadataRecord record) {
+    // A partition's state has only numbers, and a fail-over waits for thousands of them.
+    MetadataRecord read =
+        record instanceof PartitionChanged
+            ? record
+            : MetadataRecordCodec.decode(MetadataRecordCodec.encode(record));
+    image = image.apply(image.nextOffset(), read);
+    records.add(read);
+  }
+
+  /** Returns an action that removes all records that are added from now on. */
+  public Runnable savepoint() {
+    MetadataImage before = image;
+    int count = records.size();
+    return () -> {
+      image = before;
+      records.subList(count, records.size()).clear();
+    };
+  }
+
+  /** A rule of {@link PartitionLeaderElection}. */
+  @FunctionalInterface
+  public interface Rule {
+    Optional<PartitionState> next(PartitionLeaderElection election, PartitionState state);
+  }
+
+  /** Applies the rule once to each partition with a replica on one of these brokers. */
+  public void reelect(Set<Integer> brokers, Rule rule) {
+    Set<PartitionId> touched = new LinkedHashSet<>();
+    brokers.forEach(broker -> touched.addAll(image.partitionsOn(broker)));
+    touched.forEach(partition -> reelect(partition, rule));
+  }
+
+  public void reelect(PartitionId partition, Rule rule) {
+    rule.next(electionOf(partition), image.partition(partition))
+        .ifPresent(state -> add(new PartitionChanged(partition, state)));
+  }
+
+  /**
+   * Fences all these brokers before any election. So no broker that is fenced in this batch becomes
+   * leader in it.
+   */
+  public void fence(Set<Integer> brokers, boolean clean) {
+    fence(brokers, clean, false);
+  }
+
+  /** Fences brokers whose sessions have timed out. */
+  public void expire(Set<Integer> brokers) {
+    fence(brokers, true, true);
+  }
+
+  private void fence(Set<Integer> brokers, boolean clean, boolean expired) {
+    for (int id : brokers) {
+      RegisteredBroker broker = image.brokers().get(id);
+      if (!broker.fenced()) {
+        add(new BrokerFenced(id, broker.epoch(), expired));
+      }
+    }
+    reelect(brokers, (election, state) -> election.leave(state, brokers, clean));
+  }
+
+  public PartitionLeaderElection electionOf(PartitionId partition) {
+    TopicImage topic = image.topicsById().get(partition.topicId());
+    if (image.backups().fills(topic.id())) {
+      // No replica may lead with a part of the backup, not even after an unclean election.
+      return new PartitionLeaderElection(Map.of(), topic.config());
+    }
+    List<Integer> offline = image.partition(partition).offline();
+    IntPredicate isLoaded =
+        id -> !TopicName.hasStandbys(topic.name()) || standbys.isLoaded(partition, id);
+    if (offline.isEmpty()) {
+      return new PartitionLeaderElection(image.brokers(), topic.config(), isLoaded);
+    }
+    Map<Integer, RegisteredBroker> brokers = new HashMap<>(image.brokers());
+    offline.forEach(id -> brokers.computeIfPresent(id, (same, it) -> it.asFenced(false)));
+    return new PartitionLeaderElection(brokers, topic.config(), isLoaded);
+  }
+
+  public void changeNode(int brokerId, UnaryOperator<NodeState> change) {
+    NodeState before = image.nodes().of(brokerId);
+    NodeState after = change.apply(before);
+    if (!after.equals(before)) {
+      add(new MetadataRecord.NodeChanged(brokerId, after));
+    }
+  }
+}

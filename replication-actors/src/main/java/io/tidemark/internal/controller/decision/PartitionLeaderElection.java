@@ -1,0 +1,295 @@
+package io.tidemark.internal.controller.decision;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.metadata.TopicConfig;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.IntPredicate;
+
+/**
+ * Decides one partition's leader, ISR and ELR from the state of the brokers (KIP-497, KIP-966).
+ *
+ * <p>Invariants of each result, if they held before: ISR and ELR are disjoint subsets of the
+ * replicas. The ELR is empty when the ISR has at least min ISR members. A leader is in the ISR. All
+ * members of ISR and ELR have all committed records: an ISR below min ISR commits nothing, so a
+ * member that leaves it then is still complete.
+ */
+public final class PartitionLeaderElection {
+  /** The epoch of an unclean election that a forced recovery has ordered. */
+  public static final int EPOCH_TO_COME = Integer.MAX_VALUE;
+
+  private final Map<Integer, RegisteredBroker> brokers;
+  private final TopicConfig config;
+  private final IntPredicate isLoaded;
+
+  /**
+   * @param brokers the brokers after the change that caused the election; a broker whose replica of
+   *     this partition is offline counts as fenced
+   */
+  public PartitionLeaderElection(Map<Integer, RegisteredBroker> brokers, TopicConfig config) {
+    this(brokers, config, broker -> true);
+  }
+
+  /**
+   * @param isLoaded whether a replica could lead at once; see {@link LoadedStandbys}
+   */
+  PartitionLeaderElection(
+      Map<Integer, RegisteredBroker> brokers, TopicConfig config, IntPredicate isLoaded) {
+    this.brokers = brokers;
+    this.config = config;
+    this.isLoaded = isLoaded;
+  }
+
+  /**
+   * Creates the state of a new partition. All live replicas are in sync, because the log is empty.
+   */
+  public PartitionState create(List<Integer> replicas) {
+    return create(replicas, false);
+  }
+
+  public PartitionState create(List<Integer> replicas, boolean pinned) {
+    List<Integer> isr = replicas.stream().filter(this::eligible).toList();
+    int leader = isr.isEmpty() ? PartitionState.NO_LEADER : isr.get(0);
+    return new PartitionState(
+        replicas, isr, List.of(), leader, 0, 0, false, List.of(), List.of(), List.of(), 0, pinned);
+  }
+
+  /**
+   * Elects a leader if there is none, or if the current one is shutting down and another can lead.
+   */
+  public Optional<PartitionState> elect(PartitionState state) {
+    return settle(state, Set.copyOf(state.isr()), Set.of(), state.recovering());
+  }
+
+  /** Starts a new leader epoch; keeps the current leader if possible. */
+  public Optional<PartitionState> electNewLeader(PartitionState state) {
+    PartitionState now = elect(state).orElse(state);
+    if (now.leader() == PartitionState.NO_LEADER || now.leaderEpoch() > state.leaderEpoch()) {
+      return Optional.of(now).filter(it -> it != state);
+    }
+    return Optional.of(led(now, now.leader(), now.isr(), now.elr(), now.recovering()));
+  }
+
+  /**
+   * Removes fenced brokers from the ISR.
+   *
+   * @param clean whether these brokers keep all acknowledged records; if not, they leave the ELR
+   *     too
+   */
+  public Optional<PartitionState> leave(PartitionState state, Set<Integer> leaving, boolean clean) {
+    Set<Integer> isr = new HashSet<>(state.isr());
+    isr.removeAll(leaving);
+    return settle(state, isr, clean ? Set.of() : leaving, state.recovering());
+  }
+
+  /**
+   * Removes a broker that is shutting down from the ISR, if another member can lead. The last
+   * member stays until it is fenced, so that the partition works until the process ends.
+   */
+  public Optional<PartitionState> handOver(PartitionState state, int brokerId) {
+    Set<Integer> isr = new HashSet<>(state.isr());
+    isr.remove(brokerId);
+    if (isr.stream().noneMatch(this::eligible)) {
+      return elect(state);
+    }
+    return settle(state, isr, Set.of(), state.recovering());
+  }
+
+  /**
+   * Applies the leader's validated proposal. It always increases the partition epoch, even without
+   * a change, so that older proposals can no longer be accepted.
+   */
+  public PartitionState alter(PartitionState state, Set<Integer> isr, boolean recovering) {
+    return settle(state, isr, Set.of(), recovering).orElseGet(() -> confirmed(state));
+  }
+
+  private static PartitionState confirmed(PartitionState state) {
+    return new PartitionState(
+        state.replicas(),
+        state.isr(),
+        state.elr(),
+        state.leader(),
+        state.leaderEpoch(),
+        state.partitionEpoch() + 1,
+        state.recovering(),
+        state.adding(),
+        state.removing(),
+        state.offline(),
+        state.uncleanEpoch(),
+        state.pinned());
+  }
+
+  /** The live replicas that may lead in an unclean election, when no complete replica is alive. */
+  public List<Integer> uncleanCandidates(PartitionState state) {
+    boolean needsUncleanElection =
+        (config.uncleanLeaderElection() || awaitsRecovery(state))
+            && state.leader() == PartitionState.NO_LEADER;
+    return needsUncleanElection ? liveReplicas(state) : List.of();
+  }
+
+  public boolean allowsUncleanElection() {
+    return config.uncleanLeaderElection();
+  }
+
+  /** Returns whether the partition has had no leader since a forced recovery. */
+  public static boolean awaitsRecovery(PartitionState state) {
+    return state.uncleanEpoch() == EPOCH_TO_COME;
+  }
+
+  public List<Integer> liveReplicas(PartitionState state) {
+    return inOrder(state.replicas(), this::eligible);
+  }
+
+  /**
+   * Elects this leader uncleanly. From then on, its log is the partition's history, even if records
+   * are missing. No other replica is in sync or eligible until it has recovered (KIP-704, KIP-966).
+   */
+  public PartitionState electUncleanly(PartitionState state, int leader) {
+    int epoch = state.leaderEpoch() + 1;
+    return new PartitionState(
+        state.replicas(),
+        List.of(leader),
+        List.of(),
+        leader,
+        epoch,
+        state.partitionEpoch() + 1,
+        true,
+        state.adding(),
+        state.removing(),
+        state.offline(),
+        epoch,
+        state.pinned());
+  }
+
+  /**
+   * Moves the leadership to the first live and loaded ISR member in the order of the assignment,
+   * unless it already leads.
+   */
+  public Optional<PartitionState> preferFirst(PartitionState state) {
+    Optional<Integer> first =
+        state.replicas().stream()
+            .filter(id -> state.isr().contains(id) && eligible(id) && isLoaded.test(id))
+            .findFirst();
+    return first
+        .filter(id -> state.leader() != PartitionState.NO_LEADER && id != state.leader())
+        .map(id -> led(state, id, state.isr(), state.elr(), state.recovering()));
+  }
+
+  private static PartitionState led(
+      PartitionState state, int leader, List<Integer> isr, List<Integer> elr, boolean recovering) {
+    return new PartitionState(
+        state.replicas(),
+        isr,
+        elr,
+        leader,
+        state.leaderEpoch() + 1,
+        state.partitionEpoch() + 1,
+        recovering,
+        state.adding(),
+        state.removing(),
+        state.offline(),
+        state.uncleanEpoch(),
+        state.pinned());
+  }
+
+  /** Changes the replicas after a validated reassignment request. */
+  public Optional<PartitionState> reassign(PartitionState state, ReplicaAssignment assignment) {
+    return settle(state, assignment, Set.copyOf(state.isr()), Set.of(), state.recovering());
+  }
+
+  private Optional<PartitionState> settle(
+      PartitionState before, Set<Integer> isr, Set<Integer> lost, boolean recovering) {
+    return settle(before, ReplicaAssignment.of(before), isr, lost, recovering);
+  }
+
+  /**
+   * Completes the state after replicas were removed: they leave ISR and ELR and cannot lead. This
+   * starts a new leader epoch. Otherwise, a removed replica that still fetches could join the ISR
+   * again after it is assigned again, and then delete its data when it learns of the removal.
+   */
+  private Optional<PartitionState> settle(
+      PartitionState before,
+      ReplicaAssignment assignment,
+      Set<Integer> isr,
+      Set<Integer> lost,
+      boolean recovering) {
+    Set<Integer> complete = new HashSet<>(before.elr());
+    complete.addAll(before.isr());
+    complete.removeAll(lost);
+    Outcome chosen = choose(before.leader(), assignment.replicas(), isr, complete);
+    ReplicaAssignment next = assignment.completedBy(chosen.isr());
+    List<Integer> replicas = next.replicas();
+    Outcome outcome =
+        next == assignment ? chosen : choose(chosen.leader(), replicas, chosen.isr(), complete);
+    List<Integer> elr =
+        outcome.isr().size() >= config.minIsr(next.replicationFactor())
+            ? List.of()
+            : inOrder(replicas, id -> complete.contains(id) && !outcome.isr().contains(id));
+    boolean sameEpoch =
+        outcome.leader() == before.leader() && replicas.containsAll(before.replicas());
+    PartitionState after =
+        new PartitionState(
+            replicas,
+            outcome.isr(),
+            elr,
+            outcome.leader(),
+            before.leaderEpoch() + (sameEpoch ? 0 : 1),
+            before.partitionEpoch() + 1,
+            recovering,
+            next.adding(),
+            next.removing(),
+            inOrder(replicas, before.offline()::contains),
+            before.uncleanEpoch(),
+            next.pinned());
+    return changed(before, after) ? Optional.of(after) : Optional.empty();
+  }
+
+  private Outcome choose(
+      int present, List<Integer> replicas, Collection<Integer> inSync, Set<Integer> complete) {
+    List<Integer> isr = inOrder(replicas, inSync::contains);
+    boolean leads = isr.contains(present);
+    if (leads && eligible(present)) {
+      return new Outcome(present, isr);
+    }
+    List<Integer> live = inOrder(isr, this::eligible);
+    Optional<Integer> next =
+        live.stream().filter(isLoaded::test).findFirst().or(() -> live.stream().findFirst());
+    if (next.isPresent()) {
+      return new Outcome(next.get(), isr);
+    }
+    Optional<Integer> eligibleReplica =
+        replicas.stream().filter(complete::contains).filter(this::eligible).findFirst();
+    if (eligibleReplica.isPresent()) {
+      return new Outcome(eligibleReplica.get(), List.of(eligibleReplica.get()));
+    }
+    boolean stays = leads && !brokers.get(present).fenced();
+    return new Outcome(stays ? present : PartitionState.NO_LEADER, isr);
+  }
+
+  private boolean eligible(int brokerId) {
+    RegisteredBroker broker = brokers.get(brokerId);
+    return broker != null && broker.eligible();
+  }
+
+  private static List<Integer> inOrder(List<Integer> replicas, IntPredicate which) {
+    return replicas.stream().filter(which::test).toList();
+  }
+
+  private static boolean changed(PartitionState before, PartitionState after) {
+    return before.leader() != after.leader()
+        || before.recovering() != after.recovering()
+        || before.pinned() != after.pinned()
+        || !before.replicas().equals(after.replicas())
+        || !before.adding().equals(after.adding())
+        || !before.removing().equals(after.removing())
+        || !Set.copyOf(before.isr()).equals(Set.copyOf(after.isr()))
+        || !Set.copyOf(before.elr()).equals(Set.copyOf(after.elr()));
+  }
+
+  private record Outcome(int leader, List<Integer> isr) {}
+}

@@ -1,0 +1,69 @@
+package io.tidemark.internal.controller.decision;
+
+import io.tidemark.common.PartitionState;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+
+/**
+ * A partition's replicas and the state of its reassignment (KIP-455). During a reassignment, the
+ * old replicas stay in addition to the new ones. So no data is lost if it never completes.
+ *
+ * @param replicas the target replicas in their order, followed by the replicas to remove
+ * @param adding the target replicas that are new
+ * @param pinned whether an operator chose the replicas
+ */
+public record ReplicaAssignment(
+    List<Integer> replicas, List<Integer> adding, List<Integer> removing, boolean pinned) {
+
+  public static ReplicaAssignment of(PartitionState state) {
+    return new ReplicaAssignment(
+        state.replicas(), state.adding(), state.removing(), state.pinned());
+  }
+
+  public boolean isInProgress() {
+    return !adding.isEmpty() || !removing.isEmpty();
+  }
+
+  /** The replicas after the reassignment is complete. */
+  public List<Integer> target() {
+    return removing.isEmpty() ? replicas : without(replicas, removing);
+  }
+
+  /** The replicas before the reassignment. */
+  public List<Integer> original() {
+    return without(replicas, adding);
+  }
+
+  /** Starts a reassignment to these replicas; replaces one in progress. */
+  public ReplicaAssignment to(List<Integer> target) {
+    List<Integer> original = original();
+    List<Integer> leaving = without(original, target);
+    List<Integer> all = new ArrayList<>(target);
+    all.addAll(leaving);
+    return new ReplicaAssignment(all, without(target, original), leaving, pinned);
+  }
+
+  public ReplicaAssignment withPinned(boolean isPinned) {
+    return new ReplicaAssignment(replicas, adding, removing, isPinned);
+  }
+
+  /**
+   * Completes the reassignment when all target replicas are in sync. The old number of in-sync
+   * replicas is not enough.
+   */
+  ReplicaAssignment completedBy(Collection<Integer> isr) {
+    return isInProgress() && isr.containsAll(target())
+        ? new ReplicaAssignment(target(), List.of(), List.of(), pinned)
+        : this;
+  }
+
+  /** See {@link PartitionState#replicationFactor}. */
+  int replicationFactor() {
+    return replicas.size() - Math.max(adding.size(), removing.size());
+  }
+
+  private static List<Integer> without(List<Integer> all, List<Integer> some) {
+    return all.stream().filter(id -> !some.contains(id)).toList();
+  }
+}

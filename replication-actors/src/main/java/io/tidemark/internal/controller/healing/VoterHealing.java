@@ -1,0 +1,211 @@
+package io.tidemark.internal.controller.healing;
+
+import static io.tidemark.internal.protocol.metadata.NodeState.NOBODY;
+
+import io.tidemark.internal.controller.decision.ControllerEffect;
+import io.tidemark.internal.controller.decision.ControllerInput.Heal;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.NodeState.Vote;
+import io.tidemark.internal.protocol.metadata.ReplicaCount;
+import io.tidemark.internal.quorum.model.VoterChange;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Keeps the number of working voters. A voter with a new directory gets its vote back, and the vote
+ * of a lost or draining node moves to another one. A quorum of fewer than three voters grows with
+ * the cluster.
+ *
+ * <p>Invariant: the metadata names the successor before the old voter is removed. So a controller
+ * that fails between the two changes of the voters leaves no vote behind.
+ */
+final class VoterHealing {
+  /** Gives each change its turn, because the quorum may refuse one until another is done. */
+  private int turn;
+
+  void step(Heal input, MetadataBatchBuilder changes, List<ControllerEffect> effects) {
+    List<Voter> voters = input.voters();
+    List<VoterChange> due = new ArrayList<>();
+    for (int id : changes.image().nodes().states().keySet()) {
+      if (changes.image().nodes().of(id).takesVoteOf() != NOBODY) {
+        proceed(changes.image().brokers().get(id), voters, changes, effects).ifPresent(due::add);
+      }
+    }
+    if (!due.isEmpty()) {
+      effects.add(new ControllerEffect.ChangeVoters(due.get(Math.floorMod(turn++, due.size()))));
+    }
+    voters.forEach(voter -> replaceIfNeeded(voter, voters, changes));
+    if (changes.image().nodes().states().values().stream()
+        .anyMatch(it -> it.takesVoteOf() != NOBODY)) {
+      return;
+    }
+    if (voters.size() < input.lateVoters().size()) {
+      addLateVoter(input, changes);
+    } else {
+      shrink(voters, changes.image())
+          .or(() -> grow(voters, changes, effects))
+          .map(ControllerEffect.ChangeVoters::new)
+          .ifPresent(effects::add);
+    }
+  }
+
+  /** Returns the next change of the voters for this successor, if there is one now. */
+  private static Optional<VoterChange> proceed(
+      RegisteredBroker successor,
+      List<Voter> voters,
+      MetadataBatchBuilder changes,
+      List<ControllerEffect> effects) {
+    MetadataImage image = changes.image();
+    int id = successor.id();
+    NodeState node = image.nodes().of(id);
+    int old = node.takesVoteOf();
+    boolean votes = votes(successor, voters);
+    boolean oldIsListed = isListed(old, voters) && !(old == id && votes);
+    RegisteredBroker predecessor = image.brokers().get(old);
+    boolean oldWorks = predecessor != null && !predecessor.fenced() && votes(predecessor, voters);
+
+    if (votes && !oldIsListed) {
+      changes.changeNode(id, it -> it.takingVoteOf(NOBODY));
+      effects.add(
+          new ControllerEffect.Inform(
+              "Node %s is a voter now%s"
+                  .formatted(id, old == id ? "" : ", in place of node " + old)));
+    } else if (votes) {
+      // A lost successor leaves again, because the others may be no majority without the old voter.
+      return Optional.of(new VoterChange.Remove(node.lost() ? id : old));
+    } else if (oldWorks && image.nodes().of(old).stays()) {
+      changes.changeNode(id, it -> it.takingVoteOf(NOBODY));
+    } else if (!node.stays()) {
+      // An old voter that is back with a new directory is still listed, and so is no candidate.
+      successorOf(old, voters, image)
+          .or(() -> Optional.ofNullable(predecessor).filter(it -> mayTakeVote(it, image)))
+          .ifPresent(
+              other -> {
+                changes.changeNode(id, it -> it.takingVoteOf(NOBODY));
+                changes.changeNode(other.id(), it -> it.takingVoteOf(old));
+              });
+    } else if (successor.eligible()) {
+      // A voter that does not work leaves first: with it, a larger quorum needs one more vote.
+      if (isListed(id, voters) || oldIsListed && !oldWorks) {
+        return Optional.of(new VoterChange.Remove(isListed(id, voters) ? id : old));
+      }
+      return Optional.of(
+          new VoterChange.Add(new Voter(id, successor.directoryId(), successor.address())));
+    }
+    return Optional.empty();
+  }
+
+  private static void replaceIfNeeded(
+      Voter voter, List<Voter> voters, MetadataBatchBuilder changes) {
+    MetadataImage image = changes.image();
+    int id = voter.id();
+    RegisteredBroker broker = image.brokers().get(id);
+    boolean isUnderWay =
+        image.nodes().of(id).takesVoteOf() != NOBODY
+            || image.nodes().states().values().stream().anyMatch(it -> it.takesVoteOf() == id);
+    if (broker == null || isUnderWay) {
+      return;
+    }
+    if (!image.nodes().of(id).stays()) {
+      successorOf(id, voters, image)
+          .ifPresent(other -> changes.changeNode(other.id(), it -> it.takingVoteOf(id)));
+    } else if (!votes(broker, voters)) {
+      changes.changeNode(id, it -> it.takingVoteOf(id));
+    }
+  }
+
+  /** After a single node has created the quorum, the other nodes of its settings follow. */
+  private static void addLateVoter(Heal input, MetadataBatchBuilder changes) {
+    candidates(input.voters(), changes.image())
+        .filter(it -> input.lateVoters().contains(it.address()))
+        .findFirst()
+        .ifPresent(late -> changes.changeNode(late.id(), it -> it.takingVoteOf(late.id())));
+  }
+
+  /** Begins only when there are nodes for all three: two voters fail more often than one. */
+  private static Optional<VoterChange> grow(
+      List<Voter> voters, MetadataBatchBuilder changes, List<ControllerEffect> effects) {
+    MetadataImage image = changes.image();
+    if (voters.isEmpty()
+        || voters.size() >= ReplicaCount.SAFE
+        || isReducedOnPurpose(voters, image)
+        || voters.size() + withRoom(voters, image).count() < ReplicaCount.SAFE) {
+      return Optional.empty();
+    }
+    RegisteredBroker next = successorOf(NOBODY, voters, image).orElseThrow();
+    if (image.nodes().of(next.id()).vote() != Vote.GROWN) {
+      changes.changeNode(next.id(), it -> it.with(Vote.GROWN));
+      effects.add(
+          new ControllerEffect.Inform(
+              "Node %s becomes a voter, because the cluster has grown".formatted(next.id())));
+    }
+    return Optional.of(
+        new VoterChange.Add(new Voter(next.id(), next.directoryId(), next.address())));
+  }
+
+  private static boolean isReducedOnPurpose(List<Voter> voters, MetadataImage image) {
+    return image.nodes().states().entrySet().stream()
+        .filter(it -> it.getValue().vote() == Vote.REMOVED && it.getValue().stays())
+        .anyMatch(it -> !isListed(it.getKey(), voters));
+  }
+
+  /** A quorum that has grown by itself releases a draining voter whom no node can succeed. */
+  private static Optional<VoterChange> shrink(List<Voter> voters, MetadataImage image) {
+    boolean mayShrink =
+        voters.size() > 1
+            && voters.stream().anyMatch(it -> image.nodes().of(it.id()).vote() == Vote.GROWN)
+            && image.activeBrokers().stream().allMatch(it -> isListed(it.id(), voters));
+    return voters.stream()
+        .filter(it -> mayShrink && image.nodes().of(it.id()).mode() == NodeState.Mode.DRAINING)
+        // The quorum refuses to remove a running voter while it needs it in place of a dead one.
+        .min(Comparator.comparing(it -> image.brokers().get(it.id()).eligible()))
+        .map(it -> new VoterChange.Remove(it.id()));
+  }
+
+  /** Prefers the rack with the fewest other voters. */
+  private static Optional<RegisteredBroker> successorOf(
+      int old, List<Voter> voters, MetadataImage image) {
+    List<String> racks =
+        voters.stream()
+            .filter(it -> it.id() != old)
+            .map(it -> image.brokers().get(it.id()))
+            .filter(Objects::nonNull)
+            .map(RegisteredBroker::rack)
+            .toList();
+    return withRoom(voters, image)
+        .min(Comparator.comparingInt(it -> Collections.frequency(racks, it.rack())));
+  }
+
+  private static Stream<RegisteredBroker> withRoom(List<Voter> voters, MetadataImage image) {
+    return candidates(voters, image)
+        .filter(it -> image.nodes().of(it.id()).disk() != NodeState.Disk.FULL);
+  }
+
+  private static Stream<RegisteredBroker> candidates(List<Voter> voters, MetadataImage image) {
+    return image.activeBrokers().stream()
+        .filter(it -> mayTakeVote(it, image) && !isListed(it.id(), voters));
+  }
+
+  private static boolean mayTakeVote(RegisteredBroker broker, MetadataImage image) {
+    NodeState node = image.nodes().of(broker.id());
+    return broker.eligible() && node.stays() && node.takesVoteOf() == NOBODY;
+  }
+
+  private static boolean isListed(int id, List<Voter> voters) {
+    return voters.stream().anyMatch(it -> it.id() == id);
+  }
+
+  private static boolean votes(RegisteredBroker broker, List<Voter> voters) {
+    return voters.stream()
+        .anyMatch(it -> it.id() == broker.id() && it.directoryId().equals(broker.directoryId()));
+  }
+}

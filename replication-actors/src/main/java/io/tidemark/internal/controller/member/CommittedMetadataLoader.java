@@ -1,0 +1,73 @@
+package io.tidemark.internal.controller.member;
+
+import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.metadata.MetadataBatchCodec;
+import io.tidemark.internal.metadata.MetadataChange;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.MetadataSnapshotCodec;
+import io.tidemark.internal.quorum.QuorumCore;
+import java.nio.ByteBuffer;
+
+/**
+ * Applies committed records to the node's image, with one read of the member's log at a time.
+ *
+ * <p>Invariant: the image never goes back. It may be ahead of the log, which may have been
+ * recovered again, or may hang while records come from the leader.
+ */
+final class CommittedMetadataLoader {
+  private static final int READ_BYTES = 1 << 20;
+
+  private final QuorumCore quorum;
+  private final ControllerPort port;
+  private MetadataImage image;
+  private boolean reading;
+
+  CommittedMetadataLoader(QuorumCore quorum, ControllerPort port, MetadataImage applied) {
+    this.quorum = quorum;
+    this.port = port;
+    this.image = applied;
+    quorum.applied(image.nextOffset());
+  }
+
+  MetadataImage image() {
+    return image;
+  }
+
+  /** Returns whether the image has reached the high watermark. If not, a read is under way. */
+  boolean catchUp() {
+    load(quorum.log().snapshot());
+    long limit = quorum.highWatermark();
+    while (!reading && image.nextOffset() < limit) {
+      reading = true;
+      ByteBuffer cached = port.read(image.nextOffset(), limit, READ_BYTES);
+      if (cached != null) {
+        wasRead(cached);
+      }
+    }
+    return !reading;
+  }
+
+  void wasRead(ByteBuffer batches) {
+    reading = false;
+    apply(batches, quorum.highWatermark());
+  }
+
+  /** Skips the records that the image already has. */
+  void apply(ByteBuffer batches, long limit) {
+    apply(MetadataBatchCodec.change(image, batches, limit, port::decode), false);
+  }
+
+  void load(LogSnapshot snapshot) {
+    if (snapshot.endOffset() > image.nextOffset()) {
+      apply(
+          MetadataChange.to(MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset())),
+          true);
+    }
+  }
+
+  private void apply(MetadataChange change, boolean isSnapshot) {
+    image = change.after();
+    quorum.applied(image.nextOffset());
+    port.imageChanged(change, isSnapshot);
+  }
+}

@@ -1,0 +1,18 @@
+package io.tidemark.internal.controller.member;
+
+import io.tidemark.internal.controller.ControllerCore;
+import io.tidemark.internal.quorum.QuorumCore;
+import io.tidemark.internal.quorum.StaleDirectoryCheck;
+import io.tidemark.internal.quorum.model.QuorumMember;
+import io.tidemark.internal.replica.PendingRequests;
+
+/** The cores that a {@code ControllerReplicaCore} connects, and its surroundings. */
+public record ControllerReplicaComponents(
+    QuorumMember member,
+    QuorumCore quorum,
+    ControllerCore controller,
+    StaleDirectoryCheck check,
+    PendingRequests pending,
+    QuorumMemberDirectory directory,
+    ControllerPort.Network network,
+    ControllerPort port) {}

@@ -1,0 +1,329 @@
+package io.tidemark.internal.controller.member;
+
+import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.decision.ControllerEffect;
+import io.tidemark.internal.controller.decision.ControllerInput;
+import io.tidemark.internal.controller.decision.ControllerRejections;
+import io.tidemark.internal.controller.decision.MetadataDecision;
+import io.tidemark.internal.controller.node.NodeChanges;
+import io.tidemark.internal.controller.recovery.StartupRestoreChanges;
+import io.tidemark.internal.controller.topic.TopicDeletion;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.MetadataBatchCodec;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.MetadataSnapshotCodec;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.quorum.QuorumCore;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.quorum.model.QuorumMember;
+import io.tidemark.internal.quorum.model.VoterChange;
+import io.tidemark.internal.replica.PendingRequests;
+import io.tidemark.internal.replication.ReplicaEffect;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * A node's member of the controller quorum, and the controller while it leads. It routes requests
+ * and records between the two, applies the committed metadata, and lets the active controller tick.
+ *
+ * <p>The simulator extends it to watch these steps, and to inject mistakes.
+ */
+public class ControllerReplicaCore {
+  private static final long TICK_NANOS = 50_000_000;
+  private static final long HEAL_NANOS = 250_000_000;
+
+  /** Well below the step that {@code BrokerSessions} takes for a pause. */
+  private static final long IDLE_TICK_NANOS = HEAL_NANOS / 2;
+
+  private static final long IDLE_AFTER_NANOS = 3_000_000_000L;
+
+  private final ControllerReplicaComponents parts;
+  private final QuorumMember me;
+  private final QuorumCore quorum;
+  private final PendingRequests pending;
+  private final ControllerPort port;
+  private final QuorumMessageFilter gate;
+  private final CommittedMetadataLoader metadata;
+
+  /** Null unless this member leads the quorum. */
+  private QuorumEffect.BecameLeader led;
+
+  /** Never, while the controller is not active. */
+  private long tickAt = Long.MAX_VALUE;
+
+  private long healAt;
+  private long busyUntil;
+  private StartupRestoreChanges orders;
+
+  /**
+   * @param applied the metadata that this process has applied before
+   */
+  @SuppressWarnings("this-escape") // The gate only keeps the method, and calls it later.
+  public ControllerReplicaCore(ControllerReplicaComponents parts, MetadataImage applied) {
+    this.parts = parts;
+    this.me = parts.member();
+    this.quorum = parts.quorum();
+    this.pending = parts.pending();
+    this.port = parts.port();
+    this.metadata = new CommittedMetadataLoader(quorum, port, applied);
+    this.gate = new QuorumMessageFilter(parts, metadata::image, this::give);
+  }
+
+  /** The entrance for the requests of other members. */
+  public QuorumMessageFilter gate() {
+    return gate;
+  }
+
+  public boolean isActive() {
+    return tickAt != Long.MAX_VALUE;
+  }
+
+  /** A request to the controller. Those about voters go to the quorum (KIP-853). */
+  public void requested(ControllerRequest request, Consumer<ControllerResponse> answer) {
+    ControllerResponse refusal;
+    boolean isForBackups = request instanceof ControllerRequest.RunBackupTask;
+    try {
+      refusal =
+          isActive()
+              ? orders.refusalAtFirstStart(request, metadata.image(), quorum.voters(), port.now())
+              : null;
+      isForBackups |= isActive() && TopicDeletion.of(request, metadata.image()) != null;
+    } catch (RuntimeException e) {
+      port.fault(e);
+      refusal = ControllerRejections.after(e);
+    }
+    if (refusal != null) {
+      answer.accept(refusal);
+    } else if (request instanceof ControllerRequest.DescribeQuorum) {
+      answer.accept(
+          quorum.isLeader()
+              ? new ControllerResponse.QuorumDescribed(ErrorCode.NONE, quorum.describe(port.now()))
+              : refuse(
+                  ErrorCode.NOT_CONTROLLER, "this node does not lead the quorum; ask its leader"));
+    } else if (request instanceof ControllerRequest.ResignController resign) {
+      answer.accept(new ControllerResponse.Done(ErrorCode.NONE));
+      give(new QuorumInput.DiskHangs(resign.brokerId()));
+    } else if (isActive() && isForBackups) {
+      port.askBackups(request, answer);
+    } else if (isActive() && request instanceof ControllerRequest.AddVoter add) {
+      addVoter(add.brokerId(), answer);
+    } else if (isActive() && request instanceof ControllerRequest.RemoveVoter remove) {
+      removeVoter(remove.brokerId(), answer);
+    } else if (isActive()
+        && request instanceof ControllerRequest.UnregisterBroker gone
+        && quorum.voters().stream().anyMatch(it -> it.id() == gone.brokerId())) {
+      String reason = "broker %s is a voter; remove the voter first";
+      answer.accept(refuse(ErrorCode.INVALID_REQUEST, reason, gone.brokerId()));
+    } else {
+      // The controller refuses each request while it is not active.
+      control(new ControllerInput.Requested(pending.remember(answer), request));
+    }
+  }
+
+  private void addVoter(int id, Consumer<ControllerResponse> answer) {
+    RegisteredBroker it = metadata.image().brokers().get(id);
+    if (metadata.image().nodes().of(id).mode() != NodeState.Mode.ACTIVE) {
+      String reason = "broker %s cannot vote, because it is draining or has no storage";
+      answer.accept(refuse(ErrorCode.INVALID_REQUEST, reason, id));
+    } else if (it == null) {
+      answer.accept(refuse(ErrorCode.BROKER_ID_NOT_REGISTERED, "broker %s is not registered", id));
+    } else {
+      decide(NodeChanges.noteVote(id, false), noted -> {});
+      changeVoters(new VoterChange.Add(new Voter(id, it.directoryId(), it.address())), answer);
+    }
+  }
+
+  private void removeVoter(int id, Consumer<ControllerResponse> answer) {
+    if (quorum.voters().stream().anyMatch(it -> it.id() == id)) {
+      // First in the log, so that each controller that sees the removal sees the note.
+      decide(NodeChanges.noteVote(id, true), noted -> {});
+    }
+    changeVoters(new VoterChange.Remove(id), answer);
+  }
+
+  private void changeVoters(VoterChange change, Consumer<ControllerResponse> answer) {
+    give(new QuorumInput.VoterChangeRequested(pending.remember(answer), change));
+  }
+
+  public void decide(MetadataDecision decision, Consumer<ControllerResponse> answer) {
+    control(new ControllerInput.Decide(pending.remember(answer), decision));
+  }
+
+  public void timePassed() {
+    long now = port.now();
+    boolean ticks = now >= tickAt;
+    tickAt = ticks ? nextTick(now) : tickAt;
+    give(new QuorumInput.TimePassed());
+    if (ticks) {
+      control(new ControllerInput.Tick());
+    }
+    if (isActive() && now >= healAt) {
+      healAt = now + HEAL_NANOS;
+      gate.greetAbsent(now);
+      control(new ControllerInput.CheckLevel(quorum.voters()));
+      if (quorum.isLeader()) {
+        control(new ControllerInput.Heal(quorum.voters(), quorum.describe(now), me.lateVoters()));
+      }
+    }
+  }
+
+  /** Ticks are short only after a change, and before a session ends. */
+  private long nextTick(long now) {
+    boolean isBusy = now < busyUntil || parts.controller().fencesBy(now + IDLE_TICK_NANOS);
+    return now + (isBusy ? TICK_NANOS : IDLE_TICK_NANOS);
+  }
+
+  /** The result of {@link ControllerPort#read}. */
+  public void wasRead(ByteBuffer batches) {
+    metadata.wasRead(batches);
+    catchUp();
+    gate.update();
+  }
+
+  public void give(QuorumInput input) {
+
+    long now = port.now();
+    performAll(quorum.on(input, now, port.random()));
+    gate.update();
+    port.wakeAt(Math.min(quorum.nextDeadline(now), tickAt));
+  }
+
+  protected void performAll(List<QuorumEffect> effects) {
+    effects.forEach(this::perform);
+  }
+
+  protected void perform(QuorumEffect effect) {
+    if (effect instanceof QuorumEffect.Replicate replicate) {
+      replicate(replicate.effect());
+    } else if (effect instanceof QuorumEffect.HighWatermarkMoved) {
+      catchUp();
+    } else if (effect instanceof QuorumEffect.SnapshotLoaded it) {
+      port.report(false, "broker " + me.self() + " starts its metadata from a " + it.snapshot());
+      catchUp();
+    } else if (effect instanceof QuorumEffect.RecordsRead read) {
+      metadata.apply(read.batches(), read.endOffset());
+    } else if (effect instanceof QuorumEffect.SnapshotRead read) {
+      metadata.load(read.snapshot());
+    } else if (effect instanceof QuorumEffect.RecoverLog) {
+      port.recoverLog();
+    } else if (effect instanceof QuorumEffect.TakeSnapshot) {
+      MetadataImage image = metadata.image();
+      give(new QuorumInput.SnapshotMade(image.nextOffset(), MetadataSnapshotCodec.of(image)));
+    } else if (effect instanceof QuorumEffect.BecameLeader leadership) {
+      led = leadership;
+      activate();
+    } else if (effect instanceof QuorumEffect.LostLeadership) {
+      deactivate();
+    } else if (effect instanceof QuorumEffect.LeaderKnown known) {
+      announce(known.leaderId());
+    } else if (effect instanceof QuorumEffect.VotersAppended appended) {
+      control(new ControllerInput.ControlRecordAppended(appended.offset()));
+    } else if (effect instanceof QuorumEffect.AnswerVoterChange answer) {
+      pending.answer(
+          answer.token(),
+          answer.error() == ErrorCode.NONE
+              ? new ControllerResponse.Done(ErrorCode.NONE)
+              : new ControllerResponse.Failed(answer.error(), answer.message()));
+    } else if (effect instanceof QuorumEffect.AnswerVote answer) {
+      pending.answer(answer.token(), answer.response());
+    } else if (effect instanceof QuorumEffect.AnswerHello answer) {
+      pending.answer(answer.token(), answer.response());
+    } else if (effect instanceof QuorumEffect.Message message) {
+      gate.send(message);
+    } else if (effect instanceof QuorumEffect.Fatal fatal) {
+      port.stop(fatal.message());
+    } else {
+      throw new IllegalArgumentException("unknown effect " + effect);
+    }
+  }
+
+  private void replicate(ReplicaEffect effect) {
+    if (effect instanceof ReplicaEffect.Persist persist) {
+      port.persist(persist.event());
+    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
+      port.answer(read);
+    } else if (effect instanceof ReplicaEffect.Send send) {
+      gate.to(send.to(), address -> parts.network().ask(address, send));
+    } else if (effect instanceof ReplicaEffect.Answer answer) {
+      pending.answer(answer.token(), answer.response());
+    } else if (effect instanceof ReplicaEffect.Report it) {
+      String where = "Controller quorum on broker " + me.self() + " in epoch " + quorum.epoch();
+      port.report(it.warning(), where + ": " + it.message());
+    } else {
+      throw new IllegalArgumentException("unknown quorum effect " + effect);
+    }
+  }
+
+  private void catchUp() {
+    if (metadata.catchUp()) {
+      busyUntil = port.now() + IDLE_AFTER_NANOS;
+      activate();
+      control(new ControllerInput.Committed(quorum.highWatermark()));
+    }
+  }
+
+  /** A leader becomes active only after it has applied all records of earlier leaders. */
+  private void activate() {
+    if (led == null || isActive() || metadata.image().nextOffset() != led.firstOffset()) {
+      return;
+    }
+    tickAt = port.now() + TICK_NANOS;
+    healAt = port.now() + HEAL_NANOS;
+    orders = new StartupRestoreChanges(port.now());
+    port.wakeAt(tickAt);
+    port.report(false, "broker " + me.self() + " is the active controller in epoch " + led.epoch());
+    control(new ControllerInput.Activated(led.epoch(), metadata.image(), led.firstOffset()));
+    port.runBackups(true);
+    announce(me.self());
+  }
+
+  private void deactivate() {
+    led = null;
+    if (isActive()) {
+      tickAt = Long.MAX_VALUE;
+      port.runBackups(false);
+      control(new ControllerInput.Deactivated());
+    }
+  }
+
+  /** Until this node is active, it would reject its broker's requests. */
+  private void announce(int leader) {
+    if (isActive() || leader != me.self()) {
+      port.controllerMoved(leader, leader == me.self() ? me.address() : quorum.addressOf(leader));
+    }
+  }
+
+  public void control(ControllerInput input) {
+    parts.controller().on(input, port.now()).forEach(this::carryOut);
+  }
+
+  protected void carryOut(ControllerEffect effect) {
+    if (effect instanceof ControllerEffect.Reply reply) {
+      pending.answer(reply.token(), reply.response());
+    } else if (effect instanceof ControllerEffect.Append append) {
+      if (led != null) {
+        ByteBuffer batch = MetadataBatchCodec.batchOf(append.records(), port.wallClockMs());
+        give(new QuorumInput.AppendRequested(led.epoch(), batch));
+      }
+    } else if (effect instanceof ControllerEffect.AskLogEnd ask) {
+      parts.network().askLogEnd(ask);
+    } else if (effect instanceof ControllerEffect.ChangeVoters voters) {
+      changeVoters(voters.change(), answer -> {});
+    } else if (effect instanceof ControllerEffect.Inform news) {
+      port.report(false, news.message());
+    } else if (effect instanceof ControllerEffect.Warn warning) {
+      port.report(true, warning.message());
+    } else if (effect instanceof ControllerEffect.Fault fault) {
+      port.fault(fault.cause());
+    } else {
+      throw new IllegalArgumentException("unknown effect " + effect);
+    }
+  }
+}

@@ -1,0 +1,41 @@
+package io.tidemark.internal.controller.member;
+
+import io.tidemark.internal.quorum.ClusterIdentityCheck;
+import java.util.UUID;
+
+/** The storage directory of a quorum member. No method blocks. */
+public interface QuorumMemberDirectory {
+  /** The cluster of its data; null while it has none. */
+  UUID clusterId();
+
+  /** The generation of the quorum to which it belongs. */
+  long generation();
+
+  /** Stores a higher generation. {@link #generation} returns it when it is durable. */
+  void adopt(long generation);
+
+  /**
+   * Stores a new ID and the generation, and restarts the node. Until then, {@link #generation} does
+   * not change, because the old ID must never appear in the new generation.
+   *
+   * @param reason continues "The directory …"
+   */
+  void renew(long generation, String reason);
+
+  /** The highest generation that {@link #refuse} has stored; 0 for none. */
+  long refusedGeneration();
+
+  /** Stores that this directory never joins that generation, and reports it to the operator. */
+  void refuse(long generation, String reason);
+
+  /** The cluster that the settings name will never accept this directory. */
+  void rejected(String reason);
+
+  /**
+   * Another node runs with this new directory's broker ID. If it stays, this one fails for good.
+   */
+  void idIsTaken(String reason);
+
+  /** The node's other messages and its connections use this check from now on. */
+  void identityChanged(ClusterIdentityCheck check);
+}

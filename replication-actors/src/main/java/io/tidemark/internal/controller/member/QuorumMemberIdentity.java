@@ -1,0 +1,139 @@
+package io.tidemark.internal.controller.member;
+
+import io.tidemark.internal.controller.node.BrokerRegistration;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.IdentityCheck;
+import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.protocol.metadata.Origin;
+import io.tidemark.internal.quorum.ClusterIdentityCheck;
+import io.tidemark.internal.quorum.model.QuorumMember;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+import org.pcollections.PMap;
+import org.pcollections.TreePMap;
+
+/** What a member of the quorum knows about its own cluster, as a {@link ClusterIdentityCheck}. */
+final class QuorumMemberIdentity {
+  /** An idle controller commits every 2 s. The rest is for an election. */
+  private static final long WORKS_NANOS = 10_000_000_000L;
+
+  /** For this long, a new node prefers a cluster whose settings agree with its own. */
+  private static final long CHOICE_NANOS = 2_000_000_000;
+
+  private final ControllerReplicaComponents parts;
+  private final Supplier<MetadataImage> image;
+  private final List<Integer> voters;
+  private final ClusterIdMajorityCheck witnesses;
+
+  /** The cluster that a new node follows, before its metadata says so. */
+  private UUID chosen;
+
+  private long chooseAt = Long.MAX_VALUE;
+
+  /**
+   * Only records from this offset on show that the quorum works; -1 before the log is recovered.
+   */
+  private long knownOffset = -1;
+
+  private long worksUntil;
+  private PMap<Integer, String> metAt = TreePMap.empty();
+
+  QuorumMemberIdentity(ControllerReplicaComponents parts, Supplier<MetadataImage> image) {
+    this.parts = parts;
+    this.image = image;
+    this.witnesses = new ClusterIdMajorityCheck(parts.member());
+    this.voters = NodeIdentity.hashesOf(parts.member().voterAddresses());
+  }
+
+  /** Call it after each change of the log or the metadata. */
+  void update() {
+    LogState log = parts.quorum().log();
+    long applied = image.get().nextOffset();
+    if (knownOffset < 0 && log != null) {
+      knownOffset = Math.max(log.endOffset(), applied);
+    } else if (knownOffset >= 0 && applied > knownOffset) {
+      knownOffset = applied;
+      worksUntil = parts.port().now() + WORKS_NANOS;
+    }
+    parts.directory().identityChanged(check());
+  }
+
+  /** It rises with each commit. */
+  long progress() {
+    return knownOffset;
+  }
+
+  ClusterIdentityCheck check() {
+    return check(false);
+  }
+
+  private ClusterIdentityCheck check(boolean isVouched) {
+    long now = parts.port().now();
+    return new ClusterIdentityCheck(self(), image.get(), metAt, now < worksUntil, isVouched);
+  }
+
+  /** Whether this node is new, and has refused a cluster for some time. */
+  boolean isUndecided() {
+    return cluster() == null && parts.port().now() >= chooseAt;
+  }
+
+  NodeIdentity self() {
+    QuorumMember me = parts.member();
+    LogState log = parts.quorum().log();
+    Origin origin = image.get().backups().origin();
+    // The clients of the original must not move to a rehearsal.
+    var source =
+        origin.exists() && !origin.rehearsal()
+            ? new NodeIdentity.Restored(origin.root(), origin.sinceMs())
+            : null;
+    return new NodeIdentity(
+        cluster(),
+        parts.directory().generation(),
+        source,
+        me.self(),
+        me.directoryId(),
+        me.address(),
+        voters,
+        log == null ? Long.MAX_VALUE : log.endOffset(),
+        registered(me));
+  }
+
+  private NodeIdentity.Registered registered(QuorumMember me) {
+    var own = image.get().brokers().get(me.self());
+    return own == null || !own.directoryId().equals(me.directoryId())
+        ? null
+        : new NodeIdentity.Registered(
+            own.epoch(),
+            own.incarnation().getLeastSignificantBits(),
+            own.address().hashCode(),
+            image.get().nextOffset());
+  }
+
+  private UUID cluster() {
+    UUID stored = parts.directory().clusterId();
+    UUID known = stored != null ? stored : image.get().clusterId();
+    return known != null ? known : chosen;
+  }
+
+  /** A new node stays with the first cluster that it accepts. */
+  Optional<IdentityCheck.Rejection> meet(NodeIdentity peer, boolean wasAsked) {
+    if (cluster() == null) {
+      witnesses.heard(peer);
+    }
+    var rejection = check(isUndecided() && witnesses.vouchFor(peer)).checkMember(peer, wasAsked);
+    if (cluster() == null && peer.cluster() != null) {
+      chooseAt = Math.min(chooseAt, parts.port().now() + CHOICE_NANOS);
+      chosen = rejection.isEmpty() ? peer.cluster() : null;
+    }
+    if (rejection.isEmpty()
+        && !peer.address().equals(metAt.get(peer.id()))
+        && image.get().brokers().containsKey(peer.id())) {
+      metAt = metAt.size() < BrokerRegistration.MAX_BROKERS ? metAt : TreePMap.empty();
+      metAt = metAt.plus(peer.id(), peer.address());
+    }
+    return rejection;
+  }
+}

@@ -1,0 +1,342 @@
+package io.tidemark.internal.controller.member;
+
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.protocol.controller.QuorumMessage.Expectation;
+import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
+import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;
+import io.tidemark.internal.protocol.controller.QuorumMessage.VoteRequest;
+import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.quorum.ClusterIdentityCheck;
+import io.tidemark.internal.quorum.StaleDirectoryCheck;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.quorum.model.QuorumMember;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Stands between the quorum and the other members. It keeps out the messages of other clusters and
+ * of outdated directories, and spreads the generation.
+ */
+public final class QuorumMessageFilter {
+
+  /** Another member that waits. It gets at most one answer. */
+  public record Sender<A>(
+      NodeIdentity identity,
+      Consumer<A> answer,
+      Consumer<Expectation> outdated,
+      Consumer<String> rejected) {}
+
+  private static final long WARN_AGAIN_NANOS = 60_000_000_000L;
+
+  private final ControllerReplicaComponents parts;
+  private final QuorumMember me;
+  private final StaleDirectoryCheck check;
+  private final QuorumMemberIdentity identity;
+  private final Consumer<QuorumInput> quorum;
+
+  /** The addresses of the voters in the settings that reject this node. */
+  private final Set<String> rejecting = new HashSet<>();
+
+  /** The address of a member whose settings name only itself; null for none. */
+  private String founder;
+
+  private boolean isOpen;
+  private long warnAt;
+
+  /** The highest generation above its own that this member has met, and its progress then. */
+  private long rival;
+
+  private long progressAtRival;
+
+  QuorumMessageFilter(
+      ControllerReplicaComponents parts,
+      Supplier<MetadataImage> image,
+      Consumer<QuorumInput> quorum) {
+    this.parts = parts;
+    this.me = parts.member();
+    this.check = parts.check();
+    this.identity = new QuorumMemberIdentity(parts, image);
+    this.quorum = quorum;
+  }
+
+  /** Each message to another member carries it. */
+  public NodeIdentity self() {
+    return identity.self();
+  }
+
+  /** False until this member has read its own metadata, without which it cannot notice a copy. */
+  public boolean isOpen() {
+    return isOpen;
+  }
+
+  /** Call it after each change of the log or the metadata. */
+  void update() {
+    identity.update();
+    if (!isOpen && parts.quorum().log() != null && check.expectationOf(null).isPresent()) {
+      isOpen = true;
+      greet(parts.quorum().voters());
+    }
+  }
+
+  public void asked(ReplicaRequest<?> request, Sender<ReplicaResponse> sender) {
+    pass(
+        check.asked(sender.identity().generation(), request),
+        sender,
+        it -> new QuorumInput.Asked(it, request));
+  }
+
+  public void askedToVote(VoteRequest request, Expectation expected, Sender<VoteResponse> sender) {
+    pass(check.expected(expected), sender, it -> new QuorumInput.VoteArrived(it, request));
+  }
+
+  public void greeted(HelloRequest hello, Sender<HelloResponse> sender) {
+    // A recovered cluster also invites addresses that it only knows from the past.
+    NodeIdentity peer = sender.identity();
+    if (me.namesOnlyItself()
+        && hello.invites()
+        && peer.generation() == 0
+        && peer.names(me.address())) {
+      claimedBy(peer);
+    }
+    pass(
+        check.greeted(sender.identity().generation()),
+        sender,
+        it -> new QuorumInput.HelloArrived(it, hello));
+  }
+
+  /** A message that needs no answer. */
+  public void told(NodeIdentity from, QuorumInput message) {
+    if (isOpen && admits(from, false, reason -> {})) {
+      deliver(from, message);
+    }
+  }
+
+  /** The answer to a request of this member. */
+  public void answered(NodeIdentity from, QuorumInput answer) {
+    if (admits(from, true, reason -> {})) {
+      if (answer instanceof QuorumInput.HelloAnswered it && leadsWithOwnId(it.response())) {
+        parts
+            .directory()
+            .idIsTaken(
+                "broker %s is already running at %s; use another id for this one"
+                    .formatted(me.self(), from.address()));
+      }
+      deliver(from, answer);
+    }
+  }
+
+  /** No member follows a leader with its own ID, so that controller cannot refuse it. */
+  private boolean leadsWithOwnId(HelloResponse other) {
+    return parts.directory().clusterId() == null
+        && other.id() == me.self()
+        && other.leaderId() == me.self()
+        && !other.directoryId().equals(me.directoryId())
+        && !other.address().equals(me.address());
+  }
+
+  /** Another member has refused a request. */
+  public void outdated(NodeIdentity from, Expectation expected) {
+    if (admits(from, true, reason -> {})) {
+      updateDirectory(check.expected(expected));
+    }
+  }
+
+  /**
+   * A stranger may only have the address of a stopped voter. So this node gives up only if its
+   * settings clearly mean the cluster that rejects it.
+   */
+  public void rejected(NodeIdentity by, String reason) {
+    warn("is rejected by the node at " + by.address() + ": " + reason);
+    ClusterIdentityCheck own = identity.check();
+    if (!own.works()
+        && !isOnlyVoter()
+        && own.agreesWith(by)
+        && me.voterAddresses().contains(by.address())
+        && rejecting.add(by.address())
+        && 2 * rejecting.size() >= me.voterAddresses().size()
+        && !canOutvoteRejecting()) {
+      parts.directory().rejected(reason);
+    }
+  }
+
+  /** The settings of a grown cluster may name only its first node, which can lose its disk. */
+  private boolean canOutvoteRejecting() {
+    List<String> recorded = parts.quorum().voters().stream().map(Voter::address).toList();
+    boolean isAtHome = recorded.contains(me.address()) || recorded.containsAll(rejecting);
+    return isAtHome && 2 * recorded.stream().filter(rejecting::contains).count() < recorded.size();
+  }
+
+  private boolean admits(NodeIdentity peer, boolean wasAsked, Consumer<String> rejected) {
+    var rejection = identity.meet(peer, wasAsked);
+    if (me.namesOnlyItself() && peer.voters().equals(self().voters())) {
+      claimedBy(peer);
+    }
+    if (rejection.isEmpty() && peer.voters().size() == 1 && peer.names(peer.address())) {
+      founder = peer.address();
+    } else if (rejection.isEmpty() && peer.address().equals(founder)) {
+      founder = null;
+    }
+    if (rejection.isPresent() && rejection.get().lasts()) {
+      warn("ignores another node, and goes on: " + rejection.get().reason());
+      rejected.accept(rejection.get().reason());
+    } else if (rejection.isEmpty() && wasAsked) {
+      rejecting.clear();
+    } else if (wasAsked && identity.isUndecided()) {
+      warn(
+          "waits for more of its voters, because %s. To join that cluster, use its tidemark.controller.voters"
+              .formatted(rejection.get().reason()));
+    }
+    return rejection.isEmpty();
+  }
+
+  private void claimedBy(NodeIdentity peer) {
+    if (self().cluster() == null && peer.cluster() != null) {
+      quorum.accept(new QuorumInput.Claimed(peer.address()));
+    }
+  }
+
+  private void warn(String event) {
+    if (parts.port().now() >= warnAt) {
+      warnAt = parts.port().now() + WARN_AGAIN_NANOS;
+      parts.port().report(true, "Node " + me.self() + " " + event);
+    }
+  }
+
+  private void deliver(NodeIdentity from, QuorumInput input) {
+    StaleDirectoryCheck.Verdict verdict = check.greeted(from.generation());
+    if (verdict instanceof StaleDirectoryCheck.Accept) {
+      // A leader that has moved keeps this member from the time-out after which it would ask.
+      if (input instanceof QuorumInput.BeginArrived
+          && !from.address().equals(parts.quorum().addressOf(from.id()))) {
+        quorum.accept(new QuorumInput.Moved(from.id(), from.directory(), from.address()));
+      }
+      quorum.accept(input);
+    } else {
+      updateDirectory(verdict);
+    }
+  }
+
+  private void pass(
+      StaleDirectoryCheck.Verdict verdict, Sender<?> sender, LongFunction<QuorumInput> input) {
+    if (!isOpen || !admits(sender.identity(), false, sender.rejected())) {
+      return;
+    }
+    if (verdict instanceof StaleDirectoryCheck.Reject refusal) {
+      sender.outdated().accept(refusal.expected());
+    } else if (verdict instanceof StaleDirectoryCheck.Accept && !parts.quorum().dropsInputs()) {
+      quorum.accept(input.apply(parts.pending().remember(sender.answer())));
+    } else {
+      updateDirectory(verdict);
+    }
+  }
+
+  private void updateDirectory(StaleDirectoryCheck.Verdict verdict) {
+    if (verdict instanceof StaleDirectoryCheck.Adopt adopt) {
+      parts.directory().adopt(adopt.generation());
+    } else if (verdict instanceof StaleDirectoryCheck.Renew renew
+        && isOpen
+        && (renew.generation() == parts.directory().generation() || yieldsTo(renew.generation()))) {
+      parts.directory().renew(renew.generation(), renew.reason());
+      parts.port().stop("its directory " + renew.reason());
+    }
+  }
+
+  /**
+   * A commit after a forced recovery proves that the majority was not lost. The directory remembers
+   * that, because each restart looks like a lost majority for a moment.
+   */
+  private boolean yieldsTo(long generation) {
+    if (generation > rival) {
+      rival = generation;
+      progressAtRival = identity.progress();
+    }
+    if (identity.progress() > progressAtRival
+        || generation <= parts.directory().refusedGeneration()) {
+      String reason =
+          "another node has had a forced recovery, but this node's voters still have their majority. The two sides now run apart. Stop the nodes of the wrong side, and start them with empty directories";
+      warn("refuses generation " + generation + ": " + reason);
+      parts.directory().refuse(generation, reason);
+      return false;
+    }
+    return !identity.check().works() && !isOnlyVoter();
+  }
+
+  private boolean isOnlyVoter() {
+    List<Voter> voters = parts.quorum().voters();
+    return voters.size() == 1 && voters.get(0).directoryId().equals(me.directoryId());
+  }
+
+  void send(QuorumEffect.Message effect) {
+    ControllerPort.Network network = parts.network();
+    if (effect instanceof QuorumEffect.SendVote vote) {
+      check
+          .expectationOf(vote.request().voterDirectory())
+          .ifPresent(it -> to(vote.to(), address -> network.askVote(address, vote.request(), it)));
+    } else if (effect instanceof QuorumEffect.SendBegin begin) {
+      to(begin.to(), address -> network.begin(address, begin.message()));
+    } else if (effect instanceof QuorumEffect.SendEnd end) {
+      to(end.to(), address -> network.end(address, end.message()));
+    } else if (effect instanceof QuorumEffect.SendHello hello) {
+      greet(hello.address(), hello.request());
+    } else {
+      throw new IllegalArgumentException("unknown message " + effect);
+    }
+  }
+
+  /** A message to a member whose address is unknown is lost. */
+  void to(int member, Consumer<String> send) {
+    Optional.ofNullable(parts.quorum().addressOf(member)).ifPresent(send);
+  }
+
+  /** At the start, so that this member learns of a newer generation before its first election. */
+  private void greet(List<Voter> voters) {
+    Stream.concat(me.voterAddresses().stream(), voters.stream().map(Voter::address))
+        .filter(address -> !voters.isEmpty() && !address.equals(me.address()))
+        .distinct()
+        .forEach(address -> greet(address, false));
+  }
+
+  void greetAbsent(long now) {
+    boolean seeksFounder = founder != null && parts.directory().generation() == 0;
+    check
+        .toGreet(now, seeksFounder ? List.of(founder) : me.voterAddresses())
+        .forEach(address -> greet(address, true));
+  }
+
+  private void greet(String address, boolean invites) {
+    var hello = new HelloRequest(me.self(), me.directoryId(), me.address(), false, invites);
+    greet(address, hello);
+  }
+
+  private void greet(String address, HelloRequest hello) {
+    if (mayBeRecoveredCopy()) {
+      warn(
+          "invites no other node, because it has a new address after a forced recovery. If it has moved, name %s in tidemark.controller.voters on all nodes. If it is a copy, use 'tidemark quorum fork'"
+              .formatted(me.address()));
+    } else {
+      parts.network().greet(address, hello);
+    }
+  }
+
+  /**
+   * A node with no or old metadata cannot tell such a copy from a survivor, and would carry its
+   * generation into the original cluster. Only the copy knows that it has left its address.
+   */
+  private boolean mayBeRecoveredCopy() {
+    return parts.directory().generation() > 0
+        && isOnlyVoter()
+        && !parts.quorum().voters().get(0).address().equals(me.address())
+        && !me.voterAddresses().contains(me.address());
+  }
+}

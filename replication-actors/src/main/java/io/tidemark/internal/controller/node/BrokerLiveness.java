@@ -1,0 +1,179 @@
+package io.tidemark.internal.controller.node;
+
+import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.clock.ClockMedianTracker;
+import io.tidemark.internal.controller.decision.LoadedStandbys;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.controller.decision.PartitionLeaderElection;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest.BrokerDied;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmSession;
+import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RevokeLease;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.ControllerResponse.Done;
+import io.tidemark.internal.protocol.controller.ControllerResponse.HeartbeatAnswered;
+import io.tidemark.internal.protocol.controller.ControllerResponse.SessionConfirmed;
+import io.tidemark.internal.protocol.controller.MedianTime;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerShuttingDown;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerUnfenced;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.LeaseRevoked;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.NoOperation;
+import java.util.Set;
+
+/**
+ * Fences and unfences brokers according to their heartbeats, and handles their controlled shutdown
+ * (KIP-631, KIP-841).
+ */
+public final class BrokerLiveness {
+  private final BrokerSessions sessions;
+  private final long firstOffset;
+
+  private final LoadedStandbys standbys;
+  private final ClockMedianTracker clocks;
+
+  /**
+   * @param firstOffset of this controller's records
+   */
+  public BrokerLiveness(
+      BrokerSessions sessions,
+      LoadedStandbys standbys,
+      ClockMedianTracker clocks,
+      long firstOffset) {
+    this.clocks = clocks;
+    this.standbys = standbys;
+    this.sessions = sessions;
+    this.firstOffset = firstOffset;
+  }
+
+  public ControllerResponse heartbeat(
+      Heartbeat request, MetadataBatchBuilder changes, long highWatermark, long nowNanos) {
+    int id = request.brokerId();
+    RegisteredBroker broker = changes.image().brokers().get(id);
+    if (broker == null) {
+      return refuse(
+          ErrorCode.BROKER_ID_NOT_REGISTERED,
+          "broker %s is not registered; it must register first",
+          id);
+    }
+    if (broker.epoch() != request.brokerEpoch()) {
+      return refuse(
+          ErrorCode.STALE_BROKER_EPOCH,
+          "broker %s has epoch %s, but the request has epoch %s of another incarnation",
+          id,
+          broker.epoch(),
+          request.brokerEpoch());
+    }
+    sessions.recordProgress(id, request.metadataOffset(), highWatermark, nowNanos);
+    boolean isStale = sessions.isStale(id, nowNanos);
+    if (!isStale) {
+      sessions.recordHeartbeat(id, nowNanos);
+    }
+    standbys.reported(id, request.loaded());
+    if (request.wantShutdown() && !broker.shuttingDown()) {
+      changes.add(new BrokerShuttingDown(id, broker.epoch()));
+      changes.reelect(Set.of(id), (election, state) -> election.handOver(state, id));
+      sessions.statusChanged(id, changes.image().nextOffset());
+    } else if (!isStale && mayUnfence(broker, request)) {
+      changes.add(new BrokerUnfenced(id, broker.epoch()));
+      changes.reelect(Set.of(id), PartitionLeaderElection::elect);
+      sessions.statusChanged(id, changes.image().nextOffset());
+    }
+    RegisteredBroker now = changes.image().brokers().get(id);
+    MedianTime time = clocks.on(id, request.clock(), changes.image().brokers().size(), nowNanos);
+    return new HeartbeatAnswered(ErrorCode.NONE, now.fenced(), now.shuttingDown(), time);
+  }
+
+  /**
+   * Confirms a session after a record that was written after the request is committed. So any later
+   * controller was elected after the request, and gives the broker a full session from then on.
+   */
+  public ControllerResponse confirm(
+      ConfirmSession request, MetadataBatchBuilder changes, long nowNanos) {
+    RegisteredBroker broker = changes.image().brokers().get(request.brokerId());
+    if (broker == null || !broker.incarnation().equals(request.incarnation())) {
+      return refuse(
+          ErrorCode.BROKER_ID_NOT_REGISTERED,
+          "this incarnation of broker %s is not registered",
+          request.brokerId());
+    }
+    if (!broker.mayHoldLease()) {
+      return refuse(
+          ErrorCode.STALE_BROKER_EPOCH,
+          "broker %s is fenced, or its lease is revoked; other nodes may do its work",
+          broker.id());
+    }
+    // After its hand-over, no heartbeat reports its progress. Its entities still need the lease.
+    if (!broker.shuttingDown() && sessions.isStale(broker.id(), nowNanos)) {
+      return refuse(
+          ErrorCode.STALE_BROKER_EPOCH,
+          "broker %s reads no new metadata; check its link from the controller",
+          broker.id());
+    }
+    sessions.recordHeartbeat(broker.id(), nowNanos);
+    changes.add(new NoOperation());
+    return new SessionConfirmed(ErrorCode.NONE, sessions.timeoutMs());
+  }
+
+  /**
+   * The sender's reason must still hold. So a broker that has returned keeps its lease, and of two
+   * brokers that each want the other one to end, one stays.
+   */
+  public ControllerResponse revoke(RevokeLease request, MetadataBatchBuilder changes) {
+    RegisteredBroker broker = changes.image().brokers().get(request.brokerId());
+    RegisteredBroker heir = changes.image().brokers().get(request.heirId());
+    long changedAt =
+        Math.max(
+            sessions.statusOffset(request.brokerId()), sessions.statusOffset(request.heirId()));
+    if (broker == null
+        || heir == null
+        || heir.id() == broker.id()
+        || !heir.mayHoldLease()
+        || request.metadataOffset() < Math.max(firstOffset, changedAt)) {
+      return refuse(
+          ErrorCode.INVALID_UPDATE_VERSION,
+          "broker %s keeps its lease: broker %s cannot take over, or the metadata has changed",
+          request.brokerId(),
+          request.heirId());
+    }
+    if (!broker.revoked()) {
+      changes.add(new LeaseRevoked(broker.id(), broker.epoch()));
+    }
+    return new Done(ErrorCode.NONE);
+  }
+
+  public ControllerResponse died(BrokerDied request, MetadataBatchBuilder changes) {
+    RegisteredBroker broker = changes.image().brokers().get(request.brokerId());
+    if (broker != null && !broker.fenced() && broker.incarnation().equals(request.incarnation())) {
+      changes.fence(Set.of(broker.id()), true);
+      wereFenced(Set.of(broker.id()), changes);
+    }
+    return new Done(ErrorCode.NONE);
+  }
+
+  public void expire(MetadataBatchBuilder changes, long nowNanos) {
+    Set<Integer> silent = sessions.expired(changes.image(), nowNanos);
+    if (!silent.isEmpty()) {
+      changes.expire(silent);
+      wereFenced(silent, changes);
+    }
+  }
+
+  private void wereFenced(Set<Integer> brokers, MetadataBatchBuilder changes) {
+    brokers.forEach(id -> sessions.statusChanged(id, changes.image().nextOffset()));
+  }
+
+  /**
+   * Returns whether the broker has read the last decision about itself. After a registration, it
+   * must lead with current metadata. After fencing, a heartbeat that was sent before the broker
+   * died must not unfence it.
+   */
+  private boolean mayUnfence(RegisteredBroker broker, Heartbeat request) {
+    return broker.fenced()
+        && !broker.shuttingDown()
+        && request.metadataOffset() >= sessions.statusOffset(broker.id())
+        && request.metadataOffset() > broker.epoch();
+  }
+}

@@ -1,0 +1,191 @@
+package io.tidemark.internal.controller.node;
+
+import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.controller.recovery.ForcedQuorumRecovery;
+import io.tidemark.internal.controller.recovery.StartupRestoreChanges;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.ControllerResponse.BrokerRegistered;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.regex.Pattern;
+
+/**
+ * Registers incarnations of brokers (KIP-631). A new incarnation never leads in an old epoch. If it
+ * may have lost acknowledged records, it is removed from ISR and ELR (KIP-966). The registration
+ * and these changes are in one batch.
+ */
+public final class BrokerRegistration {
+  public static final int MAX_BROKERS = 1_000;
+
+  /** Clients get it as it is. */
+  private static final Pattern KAFKA_ADDRESS = Pattern.compile("(\\S{1,255}:\\d{1,5})?");
+
+  private static final Pattern VERSION = Pattern.compile("\\p{Graph}{0,100}");
+
+  private final BrokerSessions sessions;
+
+  public BrokerRegistration(BrokerSessions sessions) {
+    this.sessions = sessions;
+  }
+
+  public ControllerResponse register(
+      RegisterBroker request, MetadataBatchBuilder changes, long nowNanos) {
+    if (isMalformed(request)) {
+      return refuse(ErrorCode.INVALID_REQUEST, "incomplete broker registration: %s", request);
+    }
+    int id = request.brokerId();
+    UUID cluster = changes.image().clusterId();
+    if (request.clusterId() != null && !request.clusterId().equals(cluster)) {
+      return refuse(
+          ErrorCode.INCONSISTENT_CLUSTER_ID,
+          "the directory of broker %s belongs to cluster %s, but this is cluster %s; either give the"
+              + " broker an empty directory, or configure the voters of its own cluster",
+          id,
+          request.clusterId(),
+          cluster == null ? "(no cluster ID yet)" : cluster);
+    }
+    Optional<String> misfit =
+        request.build().misfit("the cluster", changes.image().versions().level());
+    if (misfit.isPresent()) {
+      return refuse(ErrorCode.UNSUPPORTED_VERSION, "%s", misfit.get());
+    }
+    RegisteredBroker known = changes.image().brokers().get(id);
+    if (known == null && changes.image().brokers().size() >= MAX_BROKERS) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST,
+          "the cluster already has the maximum of %s brokers",
+          MAX_BROKERS);
+    }
+    if (known != null && known.incarnation().equals(request.incarnation())) {
+      sessions.recordHeartbeat(id, nowNanos);
+      return new BrokerRegistered(ErrorCode.NONE, known.epoch());
+    }
+    boolean sameData = known == null || known.directoryId().equals(request.directoryId());
+    if (!sameData && !known.fenced() && sessions.isValid(id, nowNanos)) {
+      // Only a new directory is refused for good. One with data may be the rightful owner of the
+      // ID.
+      boolean isFinal =
+          request.clusterId() == null
+              && !request.address().equals(known.address())
+              && sessions.outlasts(id, request.incarnation(), nowNanos);
+      return refuse(
+          isFinal ? ErrorCode.FENCED_INSTANCE_ID : ErrorCode.DUPLICATE_BROKER_REGISTRATION,
+          "broker %s is already running at %s with directory %s; stop that broker, or use another id for this one",
+          id,
+          known.address(),
+          known.directoryId());
+    }
+    if (known != null && request.metadataOffset() <= known.epoch()) {
+      // A dead process never reads its successor's registration, so its late request ends here.
+      return refuse(
+          ErrorCode.INVALID_UPDATE_VERSION,
+          "broker %s has not read its last registration at offset %s yet; try again",
+          id,
+          known.epoch());
+    }
+    if (request.withoutStorage() && !changes.image().partitionsOn(id).isEmpty()) {
+      return refuse(
+          ErrorCode.DUPLICATE_BROKER_REGISTRATION,
+          "broker %s has replicas, so it cannot run without storage; drain it first, or remove this node's id from its settings",
+          id);
+    }
+    if (known != null) {
+      changes.fence(Set.of(id), request.clean() && sameData);
+      request.lost().stream()
+          .filter(lost -> changes.image().partition(lost) != null)
+          .forEach(lost -> changes.reelect(lost, (e, state) -> e.leave(state, Set.of(id), false)));
+      (sameData ? request.lost() : changes.image().partitionsOn(id))
+          .stream()
+              .filter(lost -> changes.image().partition(lost) != null)
+              .forEach(lost -> ForcedQuorumRecovery.logLost(id, lost, changes));
+    }
+    long epoch = changes.image().nextOffset();
+    changes.add(
+        new MetadataRecord.BrokerRegistered(
+            id,
+            request.incarnation(),
+            request.directoryId(),
+            request.address(),
+            request.livenessPort(),
+            request.rack(),
+            request.maxMessageBytes(),
+            request.kafkaAddress(),
+            request.clientPort(),
+            request.version(),
+            request.minLevel(),
+            request.maxLevel()));
+    changes.changeNode(id, node -> node.with(modeOf(request, node.mode())));
+    StartupRestoreChanges.set(id, request.restore(), changes);
+    sessions.recordHeartbeat(id, nowNanos);
+    sessions.statusChanged(id, changes.image().nextOffset());
+    return new BrokerRegistered(ErrorCode.NONE, epoch);
+  }
+
+  /**
+   * Waits for the end of the broker's session, because other nodes take an unknown broker for one
+   * without a lease. An unknown ID succeeds, because the request may be a retry.
+   */
+  public ControllerResponse unregister(int id, MetadataBatchBuilder changes, long nowNanos) {
+    RegisteredBroker known = changes.image().brokers().get(id);
+    if (known == null) {
+      return new ControllerResponse.Done(ErrorCode.NONE);
+    }
+    var replicas = changes.image().partitionsOn(id);
+    if (!replicas.isEmpty()) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST,
+          "broker %s still has %s replicas, such as %s; drain it first",
+          id,
+          replicas.size(),
+          changes.image().nameOf(replicas.get(0)));
+    }
+    if (sessions.isValid(id, nowNanos) || !known.fenced()) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST,
+          "broker %s may still run; stop it, wait %s ms, and try again",
+          id,
+          sessions.timeoutMs());
+    }
+    changes.add(new MetadataRecord.BrokerUnregistered(id, known.epoch()));
+    StartupRestoreChanges.set(id, RestoreOrder.NONE, changes);
+    sessions.forget(id);
+    return new ControllerResponse.Done(ErrorCode.NONE);
+  }
+
+  /** A drain outlasts restarts. */
+  private static NodeState.Mode modeOf(RegisterBroker request, NodeState.Mode before) {
+    if (request.withoutStorage()) {
+      return NodeState.Mode.NO_STORAGE;
+    }
+    return before == NodeState.Mode.NO_STORAGE ? NodeState.Mode.ACTIVE : before;
+  }
+
+  private static boolean isMalformed(RegisterBroker request) {
+    return request.brokerId() < 0
+        || request.incarnation() == null
+        || request.directoryId() == null
+        || request.address() == null
+        || request.livenessPort() < 0
+        || request.livenessPort() > 65_535
+        || request.clientPort() < 0
+        || request.clientPort() > 65_535
+        || request.maxMessageBytes() <= 0
+        || request.version() == null
+        || !VERSION.matcher(request.version()).matches()
+        || request.minLevel() < 0
+        || request.maxLevel() < request.minLevel()
+        || request.lost() == null
+        || request.restore() == null
+        || request.kafkaAddress() == null
+        || !KAFKA_ADDRESS.matcher(request.kafkaAddress()).matches();
+  }
+}

@@ -1,0 +1,128 @@
+package io.tidemark.internal.controller.node;
+
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/**
+ * The time of each broker's last heartbeat. It is not in the log: a new controller gives all
+ * brokers a full session. Has at most one entry per registered broker.
+ *
+ * <p>Sessions stand still while the controller is paused, because it reads no heartbeats then. So a
+ * session can only last longer than its timeout, which leases rely on.
+ */
+public final class BrokerSessions {
+  /** A controller that runs has a tick well within this time. */
+  private static final long MAX_STEP_NANOS = 200_000_000;
+
+  private final long timeoutNanos;
+  private final Map<Integer, Session> sessions = new HashMap<>();
+  private final Map<Integer, Progress> progress = new HashMap<>();
+  private final Map<Integer, CompetingIncarnation> rivals = new HashMap<>();
+  private long ranAt;
+  private long pausedNanos;
+
+  public BrokerSessions(long timeoutNanos, long nowNanos) {
+    this.timeoutNanos = timeoutNanos;
+    this.ranAt = nowNanos;
+  }
+
+  /** Call it before each input of the controller. */
+  public void controllerRuns(long nowNanos) {
+    pausedNanos += Math.max(0, nowNanos - ranAt - MAX_STEP_NANOS);
+    ranAt = nowNanos;
+  }
+
+  /**
+   * @param lastHeartbeatNanos by a clock without the controller's pauses
+   * @param statusOffset the controller's last decision about the broker is below this offset
+   */
+  private record Session(long lastHeartbeatNanos, long statusOffset) {}
+
+  public void recordHeartbeat(int brokerId, long nowNanos) {
+    sessions.put(brokerId, new Session(nowNanos - pausedNanos, statusOffset(brokerId)));
+  }
+
+  /**
+   * @param nanos when the broker was last current, or first reported this offset
+   */
+  private record Progress(long metadataOffset, boolean isCurrent, long nanos) {}
+
+  void recordProgress(int brokerId, long metadataOffset, long highWatermark, long nowNanos) {
+    Progress last = progress.get(brokerId);
+    boolean isCurrent = metadataOffset >= highWatermark;
+    boolean moved = isCurrent || last == null || last.metadataOffset() != metadataOffset;
+    progress.put(
+        brokerId,
+        new Progress(metadataOffset, isCurrent, moved ? nowNanos - pausedNanos : last.nanos()));
+  }
+
+  /**
+   * Returns whether the broker has read none of the committed metadata that it lacks, for one and a
+   * half sessions. Its link may be broken in one direction. It would go on leading without learning
+   * of any change of the in-sync replicas, so its requests must not renew its session.
+   */
+  boolean isStale(int brokerId, long nowNanos) {
+    Progress last = progress.get(brokerId);
+    return last != null
+        && !last.isCurrent()
+        && nowNanos - pausedNanos - last.nanos() > timeoutNanos / 2 * 3;
+  }
+
+  private record CompetingIncarnation(UUID incarnation, long sinceNanos) {}
+
+  /**
+   * Notes another process that wants this broker's ID. Returns whether the broker has sent
+   * heartbeats for a whole session since, so that the other one is no replacement.
+   */
+  boolean outlasts(int brokerId, UUID incarnation, long nowNanos) {
+    long now = nowNanos - pausedNanos;
+    CompetingIncarnation rival = rivals.get(brokerId);
+    if (rival == null || now - rival.sinceNanos() > 3 * timeoutNanos) {
+      rival = new CompetingIncarnation(incarnation, now);
+      rivals.put(brokerId, rival);
+    }
+    return rival.incarnation().equals(incarnation)
+        && sessions.get(brokerId).lastHeartbeatNanos() - rival.sinceNanos() > timeoutNanos;
+  }
+
+  void forget(int brokerId) {
+    rivals.remove(brokerId);
+    progress.remove(brokerId);
+    sessions.remove(brokerId);
+  }
+
+  void statusChanged(int brokerId, long statusOffset) {
+    sessions.computeIfPresent(
+        brokerId, (id, session) -> new Session(session.lastHeartbeatNanos(), statusOffset));
+  }
+
+  public long statusOffset(int brokerId) {
+    Session session = sessions.get(brokerId);
+    return session == null ? 0 : session.statusOffset();
+  }
+
+  long timeoutMs() {
+    return timeoutNanos / 1_000_000;
+  }
+
+  boolean isValid(int brokerId, long nowNanos) {
+    Session session = sessions.get(brokerId);
+    return session != null && nowNanos - pausedNanos - session.lastHeartbeatNanos() <= timeoutNanos;
+  }
+
+  /** The unfenced brokers whose sessions have timed out. */
+  public Set<Integer> expired(MetadataImage image, long nowNanos) {
+    Set<Integer> silent = new TreeSet<>();
+    for (RegisteredBroker broker : image.brokers().values()) {
+      if (!broker.fenced() && !isValid(broker.id(), nowNanos)) {
+        silent.add(broker.id());
+      }
+    }
+    return silent;
+  }
+}

@@ -1,0 +1,71 @@
+package io.tidemark.internal.controller.node;
+
+import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.controller.decision.MetadataDecision;
+import io.tidemark.internal.controller.decision.ReplicaAssignment;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.NodeState.Mode;
+import io.tidemark.internal.protocol.metadata.NodeState.Vote;
+import java.util.List;
+import java.util.function.UnaryOperator;
+
+/**
+ * Changes the mode of a node, and notes how full its disk is. {@code SelfHealing} does the rest.
+ */
+public final class NodeChanges {
+  private NodeChanges() {}
+
+  public static ControllerResponse drain(int id, MetadataBatchBuilder changes) {
+    MetadataImage image = changes.image();
+    long others = image.activeBrokers().stream().filter(it -> it.id() != id).count();
+    for (PartitionId partition : image.partitionsOn(id)) {
+      List<Integer> target = ReplicaAssignment.of(image.partition(partition)).target();
+      int fewest = image.replicaCountOf(partition).fewestIn(image.partition(partition));
+      if (target.contains(id) && fewest > others) {
+        return refuse(
+            ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+            "broker %s cannot be drained: %s has %s replicas, but only %s active brokers would be left; add a broker first",
+            id,
+            image.nameOf(partition),
+            target.size(),
+            others);
+      }
+    }
+    return setMode(id, Mode.DRAINING, changes);
+  }
+
+  public static ControllerResponse setMode(int id, Mode mode, MetadataBatchBuilder changes) {
+    if (changes.image().nodes().of(id).mode() == Mode.NO_STORAGE) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST,
+          "broker %s has no storage, so it has no replicas; you can stop it at any time",
+          id);
+    }
+    return change(id, node -> withoutRemoval(node).with(mode), changes);
+  }
+
+  /** Notes an operator's request to add or remove a voter, so that no growth undoes a removal. */
+  public static MetadataDecision noteVote(int id, boolean isRemoved) {
+    return changes ->
+        change(id, node -> isRemoved ? node.with(Vote.REMOVED) : withoutRemoval(node), changes);
+  }
+
+  private static NodeState withoutRemoval(NodeState node) {
+    return node.vote() == Vote.REMOVED ? node.with(Vote.USUAL) : node;
+  }
+
+  public static ControllerResponse change(
+      int id, UnaryOperator<NodeState> change, MetadataBatchBuilder changes) {
+    if (!changes.image().brokers().containsKey(id)) {
+      return refuse(ErrorCode.BROKER_ID_NOT_REGISTERED, "broker %s is not registered", id);
+    }
+    changes.changeNode(id, change);
+    return new ControllerResponse.Done(ErrorCode.NONE);
+  }
+}

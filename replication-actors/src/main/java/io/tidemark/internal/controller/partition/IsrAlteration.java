@@ -1,0 +1,165 @@
+package io.tidemark.internal.controller.partition;
+
+import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartitions;
+import io.tidemark.internal.protocol.controller.ControllerRequest.IsrMember;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.ControllerResponse.PartitionAltered;
+import io.tidemark.internal.protocol.controller.ControllerResponse.PartitionsAltered;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** Accepts or rejects a leader's proposal for a new ISR (KIP-497, KIP-903, KIP-966). */
+public final class IsrAlteration {
+  private IsrAlteration() {}
+
+  public static ControllerResponse alterAll(
+      AlterPartitions request, Function<AlterPartition, ControllerResponse> alter) {
+    List<AlterPartition> proposals = request.proposals();
+    if (proposals == null
+        || proposals.size() > AlterPartitions.MAX_PROPOSALS
+        || proposals.stream().anyMatch(Objects::isNull)) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST,
+          "invalid batch of ISR proposals: one is missing, or there are more than %s",
+          AlterPartitions.MAX_PROPOSALS);
+    }
+    return new PartitionsAltered(ErrorCode.NONE, proposals.stream().map(alter).toList());
+  }
+
+  public static ControllerResponse alter(AlterPartition request, MetadataBatchBuilder changes) {
+    PartitionState state =
+        request.partition() == null ? null : changes.image().partition(request.partition());
+    if (state == null) {
+      return refuse(ErrorCode.UNKNOWN_TOPIC_ID, "partition %s does not exist", request.partition());
+    }
+    ControllerResponse refusal = checkEpochs(request, state, changes.image());
+    if (refusal == null) {
+      refusal = checkMembers(request, state, changes.image());
+    }
+    if (refusal != null) {
+      return refusal;
+    }
+    Set<Integer> isr =
+        request.isr().stream().map(IsrMember::brokerId).collect(Collectors.toUnmodifiableSet());
+    changes.reelect(
+        request.partition(),
+        (election, before) -> Optional.of(election.alter(before, isr, request.recovering())));
+    return new PartitionAltered(
+        ErrorCode.NONE, request.partition(), changes.image().partition(request.partition()));
+  }
+
+  private static ControllerResponse checkEpochs(
+      AlterPartition request, PartitionState state, MetadataImage image) {
+    if (request.leaderEpoch() < state.leaderEpoch()) {
+      return refuse(
+          ErrorCode.FENCED_LEADER_EPOCH,
+          "partition %s has leader epoch %s, but the request has %s",
+          request.partition(),
+          state.leaderEpoch(),
+          request.leaderEpoch());
+    }
+    if (request.leaderEpoch() > state.leaderEpoch()) {
+      return behind(request, "leader epoch", request.leaderEpoch(), state.leaderEpoch());
+    }
+    if (state.leader() == PartitionState.NO_LEADER || request.leaderId() != state.leader()) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST,
+          "partition %s is led by broker %s, not by %s",
+          request.partition(),
+          state.leader(),
+          request.leaderId());
+    }
+    long brokerEpoch = image.brokers().get(state.leader()).epoch();
+    if (request.brokerEpoch() != brokerEpoch) {
+      return refuse(
+          ErrorCode.STALE_BROKER_EPOCH,
+          "broker %s has epoch %s, but the request has %s",
+          request.leaderId(),
+          brokerEpoch,
+          request.brokerEpoch());
+    }
+    if (request.partitionEpoch() < state.partitionEpoch()) {
+      return refuse(
+          ErrorCode.INVALID_UPDATE_VERSION,
+          "partition %s has partition epoch %s, but the request has %s; wait for new metadata",
+          request.partition(),
+          state.partitionEpoch(),
+          request.partitionEpoch());
+    }
+    if (request.partitionEpoch() > state.partitionEpoch()) {
+      return behind(request, "partition epoch", request.partitionEpoch(), state.partitionEpoch());
+    }
+    return null;
+  }
+
+  private static ControllerResponse checkMembers(
+      AlterPartition request, PartitionState state, MetadataImage image) {
+    List<Integer> proposed =
+        request.isr() == null || request.isr().stream().anyMatch(Objects::isNull)
+            ? List.of()
+            : request.isr().stream().map(IsrMember::brokerId).toList();
+    boolean duplicates = Set.copyOf(proposed).size() < proposed.size();
+    if (duplicates
+        || !proposed.contains(state.leader())
+        || !state.replicas().containsAll(proposed)) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST,
+          "ISR %s of partition %s is invalid: it must contain the leader %s and only replicas of %s, each once",
+          proposed,
+          request.partition(),
+          state.leader(),
+          state.replicas());
+    }
+    if (request.recovering() && (!state.recovering() || proposed.size() > 1)) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST,
+          "partition %s: only an unclean election starts a recovery, and only its leader can be in sync"
+              + " until the recovery ends",
+          request.partition());
+    }
+    for (IsrMember member : request.isr()) {
+      RegisteredBroker broker = image.brokers().get(member.brokerId());
+      boolean isEligible =
+          broker != null
+              && broker.eligible()
+              && broker.epoch() == member.brokerEpoch()
+              && !state.offline().contains(member.brokerId());
+      if (member.brokerId() != state.leader() && !isEligible) {
+        return refuse(
+            ErrorCode.INELIGIBLE_REPLICA,
+            "broker %s cannot join the ISR of partition %s: it is fenced, it is shutting down, its replica"
+                + " is offline, or it has restarted since",
+            member.brokerId(),
+            request.partition());
+      }
+    }
+    return null;
+  }
+
+  /**
+   * Rejects a request with a newer epoch than the active controller has: it must come from a newer
+   * controller.
+   */
+  private static ControllerResponse behind(
+      AlterPartition request, String which, int theirs, int ours) {
+    return refuse(
+        ErrorCode.NOT_CONTROLLER,
+        "partition %s has %s %s here, but the request has %s: this controller was replaced; ask the new one",
+        request.partition(),
+        which,
+        ours,
+        theirs);
+  }
+}

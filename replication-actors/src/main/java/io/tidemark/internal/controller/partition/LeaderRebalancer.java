@@ -1,0 +1,101 @@
+package io.tidemark.internal.controller.partition;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * Periodically moves leaderships back to the preferred leaders. The creation of topics distributes
+ * these evenly, but fail-overs and restarts concentrate leaderships on few brokers.
+ *
+ * <p>A partition that was created while its preferred leader was starting does not wait for the
+ * interval. It moves a second after that broker is in sync.
+ */
+public final class LeaderRebalancer {
+  /** Limits the moves at a time, because each one interrupts a partition's writes for a moment. */
+  static final int MAX_MOVES = 100;
+
+  /**
+   * A broker with more replicas out of sync gets no leaderships. It is still opening and filling
+   * its logs, and the first write of a new leader would wait behind that.
+   */
+  private static final int MAX_BEHIND = 100;
+
+  static final long NEXT_MOVES_NANOS = 1_000_000_000;
+
+  private final long intervalNanos;
+  private long nextAt;
+
+  /** The time of a step for new partitions only. */
+  private long earlyAt = Long.MAX_VALUE;
+
+  public LeaderRebalancer(long intervalNanos, long now) {
+    this.intervalNanos = intervalNanos;
+    this.nextAt = now + intervalNanos;
+  }
+
+  public void isrChanged(PartitionState state, long now) {
+    if (awaitsFirstMove(state)) {
+      earlyAt = Math.min(earlyAt, now + NEXT_MOVES_NANOS);
+    }
+  }
+
+  private static boolean awaitsFirstMove(PartitionState state) {
+    int preferred = state.replicas().get(0);
+    return state.leaderEpoch() == 0
+        && state.leader() != preferred
+        && state.isr().contains(preferred);
+  }
+
+  public void step(MetadataBatchBuilder changes, long now) {
+    if (now >= nextAt) {
+      boolean isDone = move(changes, state -> true);
+      nextAt = now + (isDone ? intervalNanos : Math.min(NEXT_MOVES_NANOS, intervalNanos));
+    } else if (now >= earlyAt) {
+      boolean isDone = move(changes, LeaderRebalancer::awaitsFirstMove);
+      earlyAt = isDone ? Long.MAX_VALUE : now + NEXT_MOVES_NANOS;
+    }
+  }
+
+  /** The number of each broker's replicas that are catching up. */
+  private static Map<Integer, Integer> replicasBehind(MetadataImage image) {
+    Map<Integer, Integer> behind = new HashMap<>();
+    for (PartitionState state : image.partitions().values()) {
+      if (state.isr().size() < state.replicas().size() && !state.isr().isEmpty()) {
+        state.replicas().stream()
+            .filter(id -> !state.isr().contains(id) && !state.offline().contains(id))
+            .forEach(id -> behind.merge(id, 1, Integer::sum));
+      }
+    }
+    return behind;
+  }
+
+  /** Returns false when it has reached the limit of moves. */
+  private static boolean move(MetadataBatchBuilder changes, Predicate<PartitionState> shouldMove) {
+    Map<Integer, Integer> behind = replicasBehind(changes.image());
+    int moves = 0;
+    for (Map.Entry<PartitionId, PartitionState> entry : changes.image().partitions().entrySet()) {
+      PartitionId partition = entry.getKey();
+      PartitionState state = entry.getValue();
+      if (state.leader() == state.replicas().get(0) || !shouldMove.test(state)) {
+        continue;
+      }
+      Optional<PartitionState> moved =
+          changes
+              .electionOf(partition)
+              .preferFirst(state)
+              .filter(next -> behind.getOrDefault(next.leader(), 0) <= MAX_BEHIND);
+      moved.ifPresent(next -> changes.add(new PartitionChanged(partition, next)));
+      if (moved.isPresent() && ++moves == MAX_MOVES) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

@@ -1,0 +1,101 @@
+package io.tidemark.internal.controller.partition;
+
+import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.controller.decision.ReplicaAssignment;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartitionReassignment;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.ControllerResponse.Done;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+
+/** Starts, replaces and cancels reassignments of a partition to other replicas (KIP-455). */
+public final class PartitionReassignment {
+  private PartitionReassignment() {}
+
+  public static ControllerResponse alter(
+      AlterPartitionReassignment request, MetadataBatchBuilder changes) {
+    List<PartitionId> partitions = changes.image().partitionsOf(request.topic());
+    if (partitions.isEmpty()) {
+      return refuse(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "this topic does not exist");
+    }
+    if (request.partition() < 0 || request.partition() >= partitions.size()) {
+      return refuse(
+          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+          "partition %s does not exist; the topic has partitions 0 to %s",
+          request.partition(),
+          partitions.size() - 1);
+    }
+    PartitionId partition = partitions.get(request.partition());
+    PartitionState state = changes.image().partition(partition);
+    ReplicaAssignment present = ReplicaAssignment.of(state);
+    if (request.replicas() == null && present.original().equals(present.replicas())) {
+      return refuse(
+          ErrorCode.NO_REASSIGNMENT_IN_PROGRESS,
+          "partition %s has no reassignment to cancel; its replicas are %s",
+          request.partition(),
+          state.replicas());
+    }
+    List<Integer> target = request.replicas() == null ? present.original() : request.replicas();
+    Set<Integer> known = changes.image().brokers().keySet();
+    if (target.isEmpty()
+        || target.stream().anyMatch(Objects::isNull)
+        || new HashSet<>(target).size() < target.size()
+        || !known.containsAll(target)) {
+      return refuse(
+          ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+          "partition %s cannot be assigned to %s; allowed: one or more of the registered brokers %s, each once",
+          request.partition(),
+          target,
+          known);
+    }
+    for (int id : target) {
+      NodeState.Mode mode = changes.image().nodes().of(id).mode();
+      if (mode != NodeState.Mode.ACTIVE && !state.replicas().contains(id)) {
+        return refuse(
+            ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+            "partition %s cannot be assigned to %s: broker %s %s",
+            request.partition(),
+            target,
+            id,
+            mode == NodeState.Mode.DRAINING ? "is draining; activate it first" : "has no storage");
+      }
+    }
+    ReplicaAssignment targetAssignment = present.to(target).withPinned(true);
+    Set<Integer> complete = new HashSet<>(state.isr());
+    complete.addAll(state.elr());
+    if (!complete.isEmpty() && Collections.disjoint(complete, targetAssignment.replicas())) {
+      return refuse(
+          ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+          "partition %s cannot be assigned to %s: only the brokers %s have all of its records, and the assignment must keep one of them;"
+              + " wait until another one is in sync",
+          request.partition(),
+          targetAssignment.replicas(),
+          complete);
+    }
+    changes.reelect(partition, (election, before) -> election.reassign(before, targetAssignment));
+    return new Done(ErrorCode.NONE);
+  }
+
+  public static ControllerResponse unpin(String topic, MetadataBatchBuilder changes) {
+    List<PartitionId> partitions = changes.image().partitionsOf(topic);
+    if (partitions.isEmpty()) {
+      return refuse(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "this topic does not exist");
+    }
+    for (PartitionId partition : partitions) {
+      changes.reelect(
+          partition,
+          (election, state) ->
+              election.reassign(state, ReplicaAssignment.of(state).withPinned(false)));
+    }
+    return new Done(ErrorCode.NONE);
+  }
+}

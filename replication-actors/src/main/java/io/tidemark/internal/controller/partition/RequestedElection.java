@@ -1,0 +1,69 @@
+package io.tidemark.internal.controller.partition;
+
+import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ElectLeader;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.ControllerResponse.Done;
+import java.util.List;
+
+/** An election that an operator requests (KIP-460). */
+public final class RequestedElection {
+  private RequestedElection() {}
+
+  public static ControllerResponse elect(
+      ElectLeader request, UncleanElections unclean, MetadataBatchBuilder changes) {
+    List<PartitionId> partitions = changes.image().partitionsOf(request.topic());
+    if (request.partition() < 0 || request.partition() >= partitions.size()) {
+      return refuse(
+          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+          "topic '%s' has no partition %s",
+          request.topic(),
+          request.partition());
+    }
+    PartitionId partition = partitions.get(request.partition());
+    return request.unclean()
+        ? anyReplica(partition, unclean, changes)
+        : preferred(partition, changes);
+  }
+
+  private static ControllerResponse preferred(PartitionId partition, MetadataBatchBuilder changes) {
+    int first = changes.image().partition(partition).replicas().get(0);
+    changes.reelect(
+        partition,
+        (election, state) -> election.preferFirst(state).filter(next -> next.leader() == first));
+    return changes.image().partition(partition).leader() == first
+        ? new Done(ErrorCode.NONE)
+        : refuse(
+            ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE,
+            "broker %s cannot lead %s; wait until it is in sync",
+            first,
+            changes.image().nameOf(partition));
+  }
+
+  /** The broker repeats the request until there is a leader, also at a new controller. */
+  private static ControllerResponse anyReplica(
+      PartitionId partition, UncleanElections unclean, MetadataBatchBuilder changes) {
+    PartitionState state = changes.image().partition(partition);
+    if (state.leader() != PartitionState.NO_LEADER) {
+      return new Done(ErrorCode.NONE);
+    }
+    String name = changes.image().nameOf(partition);
+    if (changes.electionOf(partition).liveReplicas(state).isEmpty()) {
+      return refuse(
+          ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE,
+          "no replica of %s runs; start one of the brokers %s",
+          name,
+          state.replicas());
+    }
+    unclean.request(partition);
+    return refuse(
+        ErrorCode.LEADER_NOT_AVAILABLE,
+        "the replicas of %s have not reported their logs yet; try again",
+        name);
+  }
+}

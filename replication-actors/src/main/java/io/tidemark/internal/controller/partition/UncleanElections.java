@@ -1,0 +1,243 @@
+package io.tidemark.internal.controller.partition;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.controller.decision.ControllerEffect;
+import io.tidemark.internal.controller.decision.ControllerEffect.AskLogEnd;
+import io.tidemark.internal.controller.decision.ControllerEffect.Warn;
+import io.tidemark.internal.controller.decision.ControllerInput.LogEndReported;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.controller.decision.PartitionLeaderElection;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Elects a leader for partitions without one, if the topic or an operator allows it. It selects the
+ * live replica with the most complete log: the highest last epoch, then the highest end offset
+ * (KIP-966).
+ *
+ * <p>It asks all live replicas. It decides when all have answered, or after a timeout with the
+ * answers that it has. This state is not in the log; another controller asks again.
+ */
+public final class UncleanElections {
+  static final long ASK_AGAIN_NANOS = 200_000_000;
+
+  /** Maximum number of elections at the same time; others wait. */
+  static final int MAX_AT_ONCE = 500;
+
+  /** After a forced recovery, the other nodes need this many timeouts to start. */
+  static final int RECOVERY_TIMEOUTS = 15;
+
+  private static final String LOST =
+      "%s stays offline, because all its replicas are empty after the forced recovery; see 'tidemark status'";
+
+  private final long timeoutNanos;
+  private final Set<PartitionId> leaderless = new LinkedHashSet<>();
+
+  /**
+   * Those of them that may have a candidate. The others cost nothing until the metadata changes.
+   */
+  private final Set<PartitionId> undecided = new LinkedHashSet<>();
+
+  /** The metadata whose brokers and topics decided that; null after a request. */
+  private MetadataImage seen;
+
+  private final Map<PartitionId, Poll> polls = new HashMap<>();
+
+  /** Each request of an operator is valid for one poll. */
+  private final Set<PartitionId> requested = new HashSet<>();
+
+  private static final class Poll {
+    private final long decideAt;
+
+    /** The partition's at the start. Logs may have changed since a poll in an earlier epoch. */
+    private final int leaderEpoch;
+
+    private long askAt;
+    private final Map<Integer, LogEnd> ends = new TreeMap<>();
+
+    private Poll(long decideAt, int leaderEpoch) {
+      this.leaderEpoch = leaderEpoch;
+      this.decideAt = decideAt;
+    }
+  }
+
+  private record LogEnd(long brokerEpoch, int lastEpoch, long endOffset) {
+    private static final Comparator<LogEnd> BY_REACH =
+        Comparator.comparingInt(LogEnd::lastEpoch).thenComparingLong(LogEnd::endOffset);
+
+    @Override
+    public String toString() {
+      return "epoch " + lastEpoch + " offset " + endOffset;
+    }
+  }
+
+  /**
+   * @param timeoutNanos how long to wait for replicas that do not answer
+   */
+  public UncleanElections(MetadataImage image, long timeoutNanos) {
+    this.timeoutNanos = timeoutNanos;
+    image.partitions().forEach(this::noticed);
+  }
+
+  public void noticed(MetadataRecord record) {
+    if (record instanceof PartitionChanged changed) {
+      noticed(changed.partition(), changed.state());
+    } else if (record instanceof MetadataRecord.TopicDeleted deleted) {
+      for (Set<PartitionId> each : List.of(leaderless, undecided, polls.keySet(), requested)) {
+        each.removeIf(partition -> partition.topicId().equals(deleted.topicId()));
+      }
+    }
+  }
+
+  void request(PartitionId partition) {
+    seen = null;
+    if (requested.add(partition)) {
+      // A poll after a forced recovery would wait much longer.
+      polls.remove(partition);
+    }
+  }
+
+  private void noticed(PartitionId partition, PartitionState state) {
+    if (state.leader() == PartitionState.NO_LEADER) {
+      leaderless.add(partition);
+      undecided.add(partition);
+    } else {
+      leaderless.remove(partition);
+      undecided.remove(partition);
+      polls.remove(partition);
+      requested.remove(partition);
+    }
+  }
+
+  public void reported(LogEndReported report) {
+    Poll poll = polls.get(report.partition());
+    if (poll != null && poll.leaderEpoch == report.leaderEpoch()) {
+      poll.ends.put(
+          report.brokerId(),
+          new LogEnd(report.brokerEpoch(), report.lastEpoch(), report.endOffset()));
+    }
+  }
+
+  public void decide(MetadataBatchBuilder changes, long now, List<ControllerEffect> effects) {
+    if (mayHaveNewCandidates(changes.image())) {
+      undecided.addAll(leaderless);
+    }
+    seen = changes.image();
+    Iterator<PartitionId> next = undecided.iterator();
+    for (int asked = 0; next.hasNext() && asked < MAX_AT_ONCE; ) {
+      PartitionId partition = next.next();
+      PartitionState state = changes.image().partition(partition);
+      PartitionLeaderElection election = changes.electionOf(partition);
+      List<Integer> candidates =
+          requested.contains(partition) && state.leader() == PartitionState.NO_LEADER
+              ? election.liveReplicas(state)
+              : election.uncleanCandidates(state);
+      if (candidates.isEmpty()) {
+        next.remove();
+        polls.remove(partition);
+        requested.remove(partition);
+        continue;
+      }
+      asked++;
+      boolean isRecovery =
+          PartitionLeaderElection.awaitsRecovery(state) && !requested.contains(partition);
+      long patience = timeoutNanos * (isRecovery ? RECOVERY_TIMEOUTS : 1);
+      Poll poll =
+          polls.computeIfAbsent(partition, id -> new Poll(now + patience, state.leaderEpoch()));
+      poll.ends
+          .entrySet()
+          .removeIf(
+              end ->
+                  !candidates.contains(end.getKey())
+                      || epochOf(end.getKey(), changes) != end.getValue().brokerEpoch());
+      if (now >= poll.decideAt) {
+        requested.remove(partition);
+      }
+      boolean all = poll.ends.keySet().containsAll(state.replicas());
+      boolean suffices =
+          isRecovery ? hasOldLog(poll, state, changes.image()) : !poll.ends.isEmpty();
+      if (all && !suffices && !election.allowsUncleanElection()) {
+        // It is asked again when a node restarts, perhaps with its old disk.
+        next.remove();
+        polls.remove(partition);
+        effects.add(new Warn(LOST.formatted(changes.image().nameOf(partition))));
+      } else if (all || (now >= poll.decideAt && suffices)) {
+        int leader = furthest(candidates, poll.ends);
+        effects.add(new Warn(describe(partition, state, leader, poll.ends, changes)));
+        changes.add(new PartitionChanged(partition, election.electUncleanly(state, leader)));
+      } else if (now >= poll.askAt) {
+        poll.askAt = now + ASK_AGAIN_NANOS;
+        candidates.stream()
+            .filter(id -> !poll.ends.containsKey(id))
+            .map(id -> changes.image().brokers().get(id))
+            .forEach(to -> effects.add(new AskLogEnd(partition, poll.leaderEpoch, to)));
+      }
+    }
+  }
+
+  /**
+   * An empty log counts only on a survivor that has kept up. Any other may have lost the records.
+   */
+  private static boolean hasOldLog(Poll poll, PartitionState state, MetadataImage image) {
+    return poll.ends.containsKey(image.nodes().survivor()) && !state.recovering()
+        || poll.ends.values().stream().anyMatch(end -> end.lastEpoch() >= 0 || end.endOffset() > 0);
+  }
+
+  @SuppressWarnings("ReferenceEquality") // Images share the maps that have not changed.
+  private boolean mayHaveNewCandidates(MetadataImage image) {
+    return seen == null
+        || seen.brokers() != image.brokers()
+        || seen.topicsById() != image.topicsById()
+        || seen.backups().topics() != image.backups().topics()
+        || seen.nodes().survivor() != image.nodes().survivor();
+  }
+
+  private static long epochOf(int broker, MetadataBatchBuilder changes) {
+    return changes.image().brokers().get(broker).epoch();
+  }
+
+  /** Among equal logs, selects the first in the order of the assignment. */
+  private static int furthest(List<Integer> candidates, Map<Integer, LogEnd> ends) {
+    int best = -1;
+    for (int id : candidates) {
+      LogEnd end = ends.get(id);
+      if (end != null && (best < 0 || LogEnd.BY_REACH.compare(end, ends.get(best)) > 0)) {
+        best = id;
+      }
+    }
+    return best;
+  }
+
+  private static String describe(
+      PartitionId partition,
+      PartitionState state,
+      int leader,
+      Map<Integer, LogEnd> ends,
+      MetadataBatchBuilder changes) {
+    List<Integer> silent = new ArrayList<>(state.replicas());
+    silent.removeAll(ends.keySet());
+    return ("unclean election of %s: broker %s leads in epoch %s from %s;"
+            + " acknowledged records may be lost. Logs by broker: %s; no answer from: %s; previously in"
+            + " sync or eligible: %s")
+        .formatted(
+            changes.image().nameOf(partition),
+            leader,
+            state.leaderEpoch() + 1,
+            ends.get(leader),
+            ends,
+            silent,
+            state.isr().isEmpty() ? state.elr() : state.isr());
+  }
+}

@@ -1,0 +1,267 @@
+package io.tidemark.internal.controller.placement;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.controller.decision.ReplicaAssignment;
+import io.tidemark.internal.controller.placement.ReassignmentPlan.Move;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.pcollections.HashTreePSet;
+
+/**
+ * How many replicas each node has after the running and the planned moves. Pinned partitions do not
+ * count: an operator's choice makes no other partition move.
+ */
+public final class NodeReplicaCounts {
+  private record OfTopic(UUID topicId, int node) {}
+
+  private final MetadataImage image;
+
+  /** The active nodes that run. */
+  private final List<Integer> nodes;
+
+  private final boolean hasRacks;
+  private final Map<Integer, Integer> replicas = new HashMap<>();
+  private final Map<OfTopic, Integer> byTopic = new HashMap<>();
+  private final Set<PartitionId> moved = new HashSet<>();
+
+  /** The nodes with offline replicas. Their disks may not work. */
+  private final Set<Integer> sick = new HashSet<>();
+
+  /**
+   * Those of {@link #nodes} that run a type, by its topic. Only for types that some of them lack.
+   */
+  private final Map<UUID, List<Integer>> hosts = new LinkedHashMap<>();
+
+  NodeReplicaCounts(MetadataImage image) {
+    this.image = image;
+    this.nodes =
+        image.activeBrokers().stream()
+            .filter(RegisteredBroker::eligible)
+            .map(RegisteredBroker::id)
+            .toList();
+    this.hasRacks = racksOf(nodes) > 1;
+    for (String topic : image.hostings().keySet()) {
+      List<Integer> running =
+          image.hostsOf(topic).stream()
+              .map(Hosting.Host::brokerId)
+              .filter(nodes::contains)
+              .toList();
+      if (TopicName.isOfMachines(topic) && !running.isEmpty() && running.size() < nodes.size()) {
+        hosts.put(image.topicsByName().get(topic).id(), running);
+      }
+    }
+    image
+        .partitions()
+        .forEach(
+            (id, state) -> {
+              add(id, state, ReplicaAssignment.of(state).target(), 1);
+              sick.addAll(state.offline());
+            });
+  }
+
+  private void add(PartitionId id, PartitionState state, List<Integer> target, int count) {
+    if (!state.pinned()) {
+      for (int node : target) {
+        replicas.merge(node, count, Integer::sum);
+        byTopic.merge(new OfTopic(id.topicId(), node), count, Integer::sum);
+      }
+    }
+  }
+
+  void moved(PartitionId id, List<Integer> target) {
+    PartitionState state = image.partition(id);
+    add(id, state, ReplicaAssignment.of(state).target(), -1);
+    add(id, state, target, 1);
+    moved.add(id);
+  }
+
+  List<Integer> nodes() {
+    return nodes;
+  }
+
+  int of(int node) {
+    return replicas.getOrDefault(node, 0);
+  }
+
+  boolean isMoved(PartitionId id) {
+    return moved.contains(id);
+  }
+
+  /** Only a partition that is whole and at rest moves without need. */
+  boolean isMovable(PartitionId id) {
+    return isAtRest(id)
+        && image.partition(id).isr().size() == image.partition(id).replicas().size();
+  }
+
+  private boolean isAtRest(PartitionId id) {
+    PartitionState state = image.partition(id);
+    return !state.pinned()
+        && !isMoved(id)
+        && !ReplicaAssignment.of(state).isInProgress()
+        && nodes.containsAll(state.replicas());
+  }
+
+  private Stream<PartitionId> on(int node) {
+    return image.assignments().getOrDefault(node, HashTreePSet.empty()).stream();
+  }
+
+  /** A full node falls out of sync, so only the other replicas must be in sync. */
+  List<PartitionId> removableFrom(int node) {
+    return on(node)
+        .filter(
+            id -> {
+              PartitionState state = image.partition(id);
+              return isAtRest(id)
+                  && state.leader() != PartitionState.NO_LEADER
+                  && state.replicas().stream()
+                      .allMatch(it -> it == node || state.isr().contains(it));
+            })
+        .toList();
+  }
+
+  boolean hasRacks() {
+    return hasRacks;
+  }
+
+  long racksOf(List<Integer> some) {
+    return some.stream().map(id -> image.brokers().get(id).rack()).distinct().count();
+  }
+
+  public static List<Integer> replaced(List<Integer> target, int from, int to) {
+    return target.stream().map(id -> id == from ? to : id).toList();
+  }
+
+  /**
+   * Replaces one replica. It prefers a sound disk, an unused rack, and few replicas, in this order.
+   */
+  Optional<List<Integer>> withSuccessor(List<Integer> target, int from) {
+    return nodes.stream()
+        .filter(to -> mayTake(target, to))
+        .min(
+            Comparator.<Integer, Boolean>comparing(sick::contains)
+                .thenComparingLong(to -> -racksOf(replaced(target, from, to)))
+                .thenComparingInt(this::of))
+        .map(to -> replaced(target, from, to));
+  }
+
+  /** Adds up to so many replicas. It chooses as for a successor, but prefers the type's hosts. */
+  List<Integer> withMore(PartitionId id, int count) {
+    List<Integer> target = new ArrayList<>(image.partition(id).replicas());
+    List<Integer> preferred = hosts.getOrDefault(id.topicId(), nodes);
+    for (int left = Math.min(count, nodes.size()); left > 0; left--) {
+      nodes.stream()
+          .filter(to -> mayTake(target, to))
+          .min(
+              Comparator.<Integer, Boolean>comparing(sick::contains)
+                  .thenComparing(to -> !preferred.contains(to))
+                  .thenComparingLong(
+                      to -> -racksOf(Stream.concat(target.stream(), Stream.of(to)).toList()))
+                  .thenComparingInt(this::of))
+          .ifPresent(target::add);
+    }
+    return List.copyOf(target);
+  }
+
+  /** The partitions of types that run on some node, but on none of their own replicas. */
+  List<PartitionId> withoutHost() {
+    return hosts.keySet().stream()
+        .flatMap(it -> image.partitionsOf(image.topicsById().get(it).name()).stream())
+        .filter(id -> hostsIn(id, image.partition(id).replicas()) == 0)
+        .toList();
+  }
+
+  /** Replaces one replica by a node that runs the type; one that is down, if there is one. */
+  Optional<List<Integer>> withHost(PartitionId id) {
+    PartitionState state = image.partition(id);
+    List<Integer> target = ReplicaAssignment.of(state).target();
+    // A new target would drop an added replica immediately.
+    Optional<Integer> leaving =
+        target.stream()
+            .filter(it -> !(state.adding().contains(it) && state.isr().contains(it)))
+            .min(
+                Comparator.<Integer, Boolean>comparing(nodes::contains)
+                    .thenComparingInt(it -> -of(it)));
+    return leaving.flatMap(
+        from ->
+            hosts.get(id.topicId()).stream()
+                .filter(to -> mayTake(target, to))
+                .min(Comparator.comparingInt(this::of))
+                .map(to -> replaced(target, from, to)));
+  }
+
+  /** Returns whether a move leaves as many replicas that can run the partition's machines. */
+  boolean keepsHosts(PartitionId id, List<Integer> target) {
+    return !hosts.containsKey(id.topicId())
+        || hostsIn(id, target) >= hostsIn(id, ReplicaAssignment.of(image.partition(id)).target());
+  }
+
+  private long hostsIn(PartitionId id, List<Integer> some) {
+    return some.stream().filter(hosts.get(id.topicId())::contains).count();
+  }
+
+  private boolean mayTake(List<Integer> target, int node) {
+    return !target.contains(node) && image.nodes().of(node).disk() == NodeState.Disk.FREE;
+  }
+
+  /** Each such move lowers the sum of the squared loads, so the moves come to an end. */
+  boolean evensOut(List<Integer> target, int from, int to) {
+    return of(from) - of(to) >= 2
+        && nodes.contains(to)
+        && !sick.contains(to)
+        && mayTake(target, to)
+        && (!hasRacks || racksOf(replaced(target, from, to)) >= racksOf(target));
+  }
+
+  /**
+   * A move from the fullest node to the emptiest, of the topic that is most uneven between them.
+   */
+  Optional<Move> mostUsefulMove() {
+    List<Integer> rising = nodes.stream().sorted(Comparator.comparingInt(this::of)).toList();
+    for (int i = rising.size() - 1; i > 0 && of(rising.get(i)) - of(rising.get(0)) >= 2; i--) {
+      int from = rising.get(i);
+      List<PartitionId> movable = on(from).filter(this::isMovable).toList();
+      for (int to : rising.subList(0, i)) {
+        Optional<Move> move =
+            movable.stream()
+                .filter(id -> evensOut(image.partition(id).replicas(), from, to))
+                .filter(id -> keepsHosts(id, replaced(image.partition(id).replicas(), from, to)))
+                .max(Comparator.comparingInt(id -> ofTopic(id, from) - ofTopic(id, to)))
+                .map(
+                    id ->
+                        new Move(
+                            id,
+                            replaced(image.partition(id).replicas(), from, to),
+                            ReassignmentPlan.Purpose.REPLICAS));
+        if (move.isPresent()) {
+          return move;
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private int ofTopic(PartitionId id, int node) {
+    return byTopic.getOrDefault(new OfTopic(id.topicId(), node), 0);
+  }
+
+  /** About how many replicas must still move for an even load; at least 1. */
+  int surplus() {
+    double mean = nodes.stream().mapToInt(this::of).average().orElse(0);
+    return Math.max(1, (int) nodes.stream().mapToDouble(it -> Math.max(0, of(it) - mean)).sum());
+  }
+}

@@ -1,0 +1,73 @@
+package io.tidemark.internal.controller.placement;
+
+import io.tidemark.internal.protocol.PartitionId;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The result of the {@code ReassignmentPlanner}.
+ *
+ * @param moves those that may start now, the most urgent first
+ * @param running how many partitions are moving, also at an operator's request
+ * @param waiting how many moves cannot start or finish, by reason
+ */
+public record ReassignmentPlan(List<Move> moves, int running, Map<Obstacle, Integer> waiting) {
+  public static final int MAX_MOVES = 50;
+
+  /**
+   * @param target the partition's replicas after the move, with the preferred leader first
+   */
+  public record Move(PartitionId partition, List<Integer> target, Purpose purpose) {}
+
+  /** Why a partition moves, in the order of urgency. */
+  public enum Purpose {
+    HEAL("away from lost nodes"),
+    DRAIN("away from draining nodes"),
+    GROW("to more replicas, because the cluster has grown"),
+    HOST("to nodes that run their machines"),
+    CANCEL("back, because their moves are no longer needed"),
+    DISK("away from full disks"),
+    RACKS("into more racks"),
+    REPLICAS("to balance the replicas"),
+    LEADERS("to balance the leaders");
+
+    private final String text;
+
+    Purpose(String text) {
+      this.text = text;
+    }
+
+    public String text() {
+      return text;
+    }
+
+    /** The others wait until the cluster is stable. */
+    public boolean isUrgent() {
+      return compareTo(DISK) <= 0;
+    }
+  }
+
+  /** Why a move waits. */
+  public enum Obstacle {
+    PAUSED("moves are paused"),
+    MANY_DOWN(
+        "half of the nodes or more are down; start them, or drain those that are gone for good"),
+    NO_LEADER("the partition has no leader to copy from"),
+    NO_NODE("each running, active node already has a replica; add a node"),
+    NO_SPACE("the disks of all other nodes are above tidemark.healing.max-disk-usage"),
+    DISK_FULL("the disk of the new replica is full"),
+    NODE_DOWN("a node or its disk is down, and may return"),
+    LIMIT("at most " + MAX_MOVES + " moves run at a time");
+
+    private final String text;
+
+    Obstacle(String text) {
+      this.text = text;
+    }
+
+    /** Continues "… wait, because". */
+    public String text() {
+      return text;
+    }
+  }
+}

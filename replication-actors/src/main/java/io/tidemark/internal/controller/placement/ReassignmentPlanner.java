@@ -1,0 +1,338 @@
+package io.tidemark.internal.controller.placement;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.controller.decision.ReplicaAssignment;
+import io.tidemark.internal.controller.placement.ReassignmentPlan.Move;
+import io.tidemark.internal.controller.placement.ReassignmentPlan.Obstacle;
+import io.tidemark.internal.controller.placement.ReassignmentPlan.Purpose;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Chooses the next moves of replicas from the metadata alone. So a new controller continues, and
+ * every node can show the plan. The order is: lost and draining nodes, missing replicas, machines
+ * that no replica runs, full disks, racks, the numbers of replicas, the numbers of leaders.
+ *
+ * <p>Invariants: only a drain lowers the number of replicas, and no replica that is in sync is
+ * removed before all target replicas are. Pinned partitions move only away from lost and draining
+ * nodes, or to a node that runs their machines.
+ */
+public final class ReassignmentPlanner {
+  private final MetadataImage image;
+  private final NodeReplicaCounts loads;
+  private final List<Move> moves = new ArrayList<>();
+  private final Map<Obstacle, Integer> waiting = new EnumMap<>(Obstacle.class);
+  private final Set<Integer> shedding = new HashSet<>();
+  private final long down;
+  private int running;
+
+  /** The running moves that can finish. Others do not use up the limit. */
+  private int progressing;
+
+  private ReassignmentPlanner(MetadataImage image) {
+    this.image = image;
+    this.loads = new NodeReplicaCounts(image);
+    this.down = image.activeBrokers().stream().filter(it -> !it.eligible()).count();
+  }
+
+  public static ReassignmentPlan plan(MetadataImage image) {
+    return new ReassignmentPlanner(image).plan();
+  }
+
+  /** Returns true only if both images have the same plan. It takes no time. */
+  @SuppressWarnings("ReferenceEquality") // Images share their unchanged parts.
+  public static boolean hasSameInput(MetadataImage one, MetadataImage other) {
+    return one.partitions() == other.partitions()
+        && one.brokers() == other.brokers()
+        && one.nodes().states() == other.nodes().states()
+        && one.hostings() == other.hostings()
+        && one.settings() == other.settings();
+  }
+
+  private ReassignmentPlan plan() {
+    List<PartitionId> lost = new ArrayList<>();
+    List<PartitionId> others = new ArrayList<>();
+    List<PartitionId> small = new ArrayList<>();
+    Map<List<Integer>, Boolean> wellPlaced = new HashMap<>();
+    image
+        .partitions()
+        .forEach(
+            (id, state) -> {
+              if (state.replicas().size() < image.brokers().size()
+                  && image.replicaCountOf(id).missingIn(state) > 0) {
+                small.add(id);
+              }
+              if (!ReplicaAssignment.of(state).isInProgress()
+                  && wellPlaced.computeIfAbsent(state.replicas(), this::isWellPlaced)) {
+                return;
+              }
+              List<Integer> target = ReplicaAssignment.of(state).target();
+              count(state, target);
+              (target.stream().anyMatch(it -> image.nodes().of(it).lost()) ? lost : others).add(id);
+            });
+    lost.forEach(id -> replace(id, Purpose.HEAL));
+    others.forEach(id -> replace(id, Purpose.DRAIN));
+    small.forEach(this::grow);
+    loads.withoutHost().forEach(this::moveToHost);
+    others.forEach(this::cancelIfUseless);
+    loads.nodes().forEach(this::relieveIfFull);
+    others.forEach(this::spreadOverRacks);
+    balanceReplicas();
+    if (moves.isEmpty() && progressing == 0 && balanceObstacle() == null) {
+      moves.addAll(PreferredLeaderPlanner.balance(image, loads, ReassignmentPlan.MAX_MOVES));
+    }
+    return new ReassignmentPlan(List.copyOf(moves), running, Collections.unmodifiableMap(waiting));
+  }
+
+  /**
+   * Such a partition moves only to grow, for a full disk or the balance. Nearly all are such, and
+   * the controller answers no fetch while it plans.
+   */
+  private boolean isWellPlaced(List<Integer> replicas) {
+    return replicas.stream().allMatch(it -> image.nodes().of(it).stays()) && !sharesRack(replicas);
+  }
+
+  private boolean sharesRack(List<Integer> replicas) {
+    return loads.hasRacks() && loads.racksOf(replicas) < replicas.size();
+  }
+
+  private void count(PartitionState state, List<Integer> target) {
+    if (!ReplicaAssignment.of(state).isInProgress()) {
+      return;
+    }
+    running++;
+    shedding.addAll(state.removing());
+    if (state.leader() == PartitionState.NO_LEADER) {
+      await(Obstacle.NO_LEADER, 1);
+    } else if (state.adding().stream().anyMatch(id -> isFull(id) && !state.isr().contains(id))) {
+      await(Obstacle.DISK_FULL, 1);
+    } else if (target.stream()
+        .allMatch(id -> image.brokers().get(id).eligible() && !state.offline().contains(id))) {
+      progressing++;
+    } else {
+      await(Obstacle.NODE_DOWN, 1);
+    }
+  }
+
+  /** Replaces all leaving replicas in one move, because a move ends only when all are in sync. */
+  private void replace(PartitionId id, Purpose purpose) {
+    PartitionState state = image.partition(id);
+    List<Integer> before = ReplicaAssignment.of(state).target();
+    // A new target would drop an added replica immediately. If it is in sync, it leaves in a later
+    // move.
+    List<Integer> leaving =
+        before.stream()
+            .filter(it -> !image.nodes().of(it).stays())
+            .filter(it -> !(state.adding().contains(it) && state.isr().contains(it)))
+            .toList();
+    if (leaving.isEmpty()) {
+      return;
+    }
+    List<Integer> target = before;
+    for (int from : leaving) {
+      target = loads.withSuccessor(target, from).orElse(target);
+    }
+    boolean isDrained =
+        leaving.stream().noneMatch(it -> image.nodes().of(it).mode() == NodeState.Mode.ACTIVE);
+    if (target.equals(before) && isDrained) {
+      target = shrunk(id, before, leaving);
+    }
+    if (state.leader() == PartitionState.NO_LEADER) {
+      await(Obstacle.NO_LEADER, 1);
+    } else if (!isDrained && 2 * down >= image.activeBrokers().size()) {
+      await(Obstacle.MANY_DOWN, 1);
+    } else if (target.equals(before)) {
+      await(before.containsAll(loads.nodes()) ? Obstacle.NO_NODE : Obstacle.NO_SPACE, 1);
+    } else {
+      start(id, target, purpose, obstacle());
+    }
+  }
+
+  /** Undoes the growth if too few nodes are left. It waits until all of them are in sync. */
+  private List<Integer> shrunk(PartitionId id, List<Integer> before, List<Integer> leaving) {
+    PartitionState state = image.partition(id);
+    List<Integer> kept = before.stream().filter(it -> !leaving.contains(it)).toList();
+    boolean mayShrink =
+        kept.size() >= image.replicaCountOf(id).fewestIn(state)
+            && state.isr().containsAll(kept)
+            && image.activeBrokers().stream().allMatch(it -> kept.contains(it.id()));
+    return mayShrink ? kept : before;
+  }
+
+  /** The minimum of in-sync replicas rises only when the move ends, so writes continue. */
+  private void grow(PartitionId id) {
+    PartitionState state = image.partition(id);
+    if (loads.isMoved(id)
+        || !state.removing().isEmpty()
+        || state.replicas().containsAll(loads.nodes())) {
+      return;
+    }
+    List<Integer> target = loads.withMore(id, image.replicaCountOf(id).missingIn(state));
+    if (state.leader() == PartitionState.NO_LEADER) {
+      await(Obstacle.NO_LEADER, 1);
+    } else if (target.equals(state.replicas())) {
+      await(Obstacle.NO_SPACE, 1);
+    } else {
+      start(id, target, Purpose.GROW, obstacle());
+    }
+  }
+
+  private void moveToHost(PartitionId id) {
+    if (!loads.isMoved(id) && image.partition(id).leader() != PartitionState.NO_LEADER) {
+      loads
+          .withHost(id)
+          .ifPresentOrElse(
+              target -> start(id, target, Purpose.HOST, obstacle()),
+              () -> await(Obstacle.NO_SPACE, 1));
+    }
+  }
+
+  /** The node that a replica is leaving is back, and has fewer replicas than its successor. */
+  private void cancelIfUseless(PartitionId id) {
+    PartitionState state = image.partition(id);
+    if (state.pinned()
+        || state.adding().size() != 1
+        || state.removing().size() != 1
+        || loads.isMoved(id)
+        || obstacle() == Obstacle.PAUSED) {
+      return;
+    }
+    int added = state.adding().get(0);
+    int removed = state.removing().get(0);
+    List<Integer> target = ReplicaAssignment.of(state).target();
+    if (state.isr().contains(removed)
+        && !state.isr().contains(added)
+        && loads.evensOut(target, added, removed)
+        && loads.keepsHosts(id, NodeReplicaCounts.replaced(target, added, removed))) {
+      start(id, NodeReplicaCounts.replaced(target, added, removed), Purpose.CANCEL, null);
+    }
+  }
+
+  /** One replica at a time, because their sizes are not known here. */
+  private void relieveIfFull(int node) {
+    if (!isFull(node) || withdrawMoveTo(node) || shedding.contains(node)) {
+      return;
+    }
+    for (PartitionId id : loads.removableFrom(node)) {
+      Optional<List<Integer>> target =
+          loads
+              .withSuccessor(replicasOf(id), node)
+              .filter(it -> loads.keepsHosts(id, it))
+              .filter(it -> loads.racksOf(it) >= loads.racksOf(replicasOf(id)));
+      if (target.isPresent()) {
+        start(id, target.get(), Purpose.DISK, obstacle());
+        return;
+      }
+    }
+  }
+
+  private boolean isFull(int node) {
+    return image.nodes().of(node).disk() == NodeState.Disk.FULL;
+  }
+
+  /**
+   * Sends one unfinished copy back, or to another node. If all went back at once, the disk would be
+   * free for the same moves again.
+   */
+  private boolean withdrawMoveTo(int node) {
+    for (PartitionId id : image.partitionsOn(node)) {
+      PartitionState state = image.partition(id);
+      boolean isOperators =
+          state.pinned() && state.removing().stream().allMatch(it -> image.nodes().of(it).stays());
+      if (!isUnfinishedCopy(state, node) || isOperators || loads.isMoved(id)) {
+        continue;
+      }
+      List<Integer> before = ReplicaAssignment.of(state).target();
+      Optional<List<Integer>> target =
+          state.removing().stream()
+              .filter(it -> image.nodes().of(it).stays())
+              .findFirst()
+              .map(back -> NodeReplicaCounts.replaced(before, node, back))
+              .or(() -> loads.withSuccessor(before, node));
+      if (target.isPresent() && obstacle() != Obstacle.PAUSED) {
+        start(id, target.get(), Purpose.DISK, null);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Without a leader, any replica may have the longest log. */
+  private static boolean isUnfinishedCopy(PartitionState state, int node) {
+    return state.adding().contains(node)
+        && !state.isr().contains(node)
+        && !state.elr().contains(node)
+        && state.leader() != PartitionState.NO_LEADER;
+  }
+
+  private void spreadOverRacks(PartitionId id) {
+    List<Integer> replicas = replicasOf(id);
+    if (sharesRack(replicas) && loads.isMovable(id)) {
+      replicas.stream()
+          .sorted(Comparator.comparingInt(it -> -loads.of(it)))
+          .flatMap(from -> loads.withSuccessor(replicas, from).stream())
+          .filter(target -> loads.keepsHosts(id, target))
+          .filter(target -> loads.racksOf(target) > loads.racksOf(replicas))
+          .findFirst()
+          .ifPresent(target -> start(id, target, Purpose.RACKS, balanceObstacle()));
+    }
+  }
+
+  private void balanceReplicas() {
+    for (Optional<Move> next = loads.mostUsefulMove();
+        next.isPresent();
+        next = loads.mostUsefulMove()) {
+      Obstacle obstacle = balanceObstacle();
+      if (obstacle != null) {
+        await(obstacle, loads.surplus());
+        return;
+      }
+      start(next.get().partition(), next.get().target(), Purpose.REPLICAS, null);
+    }
+  }
+
+  private List<Integer> replicasOf(PartitionId id) {
+    return image.partition(id).replicas();
+  }
+
+  /** Null when a move may start. */
+  private Obstacle obstacle() {
+    if (image.settings().areMovesPaused()) {
+      return Obstacle.PAUSED;
+    }
+    return progressing + moves.size() >= ReassignmentPlan.MAX_MOVES ? Obstacle.LIMIT : null;
+  }
+
+  /** A node that returns would undo the balance. */
+  private Obstacle balanceObstacle() {
+    boolean isAnyAway =
+        down > 0
+            && image.activeBrokers().stream()
+                .anyMatch(it -> !it.eligible() && !image.nodes().of(it.id()).lost());
+    return isAnyAway ? Obstacle.NODE_DOWN : obstacle();
+  }
+
+  private void start(PartitionId id, List<Integer> target, Purpose purpose, Obstacle obstacle) {
+    if (obstacle == null) {
+      moves.add(new Move(id, target, purpose));
+      loads.moved(id, target);
+    } else {
+      await(obstacle, 1);
+    }
+  }
+
+  private void await(Obstacle obstacle, int count) {
+    waiting.merge(obstacle, count, Integer::sum);
+  }
+}

@@ -1,0 +1,394 @@
+package io.tidemark.internal.controller.recovery;
+
+import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+
+import io.tidemark.common.BackupStatus;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.controller.config.FeatureLevelChanges;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.controller.decision.MetadataDecision;
+import io.tidemark.internal.controller.decision.PartitionLeaderElection;
+import io.tidemark.internal.controller.topic.NewPartitions;
+import io.tidemark.internal.metadata.BackupsImage;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.Origin;
+import io.tidemark.internal.protocol.metadata.ReplicaCount;
+import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import io.tidemark.internal.protocol.metadata.RestoreState.Phase;
+import io.tidemark.internal.protocol.metadata.SettingsOwner;
+import io.tidemark.internal.protocol.metadata.StoreWriter;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
+
+/** The changes of the metadata for backups and restores. Each one is safe to repeat. */
+public final class BackupChanges {
+
+  /** A batch ends after this many records, or after the topic that has exceeded them. */
+  private static final int BATCH_RECORDS = 500;
+
+  private static final ControllerResponse DONE = new ControllerResponse.Done(ErrorCode.NONE);
+  private static final ControllerResponse CHANGED =
+      refuse(ErrorCode.LEADER_NOT_AVAILABLE, "a leader, a topic or a setting has just changed");
+
+  private BackupChanges() {}
+
+  public static MetadataDecision report(BackupStatus status) {
+    return changes -> {
+      changes.add(new MetadataRecord.BackupsChanged(status));
+      return DONE;
+    };
+  }
+
+  public static MetadataDecision writer(UnaryOperator<StoreWriter> change) {
+    return changes -> {
+      changes.add(
+          new MetadataRecord.StoreWriterChanged(change.apply(changes.image().backups().writer())));
+      return DONE;
+    };
+  }
+
+  /**
+   * Succeeds if the leaders that a cut has asked were the only ones. The committed record proves
+   * that no other controller has elected others.
+   */
+  public static MetadataDecision confirmCut(MetadataImage asked, long backupId) {
+    return changes -> {
+      MetadataImage now = changes.image();
+      boolean isSame =
+          asked.topicsByName().equals(now.topicsByName())
+              && asked.acls().all().equals(now.acls().all())
+              && asked.settings().equals(now.settings())
+              && asked.partitions().keySet().stream()
+                  .allMatch(
+                      it -> asked.partition(it).leaderEpoch() == now.partition(it).leaderEpoch());
+      return isSame ? writer(it -> it.advancedTo(backupId)).decide(changes) : CHANGED;
+    };
+  }
+
+  /** Null if the metadata allows a restore of the whole cluster. */
+  public static ControllerResponse refuseRestore(MetadataImage image) {
+    if (image.backups().topics().isEmpty()
+        && image.topicsByName().keySet().stream().anyMatch(TopicName::isOfJournal)) {
+      // An entity that has recovered would keep its empty state.
+      return notEmpty("entities have used its journal");
+    }
+    // The backup's logs may know the same ID, and would drop this producer's batches as retries.
+    return image.nextProducerId() > 0 || !image.backups().topics().isEmpty()
+        ? notEmpty("producers have used it, or it was restored before")
+        : null;
+  }
+
+  public static ControllerResponse notEmpty(String reason) {
+    return refuse(
+        ErrorCode.INVALID_REQUEST,
+        "cannot restore into this cluster, because %s. Nothing was changed. Start nodes with empty directories and tidemark.restore.from; or restore one topic under a new name",
+        reason);
+  }
+
+  /** Begins the restore of a whole cluster. */
+  public static MetadataDecision seal(Cut cut, RestoreState restore, Origin origin) {
+    return changes -> {
+      ControllerResponse refusal = refuseRestore(changes.image());
+      refusal =
+          refusal != null
+              ? refusal
+              : FeatureLevelChanges.adopt(cut.metadata().versions().level(), changes);
+      if (refusal != null) {
+        return refusal;
+      }
+      Collection<RestoreOrder> orders = changes.image().backups().orders().values();
+      changes.add(
+          new MetadataRecord.OriginChanged(
+              origin.with(
+                  orders.stream().findFirst().orElse(RestoreOrder.NONE),
+                  origin.rehearsal() || orders.stream().anyMatch(RestoreOrder::rehearsal))));
+      return enter(restore, Phase.CHECKING, changes);
+    };
+  }
+
+  /** Ends the check of a sealed cluster: the restore goes on, or never began. */
+  public static MetadataDecision checked(Cut cut, boolean isEmpty) {
+    return changes -> {
+      RestoreState restore = changes.image().backups().restore();
+      if (restore.phase() != Phase.CHECKING) {
+        return DONE;
+      }
+      if (!isEmpty || refuseRestore(changes.image()) != null) {
+        changes.add(new MetadataRecord.OriginChanged(Origin.NONE));
+        return enter(restore, Phase.NONE, changes);
+      }
+      long firstId = leap(cut, changes).producerIdAfter(cut.metadata().nextProducerId());
+      changes.add(new MetadataRecord.ProducerIdsGiven(firstId));
+      changes.add(new MetadataRecord.RestoreChanged(restore.in(Phase.CREATING, firstId)));
+      return DONE;
+    };
+  }
+
+  /**
+   * Adds the next settings, ACLs and topics that the cluster lacks. Settings that it has stay. An
+   * empty topic gives way to the backup's, because offsets and transactions name topics by ID.
+   *
+   * @param voters the topics wait for as many brokers, if they need them
+   */
+  public static MetadataDecision create(Cut cut, int voters) {
+    return changes -> {
+      if (changes.image().backups().restore().phase() != Phase.CREATING) {
+        return DONE;
+      }
+      addSettings(cut.metadata(), changes);
+      for (TopicImage topic : cut.topics()) {
+        MetadataImage image = changes.image();
+        if (changes.records().size() >= BATCH_RECORDS) {
+          return DONE;
+        }
+        if (!image.topicsById().containsKey(topic.id())
+            && !image.deletedTopics().contains(topic.id())) {
+          ControllerResponse refusal = add(cut, topic, topic.name(), topic.id(), voters, changes);
+          if (refusal != null) {
+            return changes.isEmpty() ? refusal : DONE;
+          }
+        }
+      }
+      return changes.records().size() >= BATCH_RECORDS
+          ? DONE
+          : enter(changes.image().backups().restore(), Phase.FILLING, changes);
+    };
+  }
+
+  /** The settings of single brokers stay behind, because the brokers are others. */
+  private static void addSettings(MetadataImage source, MetadataBatchBuilder changes) {
+    List<MetadataRecord> records = new ArrayList<>();
+    MetadataImage image = changes.image();
+    source
+        .settings()
+        .all()
+        .forEach(
+            (owner, values) -> {
+              Map<String, String> merged = new TreeMap<>(values);
+              merged.putAll(image.settings().of(owner));
+              if ((owner.kind() != SettingsOwner.Kind.BROKER || owner.name().isEmpty())
+                  && !merged.equals(image.settings().of(owner))) {
+                records.add(new MetadataRecord.SettingsChanged(owner, merged));
+              }
+            });
+    source.acls().all().stream()
+        .filter(it -> !image.acls().all().contains(it))
+        .forEach(it -> records.add(new MetadataRecord.AclCreated(it)));
+    source
+        .hostings()
+        .forEach(
+            (topic, it) -> {
+              // Without hosts, so that the nodes declare their types again for the restored topics.
+              Hosting restored = new Hosting(it.removals(), it.newest(), List.of());
+              if (!restored.equals(image.hosting(topic))) {
+                records.add(new MetadataRecord.HostingChanged(topic, restored));
+              }
+            });
+    records.stream().limit(BATCH_RECORDS).forEach(changes::add);
+  }
+
+  /** Begins the restore of one topic under a new name. */
+  public static MetadataDecision copy(Cut cut, RestoreState restore, UUID newId, int voters) {
+    return changes -> {
+      MetadataImage image = changes.image();
+      TopicImage topic = cut.metadata().topicsByName().get(restore.copy().topic());
+      String name = restore.copy().newName();
+      if (image.backups().isClosed()) {
+        return refuse(
+            ErrorCode.INVALID_REQUEST,
+            "tidemark.restore.from must restore the whole cluster first");
+      }
+      if (TopicName.problemOf(name) != null) {
+        return refuse(ErrorCode.INVALID_TOPIC_EXCEPTION, "%s", TopicName.problemOf(name));
+      }
+      if (image.topicsByName().containsKey(name)) {
+        return refuse(
+            ErrorCode.TOPIC_ALREADY_EXISTS,
+            "topic '%s' already exists, and a restore never overwrites data; choose another name",
+            name);
+      }
+      if (image.topicsById().containsKey(newId)
+          || image.deletedTopics().contains(newId)
+          || newId.equals(PartitionId.METADATA.topicId())) {
+        return refuse(ErrorCode.INVALID_REQUEST, "topic '%s' was deleted during its restore", name);
+      }
+      ControllerResponse refusal = NewPartitions.refuseCount(name, 0, topic.partitions(), image);
+      refusal = refusal != null ? refusal : add(cut, topic, name, newId, voters, changes);
+      return refusal != null ? refusal : enter(restore, Phase.FILLING, changes);
+    };
+  }
+
+  /** Adds a topic without leaders, and returns null; or refuses it. */
+  private static ControllerResponse add(
+      Cut cut, TopicImage topic, String name, UUID id, int voters, MetadataBatchBuilder changes) {
+    List<PartitionState> states =
+        cut.metadata().partitionsOf(topic.name()).stream().map(cut.metadata()::partition).toList();
+    int wanted =
+        states.stream()
+            .mapToInt(PartitionState::replicationFactor)
+            .reduce(topic.replicas().wanted(), Math::max);
+    int brokers = changes.image().activeBrokers().size();
+    if (brokers < Math.min(wanted, voters)) {
+      return refuse(
+          ErrorCode.LEADER_NOT_AVAILABLE,
+          "topic '%s' needs %s replicas, but only %s brokers are registered",
+          name,
+          Math.min(wanted, voters),
+          brokers);
+    }
+    NewPartitions partitions =
+        new NewPartitions(name, states.size(), Math.min(wanted, brokers), List.of());
+    ControllerResponse refusal = partitions.refusal(changes.image());
+    if (refusal != null) {
+      return refusal;
+    }
+    TopicImage empty = changes.image().topicsByName().get(name);
+    if (empty != null) {
+      changes.add(new MetadataRecord.TopicDeleted(empty.id()));
+    }
+    ReplicaCount replicas = new ReplicaCount(partitions.replicationFactor(), wanted);
+    changes.add(
+        new MetadataRecord.TopicCreated(name, id, topic.configs(), topic.defaults(), replicas));
+    changes.add(new MetadataRecord.TopicRestored(id, true));
+    List<List<Integer>> placed = partitions.placement(id, changes.image());
+    RestoreEpochBase leap = leap(cut, changes);
+    for (int i = 0; i < placed.size(); i++) {
+      int epoch = leap.epochAfter(states.get(i).leaderEpoch());
+      int partitionEpoch = leap.epochAfter(states.get(i).partitionEpoch());
+      changes.add(
+          new MetadataRecord.PartitionChanged(
+              new PartitionId(id, i),
+              new PartitionState(
+                  placed.get(i),
+                  List.of(),
+                  List.of(),
+                  PartitionState.NO_LEADER,
+                  epoch,
+                  partitionEpoch,
+                  false)));
+    }
+    return null;
+  }
+
+  private static RestoreEpochBase leap(Cut cut, MetadataBatchBuilder changes) {
+    return new RestoreEpochBase(
+        cut.backup().timeMs(), changes.image().backups().origin().sinceMs());
+  }
+
+  /** The replicas that must be complete before their partition gets a leader. */
+  public static List<Integer> liveReplicas(PartitionId partition, MetadataImage image) {
+    PartitionState state = image.partition(partition);
+    return state.replicas().stream()
+        .filter(it -> image.brokers().get(it).eligible() && !state.offline().contains(it))
+        .toList();
+  }
+
+  /**
+   * Elects the first leaders of a restored topic.
+   *
+   * @param asked all its live replicas have reported a complete log since. A restart or a failed
+   *     log changes the metadata, and voids those reports
+   */
+  public static MetadataDecision open(TopicImage topic, MetadataImage asked) {
+    return changes -> {
+      MetadataImage image = changes.image();
+      List<PartitionId> partitions = asked.partitionsOf(topic.name());
+      if (!image.brokers().equals(asked.brokers())
+          || !partitions.stream().allMatch(it -> asked.partition(it).equals(image.partition(it)))) {
+        return CHANGED;
+      }
+      changes.add(new MetadataRecord.TopicRestored(topic.id(), false));
+      for (PartitionId id : partitions) {
+        if (PartitionLeaderElection.awaitsRecovery(image.partition(id))) {
+          // The lost quorum may have opened it already. An unclean election finds the longest log.
+          continue;
+        }
+        Set<Integer> isr = Set.copyOf(liveReplicas(id, image));
+        changes.reelect(id, (election, state) -> Optional.of(election.alter(state, isr, false)));
+      }
+      return DONE;
+    };
+  }
+
+  /**
+   * Ends a restore whose topics all have leaders, or were deleted. A cluster that has restored its
+   * latest backup by itself needs no operator.
+   */
+  public static MetadataDecision opened() {
+    return changes -> {
+      BackupsImage before = changes.image().backups();
+      if (before.restore().phase() != Phase.FILLING) {
+        return DONE;
+      }
+      enter(before.restore(), Phase.OPEN, changes);
+      boolean isLatest = before.restore().askedMs() == Long.MAX_VALUE;
+      return before.isClosed() && isLatest && !before.origin().rehearsal() ? finish(changes) : DONE;
+    };
+  }
+
+  /** Deletes the half copy of a topic, or closes a half restored cluster. */
+  public static MetadataDecision cancel() {
+    return changes -> {
+      BackupsImage before = changes.image().backups();
+      RestoreState restore = before.restore();
+      if (!restore.running()) {
+        return before.isClosed()
+            ? refuse(
+                ErrorCode.INVALID_REQUEST,
+                "the restore has not begun; restart the nodes without tidemark.restore.from")
+            : DONE;
+      }
+      if (restore.whole()) {
+        // Until its check has ended, the cluster may have data of its own.
+        return restore.phase() == Phase.CHECKING && !before.isClosed()
+            ? checked(null, false).decide(changes)
+            : enter(restore, Phase.CANCELLED, changes);
+      }
+      before.topics().keySet().stream()
+          .filter(before::fills)
+          .forEach(it -> changes.add(new MetadataRecord.TopicDeleted(it)));
+      return enter(
+          restore, changes.image().backups().topics().isEmpty() ? Phase.NONE : Phase.OPEN, changes);
+    };
+  }
+
+  public static ControllerResponse finish(MetadataBatchBuilder changes) {
+    RestoreState restore = changes.image().backups().restore();
+    if (restore.running() || changes.image().backups().isClosed()) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST,
+          "%s",
+          restore.cancelled()
+              ? RestoreState.CANCELLED_TEXT
+              : "the restore still runs; repeat the call that started it to wait for its end");
+    }
+    Origin origin = changes.image().backups().origin();
+    if (origin.rehearsal()) {
+      changes.add(new MetadataRecord.OriginChanged(origin.with(origin.order(), false)));
+    }
+    return restore.phase() == Phase.NONE ? DONE : enter(restore, Phase.NONE, changes);
+  }
+
+  private static ControllerResponse enter(
+      RestoreState restore, Phase phase, MetadataBatchBuilder changes) {
+    long fencedBelow = changes.image().backups().restore().fencedBelow();
+    changes.add(new MetadataRecord.RestoreChanged(restore.in(phase, fencedBelow)));
+    return DONE;
+  }
+}

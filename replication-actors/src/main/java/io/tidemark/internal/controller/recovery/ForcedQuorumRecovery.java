@@ -1,0 +1,146 @@
+package io.tidemark.internal.controller.recovery;
+
+import io.tidemark.common.BackupStatus;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.controller.decision.PartitionLeaderElection;
+import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.MetadataSnapshotCodec;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.Origin;
+import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.metadata.StoreWriter;
+import io.tidemark.internal.quorum.EpochLimits;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Makes one member the only voter, after most voters were lost. Its log becomes the history of the
+ * cluster, including records that it did not know to be committed.
+ *
+ * <p>The lost voters may have decided more. So every number that fences something makes a leap, and
+ * no replica counts as in sync: {@code UncleanElections} asks all of them for their logs.
+ */
+public final class ForcedQuorumRecovery {
+  /** Above the elections that a survivor can have missed, and far below the limit of a leap. */
+  public static final int EPOCH_LEAP = PartitionState.EPOCH_LEAP;
+
+  /** For the offsets, which are also the brokers' epochs, and for producer IDs. */
+  static final long OFFSET_LEAP = 1_000_000_000;
+
+  private ForcedQuorumRecovery() {}
+
+  /**
+   * A generation is above all earlier ones, also those that a restored directory has never seen.
+   *
+   * @param wallClockMs since the epoch
+   */
+  public static long nextGeneration(long known, long wallClockMs) {
+    return Math.max(known + 1, wallClockMs);
+  }
+
+  /**
+   * The snapshot that replaces the survivor's log.
+   *
+   * @param image the metadata of the whole log
+   */
+  public static LogSnapshot snapshot(LogState log, MetadataImage image, Voter survivor) {
+    return new LogSnapshot(
+        log.endOffset() + OFFSET_LEAP,
+        Math.max(log.lastEpoch(), EpochLimits.isDamaged(log) ? 0 : log.vote().epoch()) + EPOCH_LEAP,
+        List.of(survivor),
+        MetadataSnapshotCodec.of(recover(image, log.voters(), survivor.id())));
+  }
+
+  /**
+   * The metadata of a copy as a cluster of its own, which has no backups yet. It is a rehearsal,
+   * because the original has the same timers, calls and jobs.
+   */
+  public static MetadataImage forked(MetadataImage image, UUID cluster) {
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(image);
+    changes.add(new MetadataRecord.ClusterNamed(cluster));
+    changes.add(new MetadataRecord.BackupsChanged(BackupStatus.OFF));
+    // A restore must not take it for the successor of the original's ancestors.
+    changes.add(new MetadataRecord.OriginChanged(Origin.NONE.with(RestoreOrder.NONE, true)));
+    changes.add(new MetadataRecord.StoreWriterChanged(StoreWriter.NONE));
+    return changes.image();
+  }
+
+  public static MetadataImage recover(MetadataImage image, List<Voter> voters, int survivor) {
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(image);
+    changes.add(new MetadataRecord.QuorumRecovered(survivor));
+    BackupChanges.writer(
+            it -> it.recovered(RegisteredBroker.addressHashes(image.brokers().values())))
+        .decide(changes);
+    changes.add(new MetadataRecord.ProducerIdsGiven(image.nextProducerId() + OFFSET_LEAP));
+    for (RegisteredBroker broker : image.brokers().values()) {
+      changes.add(new MetadataRecord.BrokerFenced(broker.id(), broker.epoch(), true));
+    }
+    changes.changeNode(survivor, node -> node.takingVoteOf(NodeState.NOBODY));
+    // Their places stay open: for nodes with the same IDs, or else for other nodes.
+    List<Integer> lost =
+        new ArrayList<>(
+            voters.stream().map(Voter::id).filter(image.brokers()::containsKey).toList());
+    if (!lost.remove((Integer) survivor) && !lost.isEmpty()) {
+      changes.changeNode(lost.remove(0), node -> node.withLost(true));
+    }
+    lost.forEach(id -> changes.changeNode(id, node -> node.withLost(true).takingVoteOf(id)));
+    image
+        .partitions()
+        .forEach(
+            (id, state) ->
+                changes.add(
+                    new MetadataRecord.PartitionChanged(
+                        id, distrusted(state, hasKeptUp(survivor, id, image)))));
+    return changes.image();
+  }
+
+  /** Returns whether an empty log on the survivor means that the partition had no records. */
+  private static boolean hasKeptUp(int survivor, PartitionId id, MetadataImage image) {
+    PartitionState state = image.partition(id);
+    if (PartitionLeaderElection.awaitsRecovery(state)) {
+      return survivor == image.nodes().survivor() && !state.recovering();
+    }
+    if (state.isr().isEmpty() && state.elr().isEmpty()) {
+      return image.backups().fills(id.topicId());
+    }
+    RegisteredBroker broker = image.brokers().get(survivor);
+    boolean hasLeft =
+        (broker.shuttingDown() || broker.expired()) && !state.adding().contains(survivor);
+    return hasLeft || state.isr().contains(survivor) || state.elr().contains(survivor);
+  }
+
+  /** A node has started without its log of the partition. */
+  public static void logLost(int brokerId, PartitionId id, MetadataBatchBuilder changes) {
+    if (brokerId == changes.image().nodes().survivor()
+        && PartitionLeaderElection.awaitsRecovery(changes.image().partition(id))) {
+      changes.reelect(id, (election, state) -> Optional.of(election.alter(state, Set.of(), true)));
+    }
+  }
+
+  private static PartitionState distrusted(PartitionState state, boolean survivorHasKeptUp) {
+    int epoch = state.leaderEpoch() + EPOCH_LEAP;
+    return new PartitionState(
+        state.replicas(),
+        List.of(),
+        List.of(),
+        PartitionState.NO_LEADER,
+        epoch,
+        state.partitionEpoch() + EPOCH_LEAP,
+        !survivorHasKeptUp,
+        state.adding(),
+        state.removing(),
+        state.offline(),
+        PartitionLeaderElection.EPOCH_TO_COME,
+        state.pinned());
+  }
+}

@@ -1,0 +1,38 @@
+package io.tidemark.internal.controller.recovery;
+
+import java.time.Instant;
+
+/**
+ * Where the epochs and producer IDs of a restored cluster begin. They must be above those of the
+ * lost cluster, and of each earlier restore. Nothing knows the latter, so they follow the clock.
+ *
+ * @param backupMs the time of the backup, in ms since the epoch
+ * @param restoreMs the time of the restore
+ */
+record RestoreEpochBase(long backupMs, long restoreMs) {
+  /** Above all elections since the backup, whatever the clocks say. */
+  private static final int MIN_EPOCHS = 1 << 20;
+
+  /** A wrong clock can use up only half of all epochs. A right one gets there in 2060. */
+  private static final int MAX_EPOCH_BY_CLOCK = 1 << 30;
+
+  private static final long FIRST_MS = Instant.parse("2026-01-01T00:00:00Z").toEpochMilli();
+  private static final int PRODUCER_IDS_PER_SECOND = 1 << 12;
+
+  /** One for each second, which is more than a partition uses. */
+  int epochAfter(int inBackup) {
+    return Math.toIntExact(after(inBackup, 1));
+  }
+
+  long producerIdAfter(long inBackup) {
+    return after(inBackup, PRODUCER_IDS_PER_SECOND);
+  }
+
+  private long after(long inBackup, long perSecond) {
+    long least = inBackup + MIN_EPOCHS * perSecond;
+    long byClock = (restoreMs - FIRST_MS) / 1_000 * perSecond;
+    // Soon after an earlier restore, the least number is ahead of the clock.
+    long byAge = least + (restoreMs - backupMs) / 1_000 * perSecond;
+    return Math.max(least, Math.min(Math.max(byClock, byAge), MAX_EPOCH_BY_CLOCK * perSecond));
+  }
+}

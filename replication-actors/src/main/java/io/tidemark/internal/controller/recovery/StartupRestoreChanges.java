@@ -1,0 +1,100 @@
+package io.tidemark.internal.controller.recovery;
+
+import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.config.FeatureLevelChanges;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.BackupsImage;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Keeps a new cluster closed while a node has {@code tidemark.restore.from}. The order is in the
+ * batch of that node's registration, so the node never sees the cluster open and empty.
+ */
+public final class StartupRestoreChanges {
+  /** They would write data, or answer from the empty cluster. */
+  private static final Set<Class<?>> WAITING =
+      Set.of(
+          ControllerRequest.CreateTopic.class,
+          ControllerRequest.CreateInternalTopic.class,
+          ControllerRequest.HostState.class,
+          ControllerRequest.InitProducerId.class,
+          ControllerRequest.CreatePartitions.class,
+          ControllerRequest.AlterTopicConfigs.class,
+          ControllerRequest.DescribeTopicConfigs.class,
+          ControllerRequest.AlterAcls.class,
+          ControllerRequest.ListAcls.class);
+
+  private final Set<Integer> heard = new HashSet<>();
+  private final long activatedAt;
+
+  public StartupRestoreChanges(long now) {
+    this.activatedAt = now;
+  }
+
+  /**
+   * Null if the request may be decided. Perhaps only one voter has the setting. So a cluster begins
+   * with a node that has an order, or when all voters have asked to register.
+   */
+  public ControllerResponse refusalAtFirstStart(
+      ControllerRequest request, MetadataImage committed, List<Voter> voters, long now) {
+    if (!committed.brokers().isEmpty()) {
+      return null;
+    }
+    boolean waits = WAITING.contains(request.getClass());
+    if (request instanceof ControllerRequest.RegisterBroker node) {
+      List<Integer> ids = voters.stream().map(Voter::id).toList();
+      boolean hasNoOrder = RestoreOrder.NONE.equals(node.restore());
+      if (hasNoOrder && ids.contains(node.brokerId())) {
+        heard.add(node.brokerId());
+      }
+      waits =
+          hasNoOrder
+              && !heard.containsAll(ids)
+              && now - activatedAt < FeatureLevelChanges.FIRST_NODES_NANOS;
+    }
+    return waits
+        ? refuse(ErrorCode.LEADER_NOT_AVAILABLE, "the new cluster waits for its voters; try again")
+        : null;
+  }
+
+  /** Null if the request may be decided. */
+  public static ControllerResponse refusal(ControllerRequest request, MetadataImage image) {
+    return image.backups().isClosed() && WAITING.contains(request.getClass())
+        ? refuse(
+            ErrorCode.RESTORING,
+            "%s",
+            image.backups().restore().cancelled()
+                ? RestoreState.CANCELLED_TEXT
+                : "the cluster is being restored; try again")
+        : null;
+  }
+
+  /**
+   * A restart corrects or removes a node's order, unless the restore runs. A cluster with data
+   * ignores it.
+   */
+  public static void set(int brokerId, RestoreOrder order, MetadataBatchBuilder changes) {
+    MetadataImage image = changes.image();
+    BackupsImage backups = image.backups();
+    boolean isNew =
+        image.topicsById().isEmpty()
+            && image.deletedTopics().isEmpty()
+            && image.nextProducerId() == 0;
+    if ((isNew || backups.isClosed())
+        && !backups.restore().running()
+        && !order.equals(backups.orders().getOrDefault(brokerId, RestoreOrder.NONE))) {
+      changes.add(new MetadataRecord.RestoreOrdered(brokerId, order));
+    }
+  }
+}

@@ -1,0 +1,166 @@
+package io.tidemark.internal.controller.topic;
+
+import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.controller.decision.PartitionLeaderElection;
+import io.tidemark.internal.controller.placement.NodeReplicaCounts;
+import io.tidemark.internal.controller.placement.ReplicaPlacement;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ControllerResponse.Failed;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * Partitions to add to a new or an existing topic.
+ *
+ * @param assignment the replicas of each one; empty to choose them here
+ */
+public record NewPartitions(
+    String topic, int count, int replicationFactor, List<List<Integer>> assignment) {
+  public static final int MAX_PARTITIONS = 1_000;
+  static final int ANY_BROKER = -1;
+
+  /**
+   * When a broker fails, one batch changes all of its partitions, and that batch must not be too
+   * large.
+   */
+  public static final int MAX_PARTITIONS_IN_ALL = 10_000;
+
+  /** Null when a topic with {@code present} partitions may have {@code total}. */
+  public static Failed refuseCount(String topic, int present, int total, MetadataImage image) {
+    if (total <= present || total > MAX_PARTITIONS) {
+      return refuse(
+          ErrorCode.INVALID_PARTITIONS,
+          "topic '%s' cannot have %s partitions; allowed: %s to %s",
+          topic,
+          total,
+          present + 1,
+          MAX_PARTITIONS);
+    }
+    int room = MAX_PARTITIONS_IN_ALL - (total - present);
+    if (image.partitions().size() > room && ofApplications(image) > room) {
+      return refuse(
+          ErrorCode.INVALID_PARTITIONS,
+          "topic '%s' cannot have %s partitions: the limit for all topics together is %s, and %s exist already",
+          topic,
+          total,
+          MAX_PARTITIONS_IN_ALL,
+          ofApplications(image));
+    }
+    return null;
+  }
+
+  /** Internal topics do not count, so that the limit does not depend on when they are created. */
+  private static int ofApplications(MetadataImage image) {
+    return image.topicsById().values().stream()
+        .filter(topic -> !TopicName.isInternal(topic.name()))
+        .mapToInt(TopicImage::partitions)
+        .sum();
+  }
+
+  /** Null when the brokers can take these partitions. */
+  public Failed refusal(MetadataImage image) {
+    Map<Integer, RegisteredBroker> brokers = new TreeMap<>();
+    image.activeBrokers().forEach(broker -> brokers.put(broker.id(), broker));
+    if (brokers.values().stream().noneMatch(RegisteredBroker::eligible)) {
+      return refuse(
+          ErrorCode.LEADER_NOT_AVAILABLE,
+          "topic '%s': no broker is available for its replicas; try again",
+          topic);
+    }
+    if (replicationFactor < 1 || replicationFactor > brokers.size()) {
+      return refuse(
+          ErrorCode.INVALID_REPLICATION_FACTOR,
+          "topic '%s' cannot have replication factor %s; allowed: 1 to the number of active brokers, %s so far",
+          topic,
+          replicationFactor,
+          brokers.size());
+    }
+    if (!assignment.isEmpty() && assignment.size() != count) {
+      return refuse(
+          ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+          "topic '%s' gets %s partitions, but the assignment has %s",
+          topic,
+          count,
+          assignment.size());
+    }
+    for (List<Integer> replicas : assignment) {
+      if (replicas.size() != replicationFactor
+          || new HashSet<>(replicas).size() < replicas.size()
+          || !brokers.keySet().containsAll(replicas)
+          || replicas.stream().map(brokers::get).noneMatch(RegisteredBroker::eligible)) {
+        return refuse(
+            ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+            "topic '%s' cannot have a partition on %.200s; allowed: %s different brokers of %s, of which one runs",
+            topic,
+            replicas,
+            replicationFactor,
+            brokers.keySet());
+      }
+    }
+    return null;
+  }
+
+  /**
+   * @param required this broker gets a replica of each partition, if it can take replicas
+   */
+  void addTo(MetadataBatchBuilder changes, int required) {
+    MetadataImage image = changes.image();
+    TopicImage known = image.topicsByName().get(topic);
+    PartitionLeaderElection election = new PartitionLeaderElection(image.brokers(), known.config());
+    int next = known.partitions();
+    for (List<Integer> replicas :
+        assignment.isEmpty() ? placement(known.id(), image) : assignment) {
+      changes.add(
+          new PartitionChanged(
+              new PartitionId(known.id(), next++),
+              election.create(including(required, replicas, image), !assignment.isEmpty())));
+    }
+  }
+
+  /** Keeps the number of racks, and the preferred leader where it can. */
+  private List<Integer> including(int required, List<Integer> replicas, MetadataImage image) {
+    RegisteredBroker broker = image.brokers().get(required);
+    if (broker == null
+        || replicas.contains(required)
+        || !broker.eligible()
+        || !candidates(image).contains(broker)) {
+      return replicas;
+    }
+    int replaced =
+        replicas.stream()
+            .filter(it -> image.brokers().get(it).rack().equals(broker.rack()))
+            .reduce((earlier, later) -> later)
+            .orElse(replicas.get(replicas.size() - 1));
+    return NodeReplicaCounts.replaced(replicas, replaced, required);
+  }
+
+  public List<List<Integer>> placement(UUID topicId, MetadataImage image) {
+    ReplicaPlacement placement = new ReplicaPlacement(candidates(image));
+
+    int toss = Long.hashCode(topicId.getLeastSignificantBits());
+    int shift = Long.hashCode(topicId.getMostSignificantBits());
+    int start = placement.fewestLeaderships(image.preferredLeaders(), replicationFactor, toss);
+    return placement.place(count, replicationFactor, start, shift);
+  }
+
+  /** Leaves out full disks, as long as enough other brokers run. */
+  private List<RegisteredBroker> candidates(MetadataImage image) {
+    List<RegisteredBroker> withRoom =
+        image.activeBrokers().stream()
+            .filter(it -> it.eligible() && image.nodes().of(it.id()).disk() != NodeState.Disk.FULL)
+            .toList();
+    return withRoom.size() >= replicationFactor ? withRoom : image.activeBrokers();
+  }
+}

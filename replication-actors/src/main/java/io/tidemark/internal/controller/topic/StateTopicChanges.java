@@ -1,0 +1,160 @@
+package io.tidemark.internal.controller.topic;
+
+import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.HostState;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RemoveMachineType;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.Hosting.Host;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.ReplicaCount;
+import io.tidemark.internal.protocol.metadata.Retention;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Creates, configures and removes the topics of machines and entities, as their hosts declare. */
+public final class StateTopicChanges {
+  private static final ControllerResponse DONE = new ControllerResponse.Done(ErrorCode.NONE);
+
+  /** Instead of the node's defaults, which could lose or block state. */
+  private static final Map<String, String> DEFAULTS =
+      Map.of(
+          TopicConfig.MIN_INSYNC_REPLICAS, "2",
+          TopicConfig.CLEANUP_POLICY, "compact",
+          TopicConfig.UNCLEAN_LEADER_ELECTION, "false",
+          TopicConfig.RETENTION_BYTES, "unlimited",
+          TopicConfig.RETENTION_TIME, "unlimited",
+          TopicConfig.MAX_MESSAGE_BYTES, "1052672",
+          TopicConfig.TIMESTAMP_TYPE, "CreateTime",
+          // The leader's own clock may be wrong.
+          TopicConfig.TIMESTAMP_AFTER_MAX, "unlimited",
+          TopicConfig.TIMESTAMP_BEFORE_MAX, "unlimited");
+
+  private StateTopicChanges() {}
+
+  public static ControllerResponse host(HostState request, MetadataBatchBuilder changes) {
+    MetadataImage image = changes.image();
+    String name = request.topic().name();
+    Host host = request.host();
+    if (!image.isRegistered(host)) {
+      return refuse(
+          ErrorCode.STALE_BROKER_EPOCH,
+          "this process of node %s is not registered",
+          host.brokerId());
+    }
+    if (image.backups().restore().seals()) {
+      return refuse(ErrorCode.LEADER_NOT_AVAILABLE, "the cluster is being restored; try again");
+    }
+    if (!image.topicsByName().containsKey(name)) {
+      ControllerResponse created = create(request, changes);
+      if (created.error() != ErrorCode.NONE) {
+        return created;
+      }
+    }
+    List<Host> hosts = new ArrayList<>(image.hostsOf(name));
+    if (!hosts.contains(host)) {
+      hosts.add(host);
+      Hosting before = image.hosting(name);
+      Hosting after =
+          new Hosting(before.removals(), newer(before.newest(), host.retention()), hosts);
+      changes.add(new MetadataRecord.HostingChanged(name, after));
+      if (TopicName.isOfMachines(name)) {
+        keepEvents(changes.image().topicsByName().get(name), after.retention().eventsMs(), changes);
+      }
+    }
+    return DONE;
+  }
+
+  private static Retention newer(Retention one, Retention other) {
+    if (one.version() == other.version()) {
+      return one.max(other);
+    }
+    return one.version() > other.version() ? one : other;
+  }
+
+  private static ControllerResponse create(HostState request, MetadataBatchBuilder changes) {
+    CreateTopic asked = request.topic();
+    Map<String, String> defaults = new TreeMap<>(asked.configs());
+    defaults.putAll(DEFAULTS);
+    // Each node runs the journal as soon as its topic exists.
+    int required =
+        TopicName.isOfMachines(asked.name()) ? request.host().brokerId() : NewPartitions.ANY_BROKER;
+    return TopicCreation.create(
+        new CreateTopic(
+                asked.topicId(),
+                asked.name(),
+                asked.partitions(),
+                asked.replicationFactor(),
+                Map.of())
+            .growingTo(ReplicaCount.SAFE),
+        defaults,
+        required,
+        changes);
+  }
+
+  private static void keepEvents(TopicImage topic, long ms, MetadataBatchBuilder changes) {
+    Map<String, String> configs = new TreeMap<>(topic.configs());
+    configs.put(TopicConfig.MIN_COMPACTION_LAG, String.valueOf(ms));
+    if (topic.config().compaction().maxLagMs() < ms) {
+      configs.put(TopicConfig.MAX_COMPACTION_LAG, String.valueOf(ms));
+    }
+    if (!configs.equals(topic.configs())) {
+      changes.add(new MetadataRecord.TopicConfigured(topic.id(), configs));
+    }
+  }
+
+  public static ControllerResponse remove(RemoveMachineType request, MetadataBatchBuilder changes) {
+    MetadataImage image = changes.image();
+    if (image.deletedTopics().contains(request.topicId())) {
+      return DONE;
+    }
+    TopicImage topic = image.topicsByName().get(TopicName.MACHINES + request.type());
+    if (topic == null || !topic.id().equals(request.topicId())) {
+      return refuse(
+          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "machine type '%s' does not exist", request.type());
+    }
+    String obstacle = obstacle(topic.name(), image);
+    if (obstacle != null) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST,
+          "machine type '%s' cannot be removed: %s",
+          request.type(),
+          obstacle);
+    }
+    int removals = image.hosting(topic.name()).removals() + 1;
+    changes.add(new MetadataRecord.TopicDeleted(topic.id()));
+    changes.add(
+        new MetadataRecord.HostingChanged(
+            topic.name(), new Hosting(removals, Retention.NONE, List.of())));
+    return DONE;
+  }
+
+  /** Null if the topic can be removed. */
+  private static String obstacle(String topic, MetadataImage image) {
+    if (topic.equals(TopicName.LOCKS)) {
+      return "a caller may still hold a lock. 'tidemark release-lock' frees one";
+    }
+    if (image.backups().restore().running()) {
+      return "a restore runs. Wait for its end";
+    }
+    if (image.hostings().values().stream().mapToInt(Hosting::removals).sum()
+        >= Hosting.MAX_REMOVALS) {
+      return "a cluster can remove types only %s times".formatted(Hosting.MAX_REMOVALS);
+    }
+    List<Integer> hosts = image.hostsOf(topic).stream().map(Host::brokerId).sorted().toList();
+    return hosts.isEmpty()
+        ? null
+        : "the nodes %s have started it. Restart them without it, or remove those that are gone for good"
+            .formatted(hosts);
+  }
+}

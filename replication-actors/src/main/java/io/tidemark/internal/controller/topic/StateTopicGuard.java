@@ -1,0 +1,85 @@
+package io.tidemark.internal.controller.topic;
+
+import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterTopicConfigs;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+
+/** Keeps topic requests from harming the topics of machines and entities (M4). */
+public final class StateTopicGuard {
+  /** These decide only when compaction runs, or make writes safer. */
+  private static final Set<String> TUNABLE =
+      Set.of(
+          TopicConfig.MIN_INSYNC_REPLICAS,
+          TopicConfig.MIN_CLEANABLE_DIRTY_RATIO,
+          TopicConfig.MAX_COMPACTION_LAG);
+
+  private StateTopicGuard() {}
+
+  /** Null if the request may be decided. */
+  public static ControllerResponse refusal(ControllerRequest request, MetadataImage image) {
+    if (request instanceof CreateTopic it && TopicName.hasStandbys(it.name())) {
+      return refused(
+          ErrorCode.INVALID_TOPIC_EXCEPTION, it.name(), "only the nodes that run it create it");
+    }
+    if (request instanceof ControllerRequest.DeleteTopic it && TopicName.hasStandbys(it.topic())) {
+      String remedy =
+          TopicName.isOfMachines(it.topic())
+              ? "Use removeMachineType or 'tidemark remove-type'"
+              : "Purge single entities";
+      return refused(
+          ErrorCode.INVALID_TOPIC_EXCEPTION,
+          it.topic(),
+          "it cannot be deleted as a topic. " + remedy);
+    }
+    if (request instanceof ControllerRequest.CreatePartitions it
+        && TopicName.hasStandbys(it.topic())) {
+      return refused(ErrorCode.INVALID_PARTITIONS, it.topic(), "its number of partitions is fixed");
+    }
+    return request instanceof AlterTopicConfigs it && TopicName.hasStandbys(it.topic())
+        ? refusalOfSettings(it, image)
+        : null;
+  }
+
+  private static ControllerResponse refusalOfSettings(
+      AlterTopicConfigs request, MetadataImage image) {
+    String topic = request.topic();
+    Set<String> allowed = new TreeSet<>(TUNABLE);
+    if (!TopicName.isOfMachines(topic)) {
+      // The application's code declares no retention for the journal.
+      allowed.add(TopicConfig.MIN_COMPACTION_LAG);
+    }
+    if (!allowed.containsAll(request.set().keySet()) || !allowed.containsAll(request.reset())) {
+      return refused(
+          ErrorCode.INVALID_CONFIG, topic, "only these settings can be changed: " + allowed);
+    }
+    int most =
+        Math.max(
+            2,
+            image.partitionsOf(topic).stream()
+                .mapToInt(it -> image.partition(it).replicationFactor() - 1)
+                .min()
+                .orElse(0));
+    String asked = request.set().getOrDefault(TopicConfig.MIN_INSYNC_REPLICAS, "2");
+    return IntStream.rangeClosed(2, most).mapToObj(String::valueOf).anyMatch(asked::equals)
+        ? null
+        : refused(
+            ErrorCode.INVALID_CONFIG,
+            topic,
+            "it must survive the loss of a node: %s = %.20s; allowed: 2 to %s"
+                .formatted(TopicConfig.MIN_INSYNC_REPLICAS, asked, most));
+  }
+
+  private static ControllerResponse refused(ErrorCode error, String topic, String rule) {
+    return refuse(error, "topic '%s' is for replicated state, so %s", topic, rule);
+  }
+}

@@ -1,0 +1,148 @@
+package io.tidemark.internal.controller.topic;
+
+import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.controller.decision.ReplicaAssignment;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterTopicConfigs;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreatePartitions;
+import io.tidemark.internal.protocol.controller.ControllerRequest.DeleteTopic;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.ControllerResponse.Done;
+import io.tidemark.internal.protocol.controller.ControllerResponse.Failed;
+import io.tidemark.internal.protocol.controller.ControllerResponse.TopicConfigs;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicConfigured;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicDeleted;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+
+/**
+ * Deletes, extends and configures existing topics. A repeated request succeeds without a change.
+ */
+public final class TopicChanges {
+  private static final Done DONE = new Done(ErrorCode.NONE);
+
+  private TopicChanges() {}
+
+  public static ControllerResponse delete(DeleteTopic request, MetadataBatchBuilder changes) {
+    if (changes.image().deletedTopics().contains(request.topicId())) {
+      return DONE;
+    }
+    return change(
+        request.topic(),
+        changes,
+        topic -> {
+          if (!topic.id().equals(request.topicId())) {
+            return unknown(topic.name());
+          }
+          changes.add(new TopicDeleted(topic.id()));
+          return DONE;
+        });
+  }
+
+  public static ControllerResponse extend(CreatePartitions request, MetadataBatchBuilder changes) {
+    return change(
+        request.topic(),
+        changes,
+        topic -> request.count() == topic.partitions() ? DONE : extend(topic, request, changes));
+  }
+
+  private static ControllerResponse extend(
+      TopicImage topic, CreatePartitions request, MetadataBatchBuilder changes) {
+
+    MetadataImage image = changes.image();
+    if (image.backups().fills(topic.id())) {
+      return refuse(
+          ErrorCode.INVALID_PARTITIONS,
+          "topic '%s' cannot get more partitions until it is restored",
+          topic.name());
+    }
+    int replicas =
+        ReplicaAssignment.of(image.partition(new PartitionId(topic.id(), 0))).target().size();
+    NewPartitions added =
+        new NewPartitions(
+            topic.name(), request.count() - topic.partitions(), replicas, request.assignment());
+    Failed refusal =
+        NewPartitions.refuseCount(topic.name(), topic.partitions(), request.count(), image);
+    refusal = refusal == null ? added.refusal(image) : refusal;
+    if (refusal != null) {
+      return refusal;
+    }
+    added.addTo(changes, NewPartitions.ANY_BROKER);
+    return DONE;
+  }
+
+  public static ControllerResponse configure(
+      AlterTopicConfigs request, MetadataBatchBuilder changes) {
+    return change(request.topic(), changes, topic -> configure(topic, request, changes));
+  }
+
+  private static ControllerResponse configure(
+      TopicImage topic, AlterTopicConfigs request, MetadataBatchBuilder changes) {
+    Map<String, String> configs = new HashMap<>(topic.configs());
+    request.reset().forEach(configs::remove);
+    configs.putAll(request.set());
+    String problem = TopicConfig.problemOf(topic.withDefaults(configs));
+    if (problem == null) {
+      problem = TopicConfig.sizeProblemOf(request.set(), changes.image().maxBatchBytes());
+    }
+
+    if (problem == null
+        && topic.config().tiering() != null
+        && topic.withConfigs(configs).config().tiering() == null
+        && changes.image().backups().hasHadStore()) {
+      problem =
+          "tiering cannot be switched off, because old records may be only in the store. To keep all new records on the disks, set local.retention.bytes and local.retention.ms to -1";
+    }
+    if (problem != null) {
+      return refuse(ErrorCode.INVALID_CONFIG, "topic '%s': %s", topic.name(), problem);
+    }
+    if (!configs.equals(topic.configs())) {
+      changes.add(new TopicConfigured(topic.id(), configs));
+    }
+    if (topic.withConfigs(configs).config().minInsyncReplicas()
+        != topic.config().minInsyncReplicas()) {
+      // The ELR is complete only if leader and controller use the same minimum. So the ELR is
+      // computed again, and a new partition epoch rejects proposals of a leader with the old one.
+      for (PartitionId partition : changes.image().partitionsOf(topic.name())) {
+        changes.reelect(
+            partition,
+            (election, state) ->
+                Optional.of(election.alter(state, Set.copyOf(state.isr()), state.recovering())));
+      }
+    }
+    return DONE;
+  }
+
+  public static ControllerResponse configs(String name, MetadataImage image) {
+    TopicImage topic = name == null ? null : image.topicsByName().get(name);
+    return topic == null ? unknown(name) : new TopicConfigs(ErrorCode.NONE, topic.allConfigs());
+  }
+
+  private static ControllerResponse change(
+      String name, MetadataBatchBuilder changes, Function<TopicImage, ControllerResponse> change) {
+    TopicImage topic = name == null ? null : changes.image().topicsByName().get(name);
+    if (topic == null) {
+      return unknown(name);
+    }
+    return TopicName.INTERNAL.contains(name)
+        ? refuse(
+            ErrorCode.INVALID_TOPIC_EXCEPTION,
+            "topic '%s' is internal; only its replicas can be changed",
+            name)
+        : change.apply(topic);
+  }
+
+  private static Failed unknown(String name) {
+    return refuse(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "topic '%s' does not exist", name);
+  }
+}

@@ -1,0 +1,186 @@
+package io.tidemark.internal.controller.topic;
+
+import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateInternalTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.ControllerResponse.Failed;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
+import io.tidemark.internal.protocol.metadata.ReplicaCount;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Function;
+
+/** Creates a topic with all of its partitions in one atomic batch. */
+public final class TopicCreation {
+
+  /** Settings that the coordinators depend on, independent of defaults for other topics. */
+  private static final Map<String, String> INTERNAL_CONFIG =
+      Map.of(
+          TopicConfig.MIN_INSYNC_REPLICAS, "2",
+          TopicConfig.UNCLEAN_LEADER_ELECTION, "false",
+          TopicConfig.MAX_MESSAGE_BYTES, "1052672",
+          TopicConfig.RETENTION_BYTES, "unlimited",
+          TopicConfig.RETENTION_TIME, "unlimited");
+
+  private TopicCreation() {}
+
+  /**
+   * Creates an internal topic, if it does not exist.
+   *
+   * @param voters how many voters the quorum is meant to have; fewer than the settings list, if the
+   *     cluster has shrunk
+   */
+  public static ControllerResponse createInternal(
+      CreateInternalTopic request, int voters, MetadataBatchBuilder changes) {
+    TopicImage known = changes.image().topicsByName().get(request.name());
+    if (known != null) {
+      return new ControllerResponse.TopicCreated(ErrorCode.NONE, known.id());
+    }
+    CreateTopic topic =
+        new CreateTopic(request.topicId(), request.name(), request.partitions(), 0, INTERNAL_CONFIG)
+            .growingTo(ReplicaCount.SAFE);
+    return fitted(
+        topic,
+        Math.min(voters, request.brokers()),
+        changes.image(),
+        it -> place(it, Map.of(), NewPartitions.ANY_BROKER, changes));
+  }
+
+  /**
+   * Creates a client's topic.
+   *
+   * @param voters how many voters the quorum is meant to have
+   */
+  public static ControllerResponse createRequested(
+      CreateTopic request, Map<String, String> defaults, int voters, MetadataBatchBuilder changes) {
+    return fitted(
+        request,
+        voters,
+        changes.image(),
+        it -> create(it, defaults, NewPartitions.ANY_BROKER, changes));
+  }
+
+  /** Chooses the initial number of replicas if the request leaves it open, and then goes on. */
+  private static ControllerResponse fitted(
+      CreateTopic request,
+      int expectedBrokers,
+      MetadataImage image,
+      Function<CreateTopic, ControllerResponse> next) {
+    if (request.replicationFactor() != 0
+        || request.name() == null
+        || image.topicsByName().containsKey(request.name())) {
+      return next.apply(request);
+    }
+    int brokers = image.activeBrokers().size();
+    int replicas = Math.min(request.wantedReplicas(), Math.max(brokers, expectedBrokers));
+    if (brokers < replicas) {
+      return refuse(
+          ErrorCode.LEADER_NOT_AVAILABLE,
+          "topic '%s' needs %s replicas, but only %s brokers are registered; try again",
+          request.name(),
+          replicas,
+          brokers);
+    }
+    return next.apply(request.withReplicas(replicas, request.wantedReplicas()));
+  }
+
+  /**
+   * @param defaults for settings that the request does not contain. They are stored with the topic,
+   *     because the defaults can differ between nodes and change later
+   * @param required see {@link NewPartitions#addTo}
+   */
+  static ControllerResponse create(
+      CreateTopic request,
+      Map<String, String> defaults,
+      int required,
+      MetadataBatchBuilder changes) {
+    MetadataImage image = changes.image();
+    String name = request.name();
+    String problem = TopicName.problemOf(name);
+    if (problem != null) {
+      return refuse(ErrorCode.INVALID_TOPIC_EXCEPTION, "%s", problem);
+    }
+    if (TopicName.INTERNAL.contains(name)) {
+      return refuse(
+          ErrorCode.INVALID_TOPIC_EXCEPTION,
+          "topic '%s' is internal: it is created automatically at its first use",
+          name);
+    }
+    if (request.topicId() == null) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST, "the request to create topic '%s' has no topic id", name);
+    }
+    if (request.topicId().equals(PartitionId.METADATA.topicId())) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST, "topic '%s' cannot have the id of the metadata log", name);
+    }
+    TopicImage known = image.topicsByName().get(name);
+    if (known != null && known.id().equals(request.topicId())) {
+      // This is a retry: the answer to an earlier request was lost.
+      return new ControllerResponse.TopicCreated(ErrorCode.NONE, known.id());
+    }
+    if (known != null || image.topicsById().containsKey(request.topicId())) {
+      return refuse(ErrorCode.TOPIC_ALREADY_EXISTS, "topic '%s' already exists", name);
+    }
+    if (image.deletedTopics().contains(request.topicId())) {
+      // A late retry. Brokers may still have logs with this ID.
+      return refuse(ErrorCode.INVALID_REQUEST, "topic '%s' was created, and deleted since", name);
+    }
+    Failed refusal = NewPartitions.refuseCount(name, 0, request.partitions(), image);
+    return refusal != null ? refusal : place(request, defaults, required, changes);
+  }
+
+  private static ControllerResponse place(
+      CreateTopic request,
+      Map<String, String> defaults,
+      int required,
+      MetadataBatchBuilder changes) {
+    if (changes.image().backups().restore().seals()) {
+      return refuse(
+          ErrorCode.LEADER_NOT_AVAILABLE,
+          "topic '%s': the cluster is being restored; try again",
+          request.name());
+    }
+    NewPartitions partitions =
+        new NewPartitions(
+            request.name(),
+            request.partitions(),
+            request.replicationFactor(),
+            request.assignment());
+    Failed refusal = partitions.refusal(changes.image());
+    if (refusal != null) {
+      return refusal;
+    }
+    if (request.configs() == null) {
+      return refuse(
+          ErrorCode.INVALID_CONFIG,
+          "the request to create topic '%s' has no settings",
+          request.name());
+    }
+    Map<String, String> all = new HashMap<>(defaults);
+    all.putAll(request.configs());
+    String problem = TopicConfig.problemOf(all);
+    if (problem == null && !TopicName.INTERNAL.contains(request.name())) {
+      problem = TopicConfig.sizeProblemOf(request.configs(), changes.image().maxBatchBytes());
+    }
+
+    if (problem != null) {
+      return refuse(ErrorCode.INVALID_CONFIG, "topic '%s': %s", request.name(), problem);
+    }
+    int initial = request.replicationFactor();
+    ReplicaCount replicas = new ReplicaCount(initial, Math.max(initial, request.wantedReplicas()));
+    changes.add(
+        new TopicCreated(request.name(), request.topicId(), request.configs(), defaults, replicas));
+    partitions.addTo(changes, required);
+    return new ControllerResponse.TopicCreated(ErrorCode.NONE, request.topicId());
+  }
+}

@@ -1,0 +1,37 @@
+package io.tidemark.internal.controller.topic;
+
+import io.tidemark.internal.controller.decision.ControllerEffect;
+import io.tidemark.internal.controller.decision.ControllerEffect.Warn;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import java.util.List;
+
+/**
+ * Warns about the first topic that keeps its records forever only because that is the default. Such
+ * topics fill up the disks.
+ */
+public final class UnlimitedRetentionWarning {
+  private boolean warned;
+
+  public void created(CreateTopic request, MetadataImage image, List<ControllerEffect> effects) {
+    TopicConfig config = image.topicsById().get(request.topicId()).config();
+    boolean asked =
+        request.configs().containsKey(TopicConfig.RETENTION_BYTES)
+            || request.configs().containsKey(TopicConfig.RETENTION_TIME);
+    boolean unlimited =
+        config.retentionBytes() == TopicConfig.UNLIMITED
+            && config.retentionMs() == TopicConfig.UNLIMITED;
+    if (unlimited && config.compaction() == null && !asked && !warned) {
+      warned = true;
+      String message =
+          "Topic '%s' keeps its records forever, which fills up the disks. Set %s or %s when you"
+              + " create a topic; 'unlimited' confirms that this is intended. This warning is not repeated for"
+              + " other topics";
+      effects.add(
+          new Warn(
+              message.formatted(
+                  request.name(), TopicConfig.RETENTION_TIME, TopicConfig.RETENTION_BYTES)));
+    }
+  }
+}

@@ -1,0 +1,424 @@
+package io.tidemark.internal.coordinator;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.coordinator.CoordinatorEffect.Append;
+import io.tidemark.internal.coordinator.CoordinatorEffect.DeleteBefore;
+import io.tidemark.internal.coordinator.CoordinatorEffect.Read;
+import io.tidemark.internal.coordinator.CoordinatorEffect.Reply;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.metadata.TopicRestoreState;
+import io.tidemark.internal.protocol.NodeTag;
+import io.tidemark.internal.protocol.Request;
+import io.tidemark.internal.protocol.Response;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Runs a {@link CoordinatorShard} on one partition of an internal topic, during one leader epoch. A
+ * pure core. It first writes its own record. When that is committed, everything that earlier
+ * coordinators have written is committed too. It reads all of that before it answers any request.
+ *
+ * <p>States: starting (writing its first record) → loading (reading) → active → stopped; it can
+ * stop in any state. When the result of a write is unknown, it stops. The next coordinator, perhaps
+ * on the same node, finds out the result by reading.
+ *
+ * <p>Invariant: an answer is sent only after all facts in it are committed.
+ *
+ * @param <Q> type of requests
+ * @param <A> type of answers
+ * @param <R> type of records
+ */
+public final class Coordinator<Q, A, R extends CoordinatorRecord> {
+  private static final long NANOS_PER_MS = 1_000_000;
+  private static final int MAX_RECORDS = 1_000;
+
+  private static final long NO_REQUEST = -1;
+
+  private enum Phase {
+    STARTING,
+    LOADING,
+    ACTIVE,
+    STOPPED
+  }
+
+  /**
+   * A record as read from the log.
+   *
+   * @param batchEpoch the leader epoch in which its batch was written
+   */
+  public record StoredRecord<R>(long offset, int batchEpoch, R record) {}
+
+  /**
+   * @param after the number of records that must be committed first
+   */
+  private record Deferred(long after, Runnable action) {}
+
+  /**
+   * @param cause the token of the request that has added the records
+   */
+  private record Unwritten<R>(long cause, Supplier<List<R>> records) {}
+
+  /**
+   * @param written the number of records that are committed with it
+   */
+  private record InFlight<R>(List<R> records, long written) {}
+
+  private final class Log implements CoordinatorLog<R> {
+    @Override
+    public void appendAll(Supplier<List<R>> records) {
+      unwritten.add(new Unwritten<>(deciding, records));
+      enqueued++;
+    }
+
+    @Override
+    @SuppressWarnings("unchecked")
+    public <T extends Response> void ask(Request<T> request, Consumer<T> answer) {
+      long id = nextRequestId++;
+      long cause = deciding;
+      asked.put(id, response -> decide(cause, () -> answer.accept((T) response)));
+      afterCommit(() -> effects.add(new CoordinatorEffect.Ask<>(id, request)));
+    }
+
+    @Override
+    public Runnable ofThisRequest(Runnable work) {
+      long cause = deciding;
+      return () -> decide(cause, work);
+    }
+
+    @Override
+    public void warn(String message) {
+      effects.add(new CoordinatorEffect.Warn<>(message));
+    }
+
+    @Override
+    public String reserve(long heapBytes) {
+      if (memory == null || heapBytes <= 0) {
+        return null;
+      }
+      if (!memory.hasRoom(heapBytes)) {
+        return memory.refusal();
+      }
+      memory.add(heapBytes);
+      return null;
+    }
+
+    void afterCommit(Runnable action) {
+      deferred.add(new Deferred(enqueued, action));
+    }
+  }
+
+  private final int epoch;
+  private final CoordinatorSettings settings;
+  private final Log log = new Log();
+  private final CoordinatorShard<Q, A, R> machine;
+  private final CoordinatorLogRewriter<R> rewrite;
+  private final Function<CoordinatorLog<R>, CoordinatorShard<Q, A, R>> shards;
+  private final Deque<Unwritten<R>> unwritten = new ArrayDeque<>();
+  private final Deque<Deferred> deferred = new ArrayDeque<>();
+  private final Set<Long> unanswered = new LinkedHashSet<>();
+  private List<CoordinatorEffect<A, R>> effects = new ArrayList<>();
+  private final Map<Long, Consumer<Response>> asked = new HashMap<>();
+  private long nextRequestId;
+  private final Deque<NodeTag> fenced = new ArrayDeque<>();
+  private Phase phase = Phase.STARTING;
+  private long firstOffset = -1;
+  private final Deque<InFlight<R>> inFlight = new ArrayDeque<>();
+  private long retryAt = Long.MAX_VALUE;
+
+  /** Null if the state counts its memory itself. */
+  private MemoryAccount memory;
+
+  private long countAt = Long.MIN_VALUE;
+
+  /** The token of the request whose work runs now. An exception leaves it set. */
+  private long deciding = NO_REQUEST;
+
+  /** The token of the request behind each record in flight. */
+  private final IdentityHashMap<R, Long> causes = new IdentityHashMap<>();
+
+  /**
+   * Total number of records added to {@link #unwritten}, how many of them were written, and how
+   * many are committed.
+   */
+  private long enqueued;
+
+  private long written;
+  private long committed;
+
+  /**
+   * @param epoch the partition's leader epoch
+   */
+  public Coordinator(
+      int epoch,
+      CoordinatorSettings settings,
+      Function<CoordinatorLog<R>, CoordinatorShard<Q, A, R>> machine) {
+    this.epoch = epoch;
+    this.settings = settings;
+    this.shards = machine;
+    this.machine = machine.apply(log);
+    this.rewrite = new CoordinatorLogRewriter<>(settings.rewriteBytes());
+  }
+
+  public List<CoordinatorEffect<A, R>> start() {
+    inFlight.add(new InFlight<>(List.of(machine.started()), 0));
+    return List.of(new Append<>(inFlight.peek().records()));
+  }
+
+  /** It closes the account when it stops. */
+  public void countIn(MemoryAccount account) {
+    memory = account;
+  }
+
+  public int epoch() {
+    return epoch;
+  }
+
+  /** Returns whether it has written only its first record so far. */
+  public boolean isStarting() {
+    return phase == Phase.STARTING;
+  }
+
+  /** The oldest append is committed in this epoch, beginning at this offset. */
+  public List<CoordinatorEffect<A, R>> appended(long baseOffset) {
+    InFlight<R> oldest = inFlight.poll();
+    if (phase == Phase.STARTING) {
+      phase = Phase.LOADING;
+      firstOffset = baseOffset;
+      effects.add(new Read<>(-1));
+    } else if (phase == Phase.ACTIVE) {
+      oldest.records().forEach(causes::remove);
+      committed = oldest.written();
+      oldest.records().forEach(rewrite::written);
+      rewrite.appended(baseOffset).ifPresent(offset -> effects.add(new DeleteBefore<>(offset)));
+    }
+    return finish();
+  }
+
+  /** See {@link CoordinatorShard#pacesAppends}. */
+  public List<CoordinatorEffect<A, R>> appendNext() {
+    append();
+    return finish();
+  }
+
+  /**
+   * The leader wrote nothing, because too few replicas are in sync. The append is repeated after a
+   * pause.
+   */
+  public void appendRefused(long now) {
+    retryAt = now + settings.retryBackoffMs() * NANOS_PER_MS;
+  }
+
+  /**
+   * Handles committed records, in order.
+   *
+   * @param nextOffset the next offset to read
+   */
+  public List<CoordinatorEffect<A, R>> read(
+      List<StoredRecord<R>> records, long nextOffset, long now) {
+    if (phase != Phase.LOADING) {
+      return List.of();
+    }
+    for (StoredRecord<R> stored : records) {
+      if (stored.record().epoch() == stored.batchEpoch() && stored.offset() < firstOffset) {
+        rewrite.written(stored.record());
+        machine.load(stored.record());
+      }
+    }
+    if (nextOffset <= firstOffset) {
+      return List.of(new Read<>(nextOffset));
+    }
+    phase = Phase.ACTIVE;
+    machine.lead(firstOffset, now);
+    return finish();
+  }
+
+  /**
+   * @param token returned in the {@link Reply}
+   */
+  public List<CoordinatorEffect<A, R>> on(long token, Q request, long now) {
+    if (phase == Phase.STOPPED) {
+      reply(token, notCoordinator());
+    } else if (phase != Phase.ACTIVE) {
+      reply(
+          token,
+          machine.refused(
+              ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+              "the coordinator is still reading its log; try again"));
+    } else if (unanswered.size() >= settings.maxPendingReplies()) {
+      String reason = "%s requests are already waiting for the coordinator's log; try again later";
+      reply(
+          token, machine.refused(ErrorCode.REQUEST_TIMED_OUT, reason.formatted(unanswered.size())));
+    } else {
+      unanswered.add(token);
+      decide(
+          token,
+          () -> machine.on(request, answer -> log.afterCommit(() -> reply(token, answer)), now));
+    }
+    return finish();
+  }
+
+  /** Handles the answer to a {@link CoordinatorEffect.Ask}. */
+  public List<CoordinatorEffect<A, R>> answered(long requestId, Response response) {
+    if (phase == Phase.ACTIVE) {
+      asked.remove(requestId).accept(response);
+    }
+    return finish();
+  }
+
+  private void decide(long token, Runnable work) {
+    long outer = deciding;
+    deciding = token;
+    work.run();
+    deciding = outer;
+  }
+
+  /** After an exception: the token of the request that has caused it; −1 for none. */
+  long failedToken() {
+    return deciding;
+  }
+
+  /**
+   * Encodes the records of an append. It also loads them into an empty shard, so that it throws if
+   * the next coordinator would. A log may begin at any record.
+   */
+  Deque<byte[]> encode(List<R> records, Function<R, byte[]> encoder, Function<byte[], R> decoder) {
+    CoordinatorShard<Q, A, R> trial = shards.apply(new DryRunCoordinatorLog<>());
+    Deque<byte[]> encoded = new ArrayDeque<>();
+    for (R record : records) {
+      decide(
+          causes.getOrDefault(record, NO_REQUEST),
+          () -> {
+            encoded.add(encoder.apply(record));
+            trial.load(decoder.apply(encoded.getLast()));
+          });
+    }
+    return encoded;
+  }
+
+  private void reply(long token, A answer) {
+    unanswered.remove(token);
+    effects.add(new Reply<>(token, answer));
+  }
+
+  private A notCoordinator() {
+    return machine.refused(
+        ErrorCode.NOT_COORDINATOR,
+        "this broker is no longer the coordinator; find the new one, and try again");
+  }
+
+  void restoreChanged(TopicRestoreState restore) {
+    machine.restoreChanged(restore);
+  }
+
+  /** See {@link CoordinatorShard#nodeFenced}. While the log is loaded, the nodes are kept. */
+  public List<CoordinatorEffect<A, R>> nodesFenced(List<NodeTag> nodes) {
+    fenced.removeAll(nodes);
+    fenced.addAll(nodes);
+    return finish();
+  }
+
+  /** Sets all existing topics by name. */
+  public List<CoordinatorEffect<A, R>> topicsChanged(Map<String, TopicIdAndPartitionCount> topics) {
+    machine.topicsChanged(topics);
+    return finish();
+  }
+
+  /**
+   * @param wallClockMs the agreed time in ms since the epoch; −1 while it is unknown
+   */
+  public List<CoordinatorEffect<A, R>> timePassed(long now, long wallClockMs) {
+    if (memory != null && now >= countAt) {
+      countAt = now + 1_000 * NANOS_PER_MS;
+      memory.set(machine.heapBytes());
+      machine.usedRatios().forEach(memory::report);
+    }
+    if (retryAt <= now && !inFlight.isEmpty()) {
+      retryAt = Long.MAX_VALUE;
+      effects.add(new Append<>(inFlight.peek().records()));
+    }
+    if (phase == Phase.ACTIVE) {
+      machine.timePassed(now, wallClockMs);
+    }
+    return finish();
+  }
+
+  /**
+   * Stops the coordinator, because another one has replaced it or the result of the last append is
+   * unknown.
+   */
+  public List<CoordinatorEffect<A, R>> stop() {
+    phase = Phase.STOPPED;
+    if (memory != null) {
+      memory.close();
+    }
+
+    inFlight.clear();
+    List.copyOf(unanswered).forEach(token -> reply(token, notCoordinator()));
+    return finish();
+  }
+
+  /** Ends the handling of an input, and returns its effects. */
+  private List<CoordinatorEffect<A, R>> finish() {
+    if (phase == Phase.ACTIVE) {
+      while (!fenced.isEmpty()) {
+        machine.nodeFenced(fenced.poll());
+      }
+      while (!deferred.isEmpty() && deferred.peek().after() <= committed) {
+        deferred.poll().action().run();
+      }
+      if (inFlight.isEmpty() && !machine.pacesAppends()) {
+        append();
+      }
+    }
+    List<CoordinatorEffect<A, R>> done = effects;
+    effects = new ArrayList<>();
+    return done;
+  }
+
+  private void append() {
+    rewrite.nextBatch(machine.keys());
+    List<R> records = new ArrayList<>();
+    // The rewrite gets half of each batch, so that it finishes under any load.
+    int bytes = rewriteUpTo(settings.appendBytes() / 2, records);
+    while (!unwritten.isEmpty()
+        && !rewrite.isWithinKey()
+        && bytes < settings.appendBytes()
+        && records.size() < MAX_RECORDS) {
+      Unwritten<R> next = unwritten.poll();
+      deciding = next.cause();
+      for (R record : next.records().get()) {
+        causes.put(record, deciding);
+        records.add(record);
+        bytes += record.estimatedBytes();
+      }
+      deciding = NO_REQUEST;
+      written++;
+    }
+    if (!records.isEmpty()) {
+      inFlight.add(new InFlight<>(records, written));
+      effects.add(new Append<>(records));
+    }
+  }
+
+  private int rewriteUpTo(int maxBytes, List<R> records) {
+    int bytes = 0;
+    while (rewrite.hasNext() && bytes < maxBytes && records.size() < MAX_RECORDS / 2) {
+      R record = rewrite.next(machine::stateOf);
+      if (record != null) {
+        records.add(record);
+        bytes += record.estimatedBytes();
+      }
+    }
+    return bytes;
+  }
+}

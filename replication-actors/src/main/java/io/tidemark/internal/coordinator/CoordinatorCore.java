@@ -1,0 +1,45 @@
+package io.tidemark.internal.coordinator;
+
+import io.tidemark.internal.clock.AgreedTime;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.Request;
+import io.tidemark.internal.protocol.Response;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** The inputs of a pure core with coordinators. One actor runs each such core. */
+public interface CoordinatorCore {
+  /**
+   * Sets the time of the next input.
+   *
+   * @param now monotonic time in nanoseconds
+   */
+  CoordinatorCore at(long now, AgreedTime time);
+
+  List<CoordinatorRuntimeEffect> imageChanged(MetadataImage image);
+
+  /**
+   * @param answer gets exactly one answer
+   */
+  List<CoordinatorRuntimeEffect> asked(Request<?> request, Consumer<Response> answer);
+
+  List<CoordinatorRuntimeEffect> answered(long requestId, Response response);
+
+  List<CoordinatorRuntimeEffect> timePassed();
+
+  /** Call {@link #timePassed} within this time; 0 when the core is idle. */
+  int tickMs();
+
+  /** Call {@link #deadlineReached} at this time, far more exactly than a tick; or never. */
+  default long nextDeadline() {
+    return Long.MAX_VALUE;
+  }
+
+  /** It may be called early. */
+  default List<CoordinatorRuntimeEffect> deadlineReached() {
+    return List.of();
+  }
+
+  /** Refuses the requests that wait. */
+  void stop();
+}

@@ -1,0 +1,28 @@
+package io.tidemark.internal.coordinator;
+
+import io.tidemark.internal.protocol.Request;
+import java.util.List;
+
+/** An action that a {@code Coordinator} requests. */
+public sealed interface CoordinatorEffect<A, R> {
+
+  /**
+   * Writes these records in order with acks=all. Report the result with {@code appended} or {@code
+   * appendRefused}, or with {@code stop} when it is unknown. Report them in order. Only {@link
+   * CoordinatorShard#pacesAppends} allows several at a time.
+   */
+  record Append<A, R>(List<R> records) implements CoordinatorEffect<A, R> {}
+
+  /** Reads committed records from this offset on; −1 for the log's start. */
+  record Read<A, R>(long offset) implements CoordinatorEffect<A, R> {}
+
+  /** Sends a request to its handler. Report exactly one answer with {@code answered}. */
+  record Ask<A, R>(long requestId, Request<?> request) implements CoordinatorEffect<A, R> {}
+
+  record Reply<A, R>(long token, A response) implements CoordinatorEffect<A, R> {}
+
+  /** Deletes the records before this offset, which are all committed and no longer needed. */
+  record DeleteBefore<A, R>(long offset) implements CoordinatorEffect<A, R> {}
+
+  record Warn<A, R>(String message) implements CoordinatorEffect<A, R> {}
+}

@@ -1,0 +1,62 @@
+package io.tidemark.internal.coordinator;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.clock.AgreedTime;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Request;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Connects a kind of state machine with its internal topic. The runtime knows nothing else of it.
+ *
+ * @param <Q> type of requests
+ * @param <A> type of answers
+ * @param <R> type of records
+ */
+public interface CoordinatorKind<Q, A, R extends CoordinatorRecord> {
+  String topic();
+
+  /**
+   * Passes a request on if it is for a coordinator of this kind on this broker.
+   *
+   * @param to takes the request in the state machine's terms
+   * @return whether it was passed on; if not, neither callback was called
+   */
+  boolean route(Request<?> request, Consumer<Response> answer, BiConsumer<Q, Consumer<A>> to);
+
+  /**
+   * How a request gets to its coordinator on whichever broker: the function wraps it for the leader
+   * of a partition of {@link #topic}. Empty when this kind does not take the request in this way.
+   */
+  default Optional<Function<TopicImage, ReplicaRequest<?>>> addressing(Request<?> request) {
+    return Optional.empty();
+  }
+
+  /** The partition whose leader handles the request. */
+  int partitionOf(Q request, int partitions);
+
+  /**
+   * @param maxBatchBytes the largest batch that the log takes. Each record must fit into one
+   */
+  Coordinator<Q, A, R> create(PartitionId partition, int leaderEpoch, int maxBatchBytes);
+
+  /** Returns whether its coordinators may act on this time. */
+  default boolean believes(AgreedTime time) {
+    return time.isKnown();
+  }
+
+  A refused(ErrorCode error, String reason);
+
+  byte[] encode(R record);
+
+  /**
+   * @throws IllegalArgumentException when the bytes are not such a record
+   */
+  R decode(byte[] bytes);
+}

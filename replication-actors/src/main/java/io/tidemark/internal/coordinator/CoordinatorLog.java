@@ -1,0 +1,49 @@
+package io.tidemark.internal.coordinator;
+
+import io.tidemark.internal.protocol.Request;
+import io.tidemark.internal.protocol.Response;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * The log of a {@code CoordinatorShard}.
+ *
+ * @param <R> type of records
+ */
+public interface CoordinatorLog<R> {
+  /**
+   * @param record called when the record is written, so that it contains all changes until then
+   */
+  default void append(Supplier<R> record) {
+    appendAll(() -> List.of(record.get()));
+  }
+
+  /**
+   * Like {@link #append}, for one or more consecutive records. A crash may keep only the first
+   * ones.
+   */
+  void appendAll(Supplier<List<R>> records);
+
+  /**
+   * Sends a request to the controller, a leader or another coordinator, when all records appended
+   * so far are committed.
+   *
+   * @param answer gets exactly one answer, perhaps a time-out, unless this coordinator stops first
+   * @param <T> type of the response
+   */
+  <T extends Response> void ask(Request<T> request, Consumer<T> answer);
+
+  /** Marks later work as a part of the current request, which then fails if the work throws. */
+  default Runnable ofThisRequest(Runnable work) {
+    return work;
+  }
+
+  /** Logs a warning for the operator. */
+  void warn(String message);
+
+  /** Call it before the state grows. Returns null, or why the node has no memory for that. */
+  default String reserve(long heapBytes) {
+    return null;
+  }
+}

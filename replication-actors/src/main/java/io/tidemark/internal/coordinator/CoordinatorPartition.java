@@ -1,0 +1,312 @@
+package io.tidemark.internal.coordinator;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.coordinator.Coordinator.StoredRecord;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.NodeTag;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.UnexpectedServerError;
+import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.record.CorruptRecordException;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.record.RecordBatches;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Connects a {@link Coordinator} with the replica that stores its log. That replica is the leader
+ * of the partition on the same node, so no message between them is lost.
+ */
+final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
+
+  private static final int FETCH_BYTES = 1 << 20;
+
+  /** At least what a batch adds to a record's value. */
+  private static final int RECORD_OVERHEAD_BYTES = 32;
+
+  private static final long RETRY_NANOS = 100_000_000;
+  private static final long UNREADABLE_RETRY_NANOS = 5_000_000_000L;
+
+  /** After an exception that no request has caused, and that may thus come again. */
+  private static final long FAULT_PAUSE_NANOS = 1_000_000_000;
+
+  private final PartitionId id;
+  private final CoordinatorRequestSender calls;
+  private final CoordinatorKind<Q, A, R> kind;
+  private final Coordinator<Q, A, R> core;
+  private final Map<Long, Consumer<A>> asks = new HashMap<>();
+
+  private long nextToken;
+
+  private long readFrom;
+  private long readAgainAt = Long.MAX_VALUE;
+  private boolean unreadable;
+  private boolean stopped;
+  private long restartAt = Long.MIN_VALUE;
+
+  CoordinatorPartition(
+      PartitionId id, int epoch, CoordinatorKind<Q, A, R> kind, CoordinatorRequestSender calls) {
+    this.id = id;
+    this.calls = calls;
+    this.core = kind.create(id, epoch, calls.maxBatchBytes(id));
+    this.kind = kind;
+  }
+
+  PartitionId id() {
+    return id;
+  }
+
+  int epoch() {
+    return core.epoch();
+  }
+
+  void restoreChanged() {
+    core.restoreChanged(calls.image.backups().of(id.topicId()));
+  }
+
+  void nodesFenced(List<NodeTag> nodes) {
+    if (!nodes.isEmpty()) {
+      run(() -> core.nodesFenced(nodes));
+    }
+  }
+
+  void start(MemoryBudget memory) {
+    core.countIn(memory.open(MemoryCategory.COORDINATORS, kind.topic()));
+    restoreChanged();
+    run(() -> core.start());
+  }
+
+  boolean isDueForRestart() {
+    return stopped && calls.now >= restartAt;
+  }
+
+  void stop() {
+    stopped = true;
+    perform(core.stop());
+  }
+
+  void topicsChanged(Map<String, TopicIdAndPartitionCount> topics) {
+    run(() -> core.topicsChanged(topics));
+  }
+
+  void asked(Q request, Consumer<A> answer) {
+    long token = nextToken++;
+    asks.put(token, answer);
+    run(() -> core.on(token, request, calls.now));
+  }
+
+  void timePassed() {
+    if (calls.now >= readAgainAt) {
+      readAgainAt = Long.MAX_VALUE;
+      read(readFrom);
+    }
+    run(() -> core.timePassed(calls.now, kind.believes(calls.time) ? calls.time.earliestMs() : -1));
+  }
+
+  private void produced(ProduceResponse response, Deque<byte[]> rest, long firstOffset) {
+    if (response.error() == ErrorCode.NONE) {
+      long first = firstOffset < 0 ? response.baseOffset() : firstOffset;
+      if (rest.isEmpty()) {
+        run(() -> core.appended(first));
+      } else {
+        append(rest, first);
+      }
+    } else if ((response.error() == ErrorCode.NOT_ENOUGH_REPLICAS && firstOffset < 0)
+        || core.isStarting()) {
+      // Either nothing was written, or a second write does no harm.
+      core.appendRefused(calls.now);
+    } else {
+      if (response.error() == ErrorCode.MESSAGE_TOO_LARGE) {
+        calls.report(
+            true,
+            "Coordinator for %s-%s cannot write a record of more than %s bytes, and restarts; on all nodes, set"
+                + " akka.remote.artery.advanced.maximum-frame-size and maximum-large-frame-size to 2 MiB",
+            kind.topic(),
+            id.partition(),
+            calls.maxBatchBytes(id));
+      }
+      stop();
+    }
+  }
+
+  private void listed(ListOffsetsResponse response) {
+    if (response.error() == ErrorCode.NONE) {
+      read(response.offset());
+    } else {
+      readAgainAt = calls.now + RETRY_NANOS;
+    }
+  }
+
+  private void fetched(FetchResponse response) {
+    ErrorCode error = response.error();
+    if (error == ErrorCode.NONE) {
+      taken(response.records(), response.highWatermark());
+    } else if (error.isRetriable()) {
+      readAgainAt = calls.now + RETRY_NANOS;
+    } else if (error == ErrorCode.OFFSET_OUT_OF_RANGE) {
+      stop();
+    } else {
+      waitUnreadable(error);
+    }
+  }
+
+  /**
+   * Retries until the log is readable. Unreadable records are not skipped, because they may contain
+   * committed state. Only the requests for this partition have to wait.
+   */
+  private void waitUnreadable(Object reason) {
+    if (!unreadable) {
+      calls.report(
+          true,
+          "Coordinator for %s-%s cannot start in epoch %s, and retries every 5 s: its"
+              + " log cannot be read: %s",
+          kind.topic(),
+          id.partition(),
+          epoch(),
+          reason);
+    }
+    unreadable = true;
+    readAgainAt = calls.now + UNREADABLE_RETRY_NANOS;
+  }
+
+  private void taken(ByteBuffer batches, long highWatermark) {
+    List<StoredRecord<R>> records = new ArrayList<>();
+    long next = readFrom;
+    try {
+      for (RecordBatch batch : RecordBatches.list(batches.duplicate())) {
+        batch.validate();
+        if (batch.baseOffset() > next) {
+          throw new CorruptRecordException(
+              "offset %s is missing; the next batch begins at offset %s"
+                  .formatted(next, batch.baseOffset()));
+        }
+        if (batch.nextOffset() > highWatermark) {
+          break;
+        }
+        for (Record record : batch.records()) {
+          records.add(stored(record, batch.leaderEpoch()));
+        }
+        next = batch.nextOffset();
+      }
+    } catch (IllegalArgumentException | CorruptRecordException e) {
+      waitUnreadable(e);
+      return;
+    }
+    unreadable = false;
+    long end = next;
+    run(() -> core.read(records, end, calls.now));
+  }
+
+  private StoredRecord<R> stored(Record record, int batchEpoch) {
+    if (record.value() == null) {
+      throw new IllegalArgumentException("record without a value at offset " + record.offset());
+    }
+    byte[] bytes = new byte[record.value().remaining()];
+    record.value().duplicate().get(bytes);
+    return new StoredRecord<>(record.offset(), batchEpoch, kind.decode(bytes));
+  }
+
+  private void run(Supplier<List<CoordinatorEffect<A, R>>> input) {
+    try {
+      perform(input.get());
+    } catch (RuntimeException e) {
+      failed(e);
+    }
+  }
+
+  /**
+   * The shard may be half changed, so nothing more of it is written, and the next one loads the
+   * log. The request that has caused the exception fails, and all others are retried.
+   */
+  private void failed(RuntimeException cause) {
+    calls.fault(kind.topic(), cause);
+    stopped = true;
+    core.stop();
+    Consumer<A> culprit = asks.remove(core.failedToken());
+    if (culprit == null) {
+      restartAt = calls.now + FAULT_PAUSE_NANOS;
+    } else {
+      culprit.accept(
+          kind.refused(UnexpectedServerError.ERROR, UnexpectedServerError.reasonOf(cause)));
+    }
+    A retry = kind.refused(ErrorCode.NOT_COORDINATOR, "the coordinator restarts; try again");
+    asks.values().forEach(it -> it.accept(retry));
+    asks.clear();
+  }
+
+  private void perform(List<CoordinatorEffect<A, R>> effects) {
+    for (CoordinatorEffect<A, R> effect : effects) {
+      if (effect instanceof CoordinatorEffect.Append<A, R> append) {
+        append(core.encode(append.records(), kind::encode, kind::decode), -1);
+      } else if (effect instanceof CoordinatorEffect.Read<A, R> read) {
+        read(read.offset());
+      } else if (effect instanceof CoordinatorEffect.Reply<A, R> reply) {
+        asks.remove(reply.token()).accept(reply.response());
+      } else if (effect instanceof CoordinatorEffect.DeleteBefore<A, R> delete) {
+        ask(new DeleteRecordsRequest(id, core.epoch(), delete.offset()), deleted -> {});
+      } else if (effect instanceof CoordinatorEffect.Ask<A, R> ask) {
+        calls.ask(ask.request(), response -> run(() -> core.answered(ask.requestId(), response)));
+      } else if (effect instanceof CoordinatorEffect.Warn<A, R> warn) {
+        calls.report(true, "%s", warn.message());
+      } else {
+        throw new IllegalArgumentException("unknown effect " + effect);
+      }
+    }
+  }
+
+  /**
+   * Writes the records in as many batches as the transport needs, one after the other.
+   *
+   * @param firstOffset of the first of these batches; −1 before it is written
+   */
+  private void append(Deque<byte[]> records, long firstOffset) {
+    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
+    int room = calls.maxBatchBytes(id) - RECORD_OVERHEAD_BYTES;
+    do {
+      batch.append(calls.time.earliestMs(), null, ByteBuffer.wrap(records.remove()), List.of());
+    } while (!records.isEmpty() && batch.estimatedBytes() + records.peek().length <= room);
+    ask(
+        new ProduceRequest(id, core.epoch(), Acks.ALL, batch.build(0, -1)),
+        response -> produced(response, records, firstOffset));
+  }
+
+  private void read(long offset) {
+    readFrom = offset;
+    if (offset < 0) {
+      ask(
+          new ListOffsetsRequest(id, epoch(), ListOffsetsRequest.Position.EARLIEST, -1),
+          this::listed);
+    } else {
+      ask(FetchRequest.reader(id, epoch(), offset, 0, FETCH_BYTES), this::fetched);
+    }
+  }
+
+  private <T extends ReplicaResponse> void ask(ReplicaRequest<T> request, Consumer<T> answer) {
+    calls.askLog(
+        request,
+        response -> {
+          if (!stopped) {
+            answer.accept(response);
+          }
+        });
+  }
+}

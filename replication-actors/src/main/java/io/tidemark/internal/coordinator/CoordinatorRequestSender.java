@@ -1,0 +1,224 @@
+package io.tidemark.internal.coordinator;
+
+import static io.tidemark.internal.retry.RetryState.NEVER;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.clock.AgreedTime;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Request;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.retry.InFlightRequests;
+import io.tidemark.internal.retry.InFlightRequests.Entry;
+import io.tidemark.internal.retry.RequestIdGenerator;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * The requests that a broker's coordinators send. It finds their receivers, and gives each request
+ * exactly one answer, never before the call has returned.
+ *
+ * <p>A request without an answer is repeated with the same ID, so the answer to any attempt counts.
+ * Each attempt may wait for a write of its own: with a slow disk, the latest is always unanswered.
+ */
+public final class CoordinatorRequestSender {
+  private static final long REPEAT_NANOS = 1_000_000_000;
+  private static final long TIMEOUT_NANOS = 25_000_000_000L;
+
+  /**
+   * @param leader the state of the receiver's partition; null for a call that does not go to a
+   *     leader
+   */
+  private record PendingRequest(
+      Request<?> request, Consumer<Response> answer, PartitionState leader) {}
+
+  /** Such work may never answer, so the table of calls has no entry for it. */
+  private static final long LAUNCHED = Long.MIN_VALUE;
+
+  public final int self;
+  public MetadataImage image = MetadataImage.EMPTY;
+  public long now;
+  public AgreedTime time = AgreedTime.exactly(0);
+
+  /** How long the handling of this input has taken so far, in nanoseconds. */
+  public LongSupplier sinceInput = () -> 0;
+
+  private final List<CoordinatorKind<?, ?, ?>> kinds;
+  private final InFlightRequests<PendingRequest> calls;
+  private List<CoordinatorRuntimeEffect> effects = new ArrayList<>();
+
+  public CoordinatorRequestSender(
+      int self, List<CoordinatorKind<?, ?, ?>> kinds, long firstRequestId) {
+    this.self = self;
+    this.kinds = List.copyOf(kinds);
+    // A call to the log cannot be refused. The callers limit the requests that cause calls.
+    this.calls = new InFlightRequests<>(new RequestIdGenerator(firstRequestId), Integer.MAX_VALUE);
+  }
+
+  /** Asks the replica that stores a coordinator's log. No message to it is lost. */
+  public <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer) {
+    long id = calls.add(new PendingRequest(request, ofAny(answer), null), NEVER).id();
+    effects.add(new CoordinatorRuntimeEffect.Send(id, self, request));
+  }
+
+  /** Asks one broker's replica, whether it leads or not. A lost message ends in a time-out. */
+  public <A extends ReplicaResponse> void askOnce(
+      int broker, ReplicaRequest<A> request, Consumer<A> answer) {
+    long id = calls.add(new PendingRequest(request, ofAny(answer), null), now + TIMEOUT_NANOS).id();
+    effects.add(new CoordinatorRuntimeEffect.Send(id, broker, request));
+  }
+
+  /**
+   * Asks the controller, a partition's leader or another coordinator. It must be safe to repeat.
+   */
+  public <A extends Response> void ask(Request<A> request, Consumer<A> answer) {
+    if (request instanceof ControllerRequest) {
+      send(calls.add(new PendingRequest(request, ofAny(answer), null), now + TIMEOUT_NANOS));
+      return;
+    }
+    ReplicaRequest<?> addressed =
+        request instanceof ReplicaRequest<?> direct ? direct : toCoordinator(request);
+    PartitionState state = addressed == null ? null : image.partition(addressed.partition());
+    if (state == null || state.leader() == PartitionState.NO_LEADER) {
+      calls.add(new PendingRequest(request, ofAny(answer), null), now);
+    } else {
+      send(calls.add(new PendingRequest(addressed, ofAny(answer), state), now + TIMEOUT_NANOS));
+    }
+  }
+
+  private void send(Entry<PendingRequest> call) {
+    long id = call.state().send(now + REPEAT_NANOS);
+    Request<?> request = call.value().request();
+    effects.add(
+        request instanceof ControllerRequest control
+            ? new CoordinatorRuntimeEffect.AskController(id, control)
+            : new CoordinatorRuntimeEffect.Send(
+                id, call.value().leader().leader(), (ReplicaRequest<?>) request));
+  }
+
+  /** Null while the coordinators' topic does not exist. */
+  private ReplicaRequest<?> toCoordinator(Request<?> request) {
+    for (CoordinatorKind<?, ?, ?> kind : kinds) {
+      Optional<Function<TopicImage, ReplicaRequest<?>>> addressing = kind.addressing(request);
+      if (addressing.isPresent()) {
+        TopicImage topic = image.topicsByName().get(kind.topic());
+        return topic == null ? null : addressing.get().apply(topic);
+      }
+    }
+    throw new IllegalArgumentException("no coordinator handles " + request);
+  }
+
+  @SuppressWarnings("unchecked")
+  private static Consumer<Response> ofAny(Consumer<? extends Response> answer) {
+    return (Consumer<Response>) answer;
+  }
+
+  public void answered(long requestId, Response response) {
+    if (requestId == LAUNCHED) {
+      ((Runnable) ((Offloaded) response).result()).run();
+      return;
+    }
+    Entry<PendingRequest> call = calls.remove(requestId);
+    if (call != null) {
+      call.value().answer().accept(response);
+    }
+  }
+
+  /** Ends the calls whose time is up or whose receiver no longer leads, and repeats late ones. */
+  public void failLostCalls() {
+    calls.forEach(
+        call -> {
+          if (now >= call.deadline() || hasMoved(call.value())) {
+            fail(call);
+          } else if (call.state().isDue(now)) {
+            send(call);
+          }
+        });
+  }
+
+  private boolean hasMoved(PendingRequest asked) {
+    if (asked.leader() == null) {
+      return false;
+    }
+    PartitionState state = image.partition(((ReplicaRequest<?>) asked.request()).partition());
+    return state == null || state.leaderEpoch() != asked.leader().leaderEpoch();
+  }
+
+  private void fail(Entry<PendingRequest> call) {
+    String reason = "the coordinator or the leader does not answer";
+    answered(call.id(), call.value().request().refused(ErrorCode.REQUEST_TIMED_OUT, reason));
+  }
+
+  void failAll() {
+    calls.forEach(this::fail);
+  }
+
+  /** Runs work on another thread. Its result comes back like an answer. */
+  @SuppressWarnings("unchecked")
+  public <T> void offload(Supplier<T> work, Consumer<T> then) {
+    Consumer<Response> answer = done -> then.accept((T) ((Offloaded) done).result());
+    long id = calls.add(new PendingRequest(null, answer, null), NEVER).id();
+    effects.add(new CoordinatorRuntimeEffect.Offload(id, () -> new Offloaded(work.get())));
+  }
+
+  /** Runs work after this input. The tasks that it posts come back like answers. */
+  public void launch(Consumer<Consumer<Runnable>> work) {
+    effects.add(
+        new CoordinatorRuntimeEffect.Launch(
+            LAUNCHED, answer -> work.accept(task -> answer.accept(new Offloaded(task)))));
+  }
+
+  /** Continues after the inputs that already wait. */
+  public void yieldThen(Runnable then) {
+    long id = calls.add(new PendingRequest(null, done -> then.run(), null), NEVER).id();
+    effects.add(new CoordinatorRuntimeEffect.Yield(id, new Offloaded(null)));
+  }
+
+  private record Offloaded(Object result) implements Response {
+    @Override
+    public ErrorCode error() {
+      return ErrorCode.NONE;
+    }
+  }
+
+  public void limitCompaction(PartitionId log, long offset, long noLagBytes) {
+    effects.add(new CoordinatorRuntimeEffect.LimitCompaction(log, offset, noLagBytes));
+  }
+
+  /** The largest batch that a coordinator's log takes. */
+  public int maxBatchBytes(PartitionId log) {
+    return Math.min(
+        image.topicsById().get(log.topicId()).config().maxMessageBytes(), image.maxBatchBytes());
+  }
+
+  public void report(boolean warning, String format, Object... values) {
+    effects.add(new CoordinatorRuntimeEffect.Report(warning, format.formatted(values)));
+  }
+
+  /**
+   * @param topic the log of the coordinator or the standby
+   */
+  public void fault(String topic, RuntimeException cause) {
+    effects.add(new CoordinatorRuntimeEffect.Fault(topic, cause));
+  }
+
+  boolean isIdle() {
+    return calls.isEmpty();
+  }
+
+  public List<CoordinatorRuntimeEffect> takeEffects() {
+    List<CoordinatorRuntimeEffect> taken = effects;
+    effects = new ArrayList<>();
+    return taken;
+  }
+}

@@ -1,0 +1,112 @@
+package io.tidemark.internal.coordinator;
+
+import io.tidemark.internal.clock.AgreedTime;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.Request;
+import io.tidemark.internal.protocol.Response;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/** The coordinators of all kinds on one broker, as a pure core. */
+public final class CoordinatorRuntime implements CoordinatorCore {
+  private static final int TICK_MS = 50;
+
+  private final CoordinatorRequestSender calls;
+  private final List<CoordinatorKind<?, ?, ?>> kinds;
+  private final List<CoordinatorSet<?, ?, ?>> sets = new ArrayList<>();
+
+  /**
+   * @param kinds each one with a topic of its own
+   * @param firstRequestId higher than all earlier request IDs of this process
+   */
+  public CoordinatorRuntime(int self, List<CoordinatorKind<?, ?, ?>> kinds, long firstRequestId) {
+    this(self, kinds, firstRequestId, MemoryBudget.unlimited());
+  }
+
+  /** The same, with a limit for the states. */
+  public CoordinatorRuntime(
+      int self, List<CoordinatorKind<?, ?, ?>> kinds, long firstRequestId, MemoryBudget memory) {
+    List<String> topics = kinds.stream().map(CoordinatorKind::topic).toList();
+    if (Set.copyOf(topics).size() < topics.size()) {
+      throw new IllegalArgumentException("each kind of coordinator needs its own topic: " + topics);
+    }
+    this.kinds = List.copyOf(kinds);
+    this.calls = new CoordinatorRequestSender(self, kinds, firstRequestId);
+    kinds.forEach(kind -> sets.add(new CoordinatorSet<>(kind, calls, memory)));
+  }
+
+  @Override
+  public CoordinatorRuntime at(long now, AgreedTime time) {
+    calls.now = now;
+    calls.time = time;
+    return this;
+  }
+
+  /**
+   * Ignores older metadata, which a restarted quorum member replays. Newer topics would look
+   * deleted in it.
+   */
+  @Override
+  public List<CoordinatorRuntimeEffect> imageChanged(MetadataImage image) {
+    MetadataImage before = calls.image;
+    if (image.nextOffset() >= before.nextOffset()) {
+      calls.image = image;
+      sets.forEach(set -> set.imageChanged(before));
+      calls.failLostCalls();
+    }
+    return calls.takeEffects();
+  }
+
+  /**
+   * Handles a request for a coordinator of this broker. One with an {@link
+   * CoordinatorKind#addressing} goes to its coordinator on whichever broker.
+   *
+   * @param answer gets exactly one answer
+   * @throws IllegalArgumentException when no kind takes the request
+   */
+  @Override
+  public List<CoordinatorRuntimeEffect> asked(Request<?> request, Consumer<Response> answer) {
+    for (CoordinatorSet<?, ?, ?> set : sets) {
+      if (set.offer(request, answer)) {
+        return calls.takeEffects();
+      }
+    }
+    if (kinds.stream().allMatch(kind -> kind.addressing(request).isEmpty())) {
+      throw new IllegalArgumentException("no coordinator handles " + request);
+    }
+    calls.ask(request, answer::accept);
+    return calls.takeEffects();
+  }
+
+  @Override
+  public List<CoordinatorRuntimeEffect> answered(long requestId, Response response) {
+    calls.answered(requestId, response);
+    return calls.takeEffects();
+  }
+
+  @Override
+  public List<CoordinatorRuntimeEffect> timePassed() {
+    calls.failLostCalls();
+    sets.forEach(CoordinatorSet::timePassed);
+    return calls.takeEffects();
+  }
+
+  @Override
+  public int tickMs() {
+    return isIdle() ? 0 : TICK_MS;
+  }
+
+  public boolean isIdle() {
+    return calls.isIdle() && sets.stream().allMatch(CoordinatorSet::isIdle);
+  }
+
+  /** Refuses the requests that wait for this broker's coordinators, or for others through it. */
+  @Override
+  public void stop() {
+    sets.forEach(CoordinatorSet::stop);
+    calls.failAll();
+  }
+}

@@ -1,0 +1,41 @@
+package io.tidemark.internal.coordinator;
+
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** An action that {@code CoordinatorRuntime} requests. */
+public sealed interface CoordinatorRuntimeEffect {
+  /**
+   * Sends a request to a replica. One on this broker takes it as an internal request, and always
+   * answers.
+   */
+  record Send(long requestId, int broker, ReplicaRequest<?> request)
+      implements CoordinatorRuntimeEffect {}
+
+  record AskController(long requestId, ControllerRequest request)
+      implements CoordinatorRuntimeEffect {}
+
+  /** Runs work on a thread that may block, and reports its result as the request's answer. */
+  record Offload(long requestId, Supplier<Response> work) implements CoordinatorRuntimeEffect {}
+
+  /** Runs work at once. It may report any number of answers, later and from any thread. */
+  record Launch(long requestId, Consumer<Consumer<Response>> work)
+      implements CoordinatorRuntimeEffect {}
+
+  /** Reports this answer after the inputs that already wait. */
+  record Yield(long requestId, Response answer) implements CoordinatorRuntimeEffect {}
+
+  /** The cleaner of this broker's replica must keep all records from this offset on. */
+  record LimitCompaction(PartitionId partition, long offset, long noLagBytes)
+      implements CoordinatorRuntimeEffect {}
+
+  /** A decision has thrown this exception. The core goes on. */
+  record Fault(String decider, RuntimeException cause) implements CoordinatorRuntimeEffect {}
+
+  /** A line for the log. */
+  record Report(boolean warning, String message) implements CoordinatorRuntimeEffect {}
+}

@@ -1,0 +1,40 @@
+package io.tidemark.internal.coordinator;
+
+import io.tidemark.internal.metadata.TopicImage;
+import java.util.AbstractMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * All topics except a coordinator's own, by name. It is a view of immutable metadata, so that a new
+ * topic does not copy all others.
+ */
+final class OtherTopicsView extends AbstractMap<String, TopicIdAndPartitionCount> {
+  private final Map<String, TopicImage> topics;
+  private final String own;
+
+  OtherTopicsView(Map<String, TopicImage> topics, String own) {
+    this.topics = topics;
+    this.own = own;
+  }
+
+  @Override
+  public TopicIdAndPartitionCount get(Object name) {
+    TopicImage topic = name == null || own.equals(name) ? null : topics.get(name);
+    return topic == null ? null : new TopicIdAndPartitionCount(topic.id(), topic.partitions());
+  }
+
+  @Override
+  public boolean containsKey(Object name) {
+    return get(name) != null;
+  }
+
+  @Override
+  public Set<Entry<String, TopicIdAndPartitionCount>> entrySet() {
+    return topics.keySet().stream()
+        .filter(this::containsKey)
+        .map(name -> Map.entry(name, get(name)))
+        .collect(Collectors.toSet());
+  }
+}

@@ -1,0 +1,56 @@
+package io.tidemark.internal.coordinator;
+
+import io.tidemark.internal.record.ProducerIds;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Counts a coordinator's groups or transactional ids by the number of their principal. A principal
+ * gets at most half of the room that the others leave, so it can never lock them out.
+ */
+public final class PrincipalLimits {
+  private final Map<String, Integer> principals = new HashMap<>();
+  private final Map<Integer, Integer> counts = new HashMap<>();
+
+  public void put(String id, int principal) {
+    remove(id);
+    if (principal != ProducerIds.NO_PRINCIPAL) {
+      principals.put(id, principal);
+      counts.merge(principal, 1, Integer::sum);
+    }
+  }
+
+  public void remove(String id) {
+    Integer principal = principals.remove(id);
+    if (principal != null) {
+      counts.computeIfPresent(principal, (key, count) -> count == 1 ? null : count - 1);
+    }
+  }
+
+  public void retain(Set<String> ids) {
+    principals.keySet().stream().filter(id -> !ids.contains(id)).toList().forEach(this::remove);
+  }
+
+  public int principalOf(String id) {
+    return principals.getOrDefault(id, ProducerIds.NO_PRINCIPAL);
+  }
+
+  /** Always 0 without a principal: the application may use all the room. */
+  public int countOf(int principal) {
+    return counts.getOrDefault(principal, 0);
+  }
+
+  /**
+   * @param free how many more the coordinator can take from all principals
+   */
+  public boolean hasRoom(int principal, int free) {
+    return countOf(principal) < free;
+  }
+
+  /** From 0 to 1, where the first principal is refused. */
+  public double usedRatio(int used, int max) {
+    int most = counts.values().stream().reduce(0, Math::max);
+    return Math.min(1, (double) (used + most) / max);
+  }
+}

@@ -1,0 +1,243 @@
+package io.tidemark.internal.coordinator.actor;
+
+import akka.actor.DeadLetterSuppression;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.PreRestart;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.internal.clock.actor.ClusterClock;
+import io.tidemark.internal.coordinator.CoordinatorCore;
+import io.tidemark.internal.coordinator.CoordinatorRuntime;
+import io.tidemark.internal.coordinator.CoordinatorRuntimeEffect;
+import io.tidemark.internal.dispatch.PreciseTimer;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Request;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.replica.actor.CoreFaultReporter;
+import io.tidemark.internal.replica.actor.RemoteReplicas;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+
+/**
+ * The actor that runs a {@link CoordinatorCore}. After a restart, it reads the state from the logs.
+ */
+public final class CoordinatorRuntimeActor
+    extends AbstractBehavior<CoordinatorRuntimeActor.Command> {
+  public sealed interface Command {}
+
+  public record ImageChanged(MetadataImage image) implements Command {}
+
+  /** See {@link CoordinatorRuntime#asked}. */
+  public record Asked(Request<?> request, Consumer<Response> answer) implements Command {}
+
+  /** Requests wait in a queue of their own; {@code next} returns null after the last one. */
+  record Drain(Supplier<Asked> next) implements Command, DeadLetterSuppression {}
+
+  /** Refuses the requests that wait, and stops the actor. */
+  public record Stop() implements Command {}
+
+  /**
+   * @param self the broker's ID
+   * @param core creates the core from its first request ID
+   * @param replicas asks a replica of this broker with an internal request; always answers
+   * @param remote asks the replicas of other brokers
+   * @param compactionLimits passes a limit to a replica of this broker
+   */
+  public record Setup(
+      int self,
+      LongFunction<CoordinatorCore> core,
+      BiConsumer<ReplicaRequest<?>, Consumer<Response>> replicas,
+      RemoteReplicas remote,
+      BiConsumer<ControllerRequest, Consumer<Response>> controller,
+      BiConsumer<PartitionId, ReplicaInput.LimitCompaction> compactionLimits) {}
+
+  private record Answered(long requestId, Response response)
+      implements Command, DeadLetterSuppression {}
+
+  private record Failed(Throwable cause) implements Command {}
+
+  private record Tick() implements Command {}
+
+  private record Deadline() implements Command, DeadLetterSuppression {}
+
+  private static final int MAX_DRAINED = 256;
+  private static final long ORIGIN = System.nanoTime();
+
+  private final TimerScheduler<Command> timers;
+  private final PreciseTimer<Command> deadline;
+  private final Setup setup;
+  private final CoordinatorCore core;
+  private final CoreFaultReporter faults = new CoreFaultReporter(getContext());
+  private final ClusterClock clock = ClusterClock.get(getContext().getSystem());
+
+  private final ActorRef<ReplicaMessage.Reply> replies;
+
+  /** Survives a restart of the actor, because it is not sent again. */
+  private final AtomicReference<MetadataImage> image;
+
+  /** The delay of the scheduled tick; 0 for none. */
+  private int tickMs;
+
+  private CoordinatorRuntimeActor(
+      ActorContext<Command> context,
+      TimerScheduler<Command> timers,
+      Setup setup,
+      AtomicReference<MetadataImage> image) {
+    super(context);
+    context.setLoggerName(CoordinatorRuntimeActor.class);
+    this.timers = timers;
+    this.deadline = new PreciseTimer<>(context.getSelf(), new Deadline());
+    this.setup = setup;
+    this.image = image;
+    // Answers from before a restart must not match a new request.
+    this.core = setup.core().apply(System.nanoTime() - ORIGIN);
+
+    this.replies =
+        context.messageAdapter(
+            ReplicaMessage.Reply.class, it -> new Answered(it.requestId(), it.response()));
+    context.getSelf().tell(new ImageChanged(image.get()));
+  }
+
+  public static Behavior<Command> create(Setup setup) {
+    AtomicReference<MetadataImage> image = new AtomicReference<>(MetadataImage.EMPTY);
+    return Behaviors.setup(
+        context ->
+            Behaviors.withTimers(
+                timers -> new CoordinatorRuntimeActor(context, timers, setup, image)));
+  }
+
+  @Override
+  public Receive<Command> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(Answered.class, it -> perform(core().answered(it.requestId(), it.response())))
+        .onMessage(Asked.class, it -> perform(core().asked(it.request(), it.answer())))
+        .onMessage(Drain.class, this::onDrain)
+        .onMessage(Deadline.class, it -> perform(core().deadlineReached()))
+        .onMessage(Stop.class, this::onStop)
+        .onMessage(Failed.class, this::onFailed)
+        .onMessage(Tick.class, this::onTick)
+        .onMessage(ImageChanged.class, this::onImageChanged)
+        .onSignal(
+            PreRestart.class,
+            signal -> {
+              core.stop();
+              return this;
+            })
+        .build();
+  }
+
+  private Behavior<Command> onImageChanged(ImageChanged changed) {
+    if (changed.image().nextOffset() > image.get().nextOffset()) {
+      image.set(changed.image());
+    }
+
+    return perform(core().imageChanged(changed.image()));
+  }
+
+  private Behavior<Command> onDrain(Drain drain) {
+    // More than one, since a restart drops messages. But not all: commits must get their turn.
+    for (int i = 0; i < MAX_DRAINED; i++) {
+      Asked next = drain.next().get();
+      if (next == null) {
+        break;
+      }
+      perform(core().asked(next.request(), next.answer()));
+    }
+    return this;
+  }
+
+  private Behavior<Command> onStop(Stop stop) {
+    core.stop();
+    return Behaviors.stopped();
+  }
+
+  private Behavior<Command> onFailed(Failed failed) {
+    throw new IllegalStateException(
+        "a coordinator's work on another thread failed", failed.cause());
+  }
+
+  private Behavior<Command> onTick(Tick tick) {
+    tickMs = 0;
+    return perform(core().timePassed());
+  }
+
+  private CoordinatorCore core() {
+    return core.at(System.nanoTime() - ORIGIN, clock.now());
+  }
+
+  private Behavior<Command> perform(List<CoordinatorRuntimeEffect> effects) {
+    effects.forEach(this::perform);
+    deadline.scheduleBy(core.nextDeadline(), System.nanoTime() - ORIGIN);
+    int wanted = core.tickMs();
+    if (wanted > 0 && (tickMs == 0 || wanted < tickMs)) {
+      tickMs = wanted;
+      timers.startSingleTimer(new Tick(), Duration.ofMillis(wanted));
+    }
+    return this;
+  }
+
+  private void perform(CoordinatorRuntimeEffect effect) {
+    if (effect instanceof CoordinatorRuntimeEffect.Send send && send.broker() == setup.self()) {
+      setup.replicas().accept(send.request(), answerTo(send.requestId()));
+    } else if (effect instanceof CoordinatorRuntimeEffect.Send send) {
+      setup
+          .remote()
+          .ask(send.broker(), new ReplicaMessage.Ask(send.requestId(), send.request(), replies));
+
+    } else if (effect instanceof CoordinatorRuntimeEffect.AskController ask) {
+      setup.controller().accept(ask.request(), answerTo(ask.requestId()));
+    } else if (effect instanceof CoordinatorRuntimeEffect.LimitCompaction limit) {
+      setup
+          .compactionLimits()
+          .accept(
+              limit.partition(),
+              new ReplicaInput.LimitCompaction(limit.offset(), limit.noLagBytes()));
+    } else if (effect instanceof CoordinatorRuntimeEffect.Launch launch) {
+      launch.work().accept(answerTo(launch.requestId()));
+    } else if (effect instanceof CoordinatorRuntimeEffect.Yield next) {
+      answerTo(next.requestId()).accept(next.answer());
+    } else if (effect instanceof CoordinatorRuntimeEffect.Offload offload) {
+      getContext()
+          .pipeToSelf(
+              CompletableFuture.supplyAsync(
+                  offload.work(),
+                  getContext()
+                      .getSystem()
+                      .dispatchers()
+                      .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"))),
+              (done, failure) ->
+                  failure == null ? new Answered(offload.requestId(), done) : new Failed(failure));
+    } else if (effect instanceof CoordinatorRuntimeEffect.Fault fault) {
+      faults.report(fault.decider(), fault.cause());
+    } else if (effect instanceof CoordinatorRuntimeEffect.Report report) {
+      if (report.warning()) {
+        getContext().getLog().warn(report.message());
+      } else {
+        getContext().getLog().info(report.message());
+      }
+    } else {
+      throw new IllegalArgumentException("unknown effect " + effect);
+    }
+  }
+
+  private Consumer<Response> answerTo(long requestId) {
+    ActorRef<Command> self = getContext().getSelf();
+    return response -> self.tell(new Answered(requestId, response));
+  }
+}

@@ -1,0 +1,73 @@
+package io.tidemark.internal.coordinator.actor;
+
+import akka.actor.typed.ActorRef;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.coordinator.actor.CoordinatorRuntimeActor.Asked;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
+
+/**
+ * The requests that wait for a standby's actor. It is bounded, because a handler of the application
+ * may block that actor. Thread-safe.
+ */
+public final class StandbyInbox {
+  private static final long MAX_BYTES = 32 << 20;
+
+  /** It takes this much in any case, or the callers that fill the memory would never finish. */
+  private static final long MIN_BYTES = 1 << 20;
+
+  /** What a request counts besides its calls. */
+  private static final int REQUEST_BYTES = 1_024;
+
+  private record Waiting(SessionRequest request, Consumer<Response> answer, long since) {}
+
+  private final Queue<Waiting> queue = new ConcurrentLinkedQueue<>();
+  private final MemoryAccount memory;
+
+  public StandbyInbox(MemoryAccount memory) {
+    this.memory = memory;
+  }
+
+  /** Adds a request, or refuses it. */
+  public void offer(
+      SessionRequest request,
+      Consumer<Response> answer,
+      ActorRef<CoordinatorRuntimeActor.Command> actor) {
+    long held = memory.bytes();
+    // Watches leave half of the room to calls.
+    long more = bytesOf(request) + (request.kind() == SessionRequest.Kind.WATCH ? held : 0);
+    if (held >= MIN_BYTES && (held + more > MAX_BYTES || !memory.hasRoom(more))) {
+      String reason = "too many calls wait for this partition; one of its handlers may block";
+      answer.accept(request.refused(ErrorCode.REQUEST_TIMED_OUT, reason));
+      return;
+    }
+    memory.add(bytesOf(request));
+    queue.add(new Waiting(request, answer, System.nanoTime()));
+    actor.tell(new CoordinatorRuntimeActor.Drain(this::poll));
+  }
+
+  private static int bytesOf(SessionRequest request) {
+    return REQUEST_BYTES + request.calls().remaining();
+  }
+
+  private Asked poll() {
+    Waiting next = queue.poll();
+    if (next == null) {
+      return null;
+    }
+    memory.add(-bytesOf(next.request()));
+    return new Asked(next.request().after(System.nanoTime() - next.since()), next.answer());
+  }
+
+  /** Refuses the requests that are left when the actor stops. */
+  public void close() {
+    memory.close();
+    for (Asked next = poll(); next != null; next = poll()) {
+      next.answer().accept(next.request().refused(ErrorCode.NOT_COORDINATOR, "it has stopped"));
+    }
+  }
+}

@@ -1,0 +1,36 @@
+package io.tidemark.internal.coordinator.group;
+
+import io.tidemark.internal.protocol.group.ClassicMembership;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Decides which assignor the members of a classic group use. */
+final class ClassicAssignorSelection {
+  private ClassicAssignorSelection() {}
+
+  /** The favourite of most members among the assignors that all support; empty without members. */
+  static String vote(List<ClassicMembership> members) {
+    Set<String> common = common(members);
+    Map<String, Integer> votes = new LinkedHashMap<>();
+    for (ClassicMembership member : members) {
+      String favourite = names(member).stream().filter(common::contains).findFirst().orElseThrow();
+      votes.merge(favourite, 1, Integer::sum);
+    }
+    return votes.keySet().stream().max(Comparator.comparing(votes::get)).orElse("");
+  }
+
+  /** The assignors that all support. */
+  static Set<String> common(List<ClassicMembership> members) {
+    Set<String> common = new HashSet<>(members.isEmpty() ? List.of() : names(members.get(0)));
+    members.forEach(it -> common.retainAll(names(it)));
+    return common;
+  }
+
+  private static List<String> names(ClassicMembership member) {
+    return member.protocols().stream().map(ClassicMembership.Protocol::name).toList();
+  }
+}

@@ -1,0 +1,344 @@
+package io.tidemark.internal.coordinator.group;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.GroupState;
+import io.tidemark.internal.coordinator.group.record.GroupRecord.ClassicState;
+import io.tidemark.internal.protocol.group.ClassicMemberIds;
+import io.tidemark.internal.protocol.group.ClassicMembership;
+import io.tidemark.internal.protocol.group.GroupRequest.JoinGroup;
+import io.tidemark.internal.protocol.group.GroupRequest.SyncGroup;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.group.GroupResponse.Done;
+import io.tidemark.internal.protocol.group.GroupResponse.Failed;
+import io.tidemark.internal.protocol.group.GroupResponse.Joined;
+import io.tidemark.internal.protocol.group.GroupResponse.Synced;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * The members of a group that use Kafka's classic protocol: consumers, Kafka Connect and Kafka
+ * Streams. Their leader assigns the work, and the coordinator passes bytes between them. Only while
+ * the group also has other members, the coordinator assigns in the leader's place.
+ *
+ * <p>States: empty → preparing (all join) → completing (the leader assigns) → stable. A change of
+ * the members leads back to preparing, or to empty. When the coordinator assigns, stable follows
+ * preparing.
+ *
+ * <p>Invariant: a generation is in the log before a member learns of it, and has one assignment.
+ */
+final class ClassicGroup {
+  private static final Failed UNKNOWN =
+      new Failed(
+          ErrorCode.UNKNOWN_MEMBER_ID, "the group has removed this member; join as a new one");
+  static final Failed FENCED =
+      new Failed(
+          ErrorCode.FENCED_INSTANCE_ID, "another process has joined with this group.instance.id");
+
+  /** The rest of the group. */
+  interface Context {
+    /** Writes the group's record; later answers wait for it. */
+    void changed();
+
+    boolean coordinatorAssigns();
+
+    /** The coordinator's assignments by member ID, after all members have joined. */
+    Map<String, ByteBuffer> assign();
+
+    /** Whether the coordinator's assignments differ from those of this generation. */
+    boolean needsRebalance();
+  }
+
+  private final String groupId;
+  private final Context context;
+
+  /** The first one is the leader. */
+  private final List<ClassicMember> members = new ArrayList<>();
+
+  private GroupState state = GroupState.EMPTY;
+  private int generation;
+  private boolean byCoordinator;
+  private String protocolType = "";
+  private String protocol = "";
+
+  /** Members that have not joined or synced by then are removed. */
+  private long rebalanceDeadline;
+
+  ClassicGroup(String groupId, Context context) {
+    this.groupId = groupId;
+    this.context = context;
+  }
+
+  int size() {
+    return members.size();
+  }
+
+  int membershipBytes() {
+    return members.stream().mapToInt(it -> it.membership.estimatedBytes()).sum();
+  }
+
+  /** Of a member's subscription; 0 for an unknown one. */
+  int bytesOf(String memberId) {
+    ClassicMember member = find(memberId);
+    return member == null ? 0 : member.membership.estimatedBytes();
+  }
+
+  long assignmentBytes() {
+    return members.stream().mapToLong(it -> it.assignment.remaining()).sum();
+  }
+
+  boolean acceptsAnyAssignor() {
+    return members.stream().allMatch(it -> it.membership.acceptsAnyAssignor(protocolType));
+  }
+
+  GroupState state() {
+    return state;
+  }
+
+  String protocolType() {
+    return protocolType;
+  }
+
+  String protocol() {
+    return protocol;
+  }
+
+  List<ClassicMembership.Assigned> members() {
+    return members.stream()
+        .map(it -> new ClassicMembership.Assigned(it.membership, it.assignment))
+        .toList();
+  }
+
+  /** The members that remain beside this one when it joins. */
+  List<ClassicMembership> othersThan(String memberId) {
+    ClassicMember same = find(memberId);
+    return members.stream().filter(it -> it != same).map(it -> it.membership).toList();
+  }
+
+  /** The member with this ID, or with its instance ID; null for none. */
+  private ClassicMember find(String memberId) {
+    String lasting = ClassicMemberIds.lasting(memberId);
+    return members.stream()
+        .filter(it -> ClassicMemberIds.lasting(it.id()).equals(lasting))
+        .findFirst()
+        .orElse(null);
+  }
+
+  private Failed rejectUnknownMember(String memberId) {
+    ClassicMember member = find(memberId);
+    if (member == null) {
+      return UNKNOWN;
+    }
+    return member.id().equals(memberId) ? null : FENCED;
+  }
+
+  /** Null for a member of the current generation. */
+  Failed refuseOutdated(String memberId, int claimed) {
+    Failed stranger = rejectUnknownMember(memberId);
+    if (stranger != null) {
+      return stranger;
+    }
+    if (claimed != generation) {
+      return new Failed(
+          ErrorCode.ILLEGAL_GENERATION,
+          "group '%s' has generation %s, not %s; join again"
+              .formatted(groupId, generation, claimed));
+    }
+    return null;
+  }
+
+  /** Renews a member's session. Returns null unless it must join again. */
+  Failed heartbeat(String memberId, int claimed, long now) {
+    Failed refusal = refuseOutdated(memberId, claimed);
+    if (refusal != null) {
+      return refusal;
+    }
+    find(memberId).recordHeartbeat(now);
+    return state == GroupState.PREPARING_REBALANCE ? ClassicMember.REJOIN : null;
+  }
+
+  void join(JoinGroup request, Consumer<GroupResponse> answer, long now) {
+    ClassicMembership joining = request.member();
+    Failed stranger = rejectUnknownMember(joining.id());
+    if (stranger != null && !request.isNew()) {
+      answer.accept(stranger);
+      return;
+    }
+    ClassicMember member = find(joining.id());
+    boolean keepsGeneration = member != null && keepsGeneration(member, request);
+    if (member == null) {
+      member = new ClassicMember(joining, ClassicMember.NO_ASSIGNMENT);
+      members.add(member);
+    } else if (request.isNew()) {
+      member.answer(FENCED, now);
+      context.changed();
+    }
+    member.membership = joining;
+    protocolType = request.protocolType();
+    if (keepsGeneration) {
+      member.recordHeartbeat(now);
+      answer.accept(joined(member));
+    } else {
+      prepareRebalance(now);
+      member.await(answer, now);
+      completeJoins(now);
+    }
+  }
+
+  /** True for a restarted static member, and for a member that has only missed its last answer. */
+  private boolean keepsGeneration(ClassicMember member, JoinGroup request) {
+    if (request.isNew()) {
+      return state == GroupState.STABLE
+          && request.member().metadata(protocol).isPresent()
+          && member.passesAssignmentTo(request.member(), protocolType);
+    }
+    boolean isAssigned = state == GroupState.STABLE && !leads(member);
+    return (isAssigned || state == GroupState.COMPLETING_REBALANCE)
+        && member.membership.protocols().equals(request.member().protocols());
+  }
+
+  private boolean leads(ClassicMember member) {
+    return !byCoordinator && member == members.get(0);
+  }
+
+  private void prepareRebalance(long now) {
+    if (state != GroupState.PREPARING_REBALANCE) {
+      enter(GroupState.PREPARING_REBALANCE, now);
+      members.forEach(it -> it.answer(ClassicMember.REJOIN, now));
+    }
+  }
+
+  private void enter(GroupState next, long now) {
+    state = next;
+    int maxRebalanceTimeoutMs =
+        members.stream().mapToInt(it -> it.membership.rebalanceTimeoutMs()).max().orElse(0);
+    rebalanceDeadline = now + maxRebalanceTimeoutMs * ClassicMember.NANOS_PER_MS;
+    context.changed();
+  }
+
+  private void completeJoins(long now) {
+    if (!members.stream().allMatch(ClassicMember::isWaiting)) {
+      return;
+    }
+    generation++;
+    protocol = ClassicAssignorSelection.vote(members.stream().map(it -> it.membership).toList());
+    members.forEach(it -> it.hasSynced = false);
+    byCoordinator = context.coordinatorAssigns();
+    if (byCoordinator) {
+      assign(context.assign());
+    }
+    GroupState next = byCoordinator ? GroupState.STABLE : GroupState.COMPLETING_REBALANCE;
+    enter(members.isEmpty() ? GroupState.EMPTY : next, now);
+    members.forEach(it -> it.answer(joined(it), now));
+  }
+
+  private void assign(Map<String, ByteBuffer> assignments) {
+    members.forEach(
+        it -> it.assignment = assignments.getOrDefault(it.id(), ClassicMember.NO_ASSIGNMENT));
+  }
+
+  private Joined joined(ClassicMember member) {
+    boolean leads = leads(member);
+    Map<String, ByteBuffer> all = new LinkedHashMap<>();
+    if (leads) {
+      members.forEach(it -> all.put(it.id(), it.membership.metadata(protocol).orElseThrow()));
+    }
+    return new Joined(
+        ErrorCode.NONE,
+        generation,
+        protocol,
+        byCoordinator ? Joined.NO_LEADER : members.get(0).id(),
+        all,
+        leads && state == GroupState.STABLE);
+  }
+
+  void sync(SyncGroup request, Consumer<GroupResponse> answer, long now) {
+    if (state == GroupState.COMPLETING_REBALANCE && context.coordinatorAssigns()) {
+      // The leader's assignment does not know the member that has just come.
+      prepareRebalance(now);
+    }
+    Failed refusal = heartbeat(request.memberId(), request.generation(), now);
+    if (refusal != null) {
+      answer.accept(refusal);
+      return;
+    }
+    ClassicMember member = find(request.memberId());
+    member.await(answer, now);
+    member.hasSynced = true;
+    if (state == GroupState.COMPLETING_REBALANCE && leads(member)) {
+      assign(request.assignments());
+      enter(GroupState.STABLE, now);
+    }
+    if (state == GroupState.STABLE) {
+      members.forEach(it -> it.answer(new Synced(ErrorCode.NONE, it.assignment), now));
+    }
+  }
+
+  /** An operator may name a static member by its instance alone. */
+  GroupResponse leave(String memberId, long now) {
+    Failed stranger = rejectUnknownMember(memberId);
+    if (stranger == UNKNOWN || (stranger == FENCED && !ClassicMemberIds.isInstance(memberId))) {
+      return stranger;
+    }
+    remove(List.of(find(memberId)), now);
+    return new Done(ErrorCode.NONE);
+  }
+
+  void timePassed(long now) {
+    boolean isOverdue = rebalanceDeadline <= now;
+    List<ClassicMember> gone =
+        members.stream().filter(it -> it.isSilent(now) || (isOverdue && isAwaited(it))).toList();
+    if (!gone.isEmpty()) {
+      remove(gone, now);
+    } else if (isAssignmentOutdated()) {
+      prepareRebalance(now);
+    }
+  }
+
+  private boolean isAwaited(ClassicMember member) {
+    return state == GroupState.PREPARING_REBALANCE ? !member.isWaiting() : !member.hasSynced;
+  }
+
+  /** Not before all have their assignments, or a member would never learn what to revoke. */
+  private boolean isAssignmentOutdated() {
+    return state == GroupState.STABLE
+        && members.stream().allMatch(it -> it.hasSynced)
+        && (context.coordinatorAssigns() ? context.needsRebalance() : byCoordinator);
+  }
+
+  private void remove(List<ClassicMember> gone, long now) {
+    members.removeAll(gone);
+    context.changed();
+    gone.forEach(it -> it.answer(UNKNOWN, now));
+    prepareRebalance(now);
+    completeJoins(now);
+  }
+
+  ClassicState record() {
+    return new ClassicState(
+        generation, protocolType, protocol, state == GroupState.STABLE, byCoordinator, members());
+  }
+
+  /** Restores a new object from the log. */
+  void restore(ClassicState record) {
+    generation = record.generation();
+    byCoordinator = record.byCoordinator();
+    protocolType = record.protocolType();
+    protocol = record.protocol();
+    record.members().forEach(it -> members.add(new ClassicMember(it.member(), it.assignment())));
+    if (!members.isEmpty()) {
+      state = record.stable() ? GroupState.STABLE : GroupState.PREPARING_REBALANCE;
+    }
+  }
+
+  /** Starts the sessions, and the rebalance that the last coordinator did not finish. */
+  void loaded(long now) {
+    members.forEach(it -> it.recordHeartbeat(now));
+    if (state == GroupState.PREPARING_REBALANCE) {
+      enter(state, now);
+    }
+  }
+}

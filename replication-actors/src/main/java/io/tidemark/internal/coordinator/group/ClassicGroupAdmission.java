@@ -1,0 +1,80 @@
+package io.tidemark.internal.coordinator.group;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.group.ClassicMembership;
+import io.tidemark.internal.protocol.group.GroupRequest.JoinGroup;
+import io.tidemark.internal.protocol.group.GroupRequest.SyncGroup;
+import io.tidemark.internal.protocol.group.GroupRequestRules;
+import io.tidemark.internal.protocol.group.GroupResponse.Failed;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Decides who may join a {@link ClassicGroup}. */
+final class ClassicGroupAdmission {
+  private static final int MAX_PROTOCOLS = 32;
+  private static final int MAX_NAME_LENGTH = 249;
+
+  private ClassicGroupAdmission() {}
+
+  /** Null when the member fits to the others. */
+  static Failed refuse(JoinGroup request, Group group, GroupSettings settings) {
+    ClassicMembership joining = request.member();
+    String session =
+        GroupRequestRules.faultOfSession(
+            joining.sessionTimeoutMs(), GroupRequestRules.MAX_CLASSIC_SESSION_TIMEOUT_MS);
+    if (session != null) {
+      return new Failed(ErrorCode.INVALID_SESSION_TIMEOUT, session);
+    }
+    String fault = faultOf(request);
+    if (fault != null) {
+      return new Failed(ErrorCode.INVALID_REQUEST, fault);
+    }
+    List<ClassicMembership> all =
+        new ArrayList<>(group.classic == null ? List.of() : group.classic.othersThan(joining.id()));
+    all.add(joining);
+    List<Group.Member> others =
+        group.members.values().stream().filter(it -> !it.isProxy()).toList();
+    boolean fits =
+        (!group.hasClassicMembers() || group.classic.protocolType().equals(request.protocolType()))
+            && (others.isEmpty() || joining.acceptsAnyAssignor(request.protocolType()));
+    if (!fits || ClassicAssignorSelection.common(all).isEmpty()) {
+      return inconsistent(group);
+    }
+    if (all.size() + others.size() > settings.maxMembers()) {
+      return new Failed(
+          ErrorCode.GROUP_MAX_SIZE_REACHED,
+          "group '%s' already has %s members".formatted(group.id, settings.maxMembers()));
+    }
+    return settings.refuseSize(
+        "subscription",
+        joining.estimatedBytes(),
+        all.stream().mapToLong(ClassicMembership::estimatedBytes).sum()
+            + others.stream().mapToLong(Group.Member::estimatedBytes).sum());
+  }
+
+  private static String faultOf(JoinGroup request) {
+    List<ClassicMembership.Protocol> protocols = request.member().protocols();
+    if (request.protocolType().length() > MAX_NAME_LENGTH
+        || protocols.size() > MAX_PROTOCOLS
+        || protocols.stream().anyMatch(it -> it.name().length() > MAX_NAME_LENGTH)) {
+      return "a member can have %s protocols, with names of %s characters"
+          .formatted(MAX_PROTOCOLS, MAX_NAME_LENGTH);
+    }
+    return null;
+  }
+
+  /** Null when the assignments fit into the group's records. */
+  static Failed refuse(SyncGroup request, GroupSettings settings) {
+    var sizes =
+        request.assignments().values().stream().mapToInt(ByteBuffer::remaining).summaryStatistics();
+    return settings.refuseSize("assignment", sizes.getMax(), sizes.getSum());
+  }
+
+  static Failed inconsistent(Group group) {
+    return new Failed(
+        ErrorCode.INCONSISTENT_GROUP_PROTOCOL,
+        "the members of group '%s' assign their work in another way; use another group id"
+            .formatted(group.id));
+  }
+}

@@ -1,0 +1,87 @@
+package io.tidemark.internal.coordinator.group;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.group.ClassicMembership;
+import io.tidemark.internal.protocol.group.ConsumerProtocol;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.group.GroupResponse.Failed;
+import java.nio.ByteBuffer;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/** A member of a {@code ClassicGroup}, with the request that it waits for. */
+final class ClassicMember {
+  static final Failed REJOIN =
+      new Failed(ErrorCode.REBALANCE_IN_PROGRESS, "the group is rebalancing; join again");
+  static final ByteBuffer NO_ASSIGNMENT = ByteBuffer.allocate(0);
+  static final long NANOS_PER_MS = 1_000_000;
+
+  ClassicMembership membership;
+  ByteBuffer assignment;
+
+  /** Whether it has asked for the assignment of its generation. The log does not have this. */
+  boolean hasSynced = true;
+
+  /** Its join while the group prepares a rebalance, its sync while it completes one; or null. */
+  private Consumer<GroupResponse> waiting;
+
+  private long deadline;
+
+  ClassicMember(ClassicMembership membership, ByteBuffer assignment) {
+    this.membership = membership;
+    this.assignment = assignment;
+  }
+
+  String id() {
+    return membership.id();
+  }
+
+  /**
+   * Whether its restarted process can continue without a rebalance. A consumer cannot if it wants
+   * other topics. Nor can it while it revokes partitions, because only its next join would free
+   * them (KIP-429).
+   */
+  boolean passesAssignmentTo(ClassicMembership successor, String protocolType) {
+    if (!membership.acceptsAnyAssignor(protocolType)) {
+      return true;
+    }
+    ConsumerProtocol.Subscription before = membership.subscription().orElseThrow();
+    Map<String, List<Integer>> assigned = ConsumerProtocol.assignment(assignment);
+    for (var owned : before.owned().entrySet()) {
+      var kept = new HashSet<>(assigned.getOrDefault(owned.getKey(), List.of()));
+      if (!kept.containsAll(owned.getValue())) {
+        return false;
+      }
+    }
+    return successor.subscription().filter(it -> it.topics().equals(before.topics())).isPresent();
+  }
+
+  void recordHeartbeat(long now) {
+    deadline = now + membership.sessionTimeoutMs() * NANOS_PER_MS;
+  }
+
+  /** A member sends no heartbeats while it waits. */
+  boolean isSilent(long now) {
+    return !isWaiting() && deadline <= now;
+  }
+
+  boolean isWaiting() {
+    return waiting != null;
+  }
+
+  void await(Consumer<GroupResponse> answer, long now) {
+    answer(REJOIN, now);
+    waiting = answer;
+  }
+
+  /** Does nothing unless the member waits. */
+  void answer(GroupResponse response, long now) {
+    if (isWaiting()) {
+      waiting.accept(response);
+      waiting = null;
+      recordHeartbeat(now);
+    }
+  }
+}

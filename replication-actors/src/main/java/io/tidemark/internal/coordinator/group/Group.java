@@ -1,0 +1,437 @@
+package io.tidemark.internal.coordinator.group;
+
+import io.tidemark.common.GroupState;
+import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
+import io.tidemark.internal.coordinator.group.record.GroupRecord;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.ConsumerProtocol;
+import io.tidemark.internal.protocol.group.GroupResponse.AssignedPartition;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.LongSupplier;
+
+/**
+ * The state of one group at its coordinator. Invariant: at most one member has a partition. When a
+ * partition must move, its next member gets it only after the current one has revoked it or was
+ * removed.
+ */
+final class Group {
+  /** Kafka's names for the coordinator's two ways to assign; see {@link PartitionAssignor}. */
+  static final String UNIFORM = "uniform";
+
+  static final String RANGE = "range";
+
+  private static final long NANOS_PER_MS = 1_000_000;
+
+  /**
+   * A member that gets its partitions from the coordinator: a native consumer, one of KIP-848, or
+   * the proxy of a classic one.
+   */
+  static final class Member {
+    /** The IDs of proxies begin so. */
+    static final String PROXY = "classic#";
+
+    final String id;
+
+    /** See {@link GroupRecord.Member#joined}. */
+    final long joined;
+
+    List<String> topics;
+    int sessionTimeoutMs;
+
+    /** The partitions that no other member may have. */
+    final Set<PartitionId> held = new HashSet<>();
+
+    /** The partitions that it will have after all moves. */
+    Set<PartitionId> target = Set.of();
+
+    /** The assignment that it was last sent, with {@link #version}; null before the first one. */
+    private Set<PartitionId> sentAssignment;
+
+    /** Null unless it is a consumer of KIP-848. */
+    ConsumerProtocolMember consumer;
+
+    /** Of a proxy: its consumer's assignment in the current generation; null until it is needed. */
+    Set<PartitionId> ofGeneration;
+
+    long version;
+    long commitSequence;
+    long deadline;
+
+    /** −1 until it is needed. Each join adds up those of all members. */
+    private int bytes = -1;
+
+    private Member(String id, long joined, List<String> topics, int sessionTimeoutMs) {
+      this.id = id;
+      this.joined = joined;
+      this.topics = List.copyOf(topics);
+      this.sessionTimeoutMs = sessionTimeoutMs;
+    }
+
+    void subscribe(List<String> newTopics) {
+      topics = newTopics;
+      bytes = -1;
+    }
+
+    void recordHeartbeat(long now) {
+      deadline = now + sessionTimeoutMs * NANOS_PER_MS;
+    }
+
+    boolean isSettled() {
+      return held.equals(target);
+    }
+
+    boolean isProxy() {
+      return id.startsWith(PROXY);
+    }
+
+    boolean isNative() {
+      return consumer == null && !isProxy();
+    }
+
+    /** A proxy has no session of its own. */
+    boolean isExpired(long now) {
+      return !isProxy() && (deadline <= now || (consumer != null && consumer.isOverdue(now)));
+    }
+
+    /** The partitions that it has and keeps. */
+    Set<PartitionId> assignment() {
+      return sentAssignment;
+    }
+
+    /** Its share of the limit for a group's members. A proxy's consumer is counted instead. */
+    int estimatedBytes() {
+      if (bytes < 0) {
+        bytes =
+            consumer != null ? consumer.estimatedBytes() : GroupRecord.Member.sizeOf(id, topics);
+      }
+      return isProxy() ? 0 : bytes;
+    }
+
+    private GroupRecord.Member record() {
+      List<PartitionId> all = List.copyOf(held);
+      return new GroupRecord.Member(
+          id,
+          joined,
+          isNative() ? topics : List.of(),
+          sessionTimeoutMs,
+          all,
+          consumer == null ? List.of() : List.of(consumer.record(all)));
+    }
+  }
+
+  final String id;
+
+  /** Counts the changes of {@link #members} and their topics. */
+  int generation;
+
+  /** The highest epoch of a consumer of KIP-848. No epoch is given twice. */
+  int memberEpoch;
+
+  /**
+   * See {@link GroupRecord.GroupIdle}; −1 while the group has members, or before the first check.
+   */
+  long idleSinceMs = -1;
+
+  /** Null unless it has members of Kafka's classic protocol, or had them last. */
+  ClassicGroup classic;
+
+  final Map<String, Member> members = new TreeMap<>();
+  final Map<PartitionId, CommittedOffset> offsets = new HashMap<>();
+  final PendingTransactionalOffsets pending = new PendingTransactionalOffsets();
+  private final Map<PartitionId, String> holders = new HashMap<>();
+  private final Map<UUID, String> topicNames = new HashMap<>();
+
+  Group(String id) {
+    this.id = id;
+  }
+
+  Member add(String memberId, long joined, List<String> topics, int sessionTimeoutMs) {
+    Member member = new Member(memberId, joined, topics, sessionTimeoutMs);
+    members.put(memberId, member);
+    if (!hasClassicMembers()) {
+      classic = null;
+    }
+    idleSinceMs = -1;
+    return member;
+  }
+
+  /**
+   * @param before the member whose place and partitions it takes; or null
+   */
+  Member addConsumer(ConsumerProtocolMember consumer, int sessionTimeoutMs, Member before) {
+    if (before != null) {
+      remove(before);
+    }
+    Member member = add(consumer.membership.id(), 0, consumer.topics(), sessionTimeoutMs);
+    member.consumer = consumer;
+    hold(member, before == null ? Set.of() : before.held);
+    return member;
+  }
+
+  /** Gives a member those of the partitions that are free. */
+  void hold(Member member, Collection<PartitionId> partitions) {
+    for (PartitionId partition : partitions) {
+      if (holders.putIfAbsent(partition, member.id) == null) {
+        member.held.add(partition);
+      }
+    }
+  }
+
+  /** The static consumer of KIP-848 with this instance ID; null for none, or without an ID. */
+  Member consumerOf(String instanceId) {
+    return instanceId == null || instanceId.isEmpty()
+        ? null
+        : members.values().stream()
+            .filter(it -> it.consumer != null)
+            .filter(it -> it.consumer.membership.instanceId().equals(instanceId))
+            .findAny()
+            .orElse(null);
+  }
+
+  void remove(Member member) {
+    members.remove(member.id);
+    member.held.forEach(holders::remove);
+  }
+
+  /** Restores the group from its record. */
+  void restore(GroupRecord.GroupChanged record) {
+    generation = record.generation();
+    memberEpoch = record.memberEpoch();
+    classic = null;
+    members.clear();
+    holders.clear();
+    for (GroupRecord.Member each : record.members()) {
+      Member member = add(each.id(), each.joined(), each.topics(), each.sessionTimeoutMs());
+      hold(member, each.held());
+      for (GroupRecord.ConsumerState stored : each.consumer()) {
+        member.consumer = new ConsumerProtocolMember(stored, each.held());
+        member.topics = member.consumer.topics();
+      }
+    }
+  }
+
+  GroupRecord.GroupChanged record(int epoch) {
+    return new GroupRecord.GroupChanged(
+        epoch,
+        id,
+        generation,
+        members.values().stream().map(Member::record).toList(),
+        memberEpoch,
+        classic == null ? List.of() : List.of(classic.record()));
+  }
+
+  GroupRecord pendingRecord(int epoch) {
+    return pending.record(epoch, id, offsets);
+  }
+
+  boolean hasMembers() {
+    return !members.isEmpty() || hasClassicMembers();
+  }
+
+  boolean hasClassicMembers() {
+    return classic != null && classic.size() > 0;
+  }
+
+  /** Classic members assign by themselves only while they are alone. */
+  boolean coordinatorAssigns() {
+    return !members.values().stream().allMatch(Member::isProxy);
+  }
+
+  int size() {
+    return (int) members.values().stream().filter(it -> !it.isProxy()).count()
+        + (classic == null ? 0 : classic.size());
+  }
+
+  GroupState state() {
+    if (hasClassicMembers() && classic.state() != GroupState.STABLE) {
+      return classic.state();
+    }
+    if (!hasMembers()) {
+      return GroupState.EMPTY;
+    }
+    return members.values().stream().allMatch(Member::isSettled)
+        ? GroupState.STABLE
+        : GroupState.COMPLETING_REBALANCE;
+  }
+
+  /** As Kafka names it; empty for a group that only stores offsets. */
+  String protocolType() {
+    if (classic != null) {
+      return classic.protocolType();
+    }
+    return generation == 0 ? "" : ConsumerProtocol.TYPE;
+  }
+
+  /** The coordinator's assignor. As in Kafka, consumers of KIP-848 must ask for the range. */
+  String assignor() {
+    return members.values().stream()
+            .allMatch(it -> it.consumer != null && !it.consumer.membership.assignor().equals(RANGE))
+        ? UNIFORM
+        : RANGE;
+  }
+
+  /** 0 unless it has consumers of KIP-848, or had them last. */
+  int consumerEpoch() {
+    boolean hasConsumers = members.values().stream().anyMatch(it -> it.consumer != null);
+    return hasConsumers || (members.isEmpty() && classic == null) ? memberEpoch : 0;
+  }
+
+  /** The topics of all members, as far as the coordinator can read their subscriptions. */
+  Set<String> subscribedTopics() {
+    Set<String> all = new HashSet<>();
+    members.values().forEach(it -> all.addAll(it.topics));
+    if (classic != null) {
+      classic.members().stream()
+          .flatMap(it -> it.member().subscription().stream())
+          .forEach(it -> all.addAll(it.topics()));
+    }
+    return all;
+  }
+
+  boolean hadMembers() {
+    return generation > 0 || classic != null;
+  }
+
+  /** False for a group that has nothing to show and nothing to store. */
+  boolean exists() {
+    return hadMembers() || !offsets.isEmpty() || !pending.isEmpty();
+  }
+
+  /** Size of all members' IDs and subscriptions in bytes. */
+  int membershipBytes() {
+    return members.values().stream().mapToInt(Member::estimatedBytes).sum()
+        + (classic == null ? 0 : classic.membershipBytes());
+  }
+
+  long assignmentBytes() {
+    return classic == null ? 0 : classic.assignmentBytes();
+  }
+
+  /** Computes a new target assignment; {@link #settle} applies it step by step. */
+  void plan(Map<String, TopicIdAndPartitionCount> topics) {
+    Map<String, List<String>> subscriptions = new HashMap<>();
+    Map<List<String>, List<String>> distinct = new HashMap<>();
+    List<String> last = List.of();
+    for (Member member : members.values()) {
+      // Equal lists become the same one, which the next plans compare at once.
+      last = last.equals(member.topics) ? last : distinct.computeIfAbsent(member.topics, it -> it);
+      member.topics = last;
+      subscriptions.put(member.id, member.topics);
+    }
+    topicNames.clear();
+    distinct.keySet().stream()
+        .flatMap(List::stream)
+        .filter(topics::containsKey)
+        .forEach(name -> topicNames.put(topics.get(name).id(), name));
+    Map<String, Set<PartitionId>> plan =
+        PartitionAssignor.assign(subscriptions, topics, holders, assignor().equals(RANGE));
+    members.values().forEach(member -> member.target = plan.get(member.id));
+  }
+
+  /** Removes the partitions that a member no longer reads. */
+  boolean releasePartitions(Member member, Collection<PartitionId> stillHeld) {
+    Set<PartitionId> gone = new HashSet<>(member.held);
+    stillHeld.forEach(gone::remove);
+    for (PartitionId partition : gone) {
+      member.held.remove(partition);
+      member.sentAssignment.remove(partition);
+      holders.remove(partition);
+    }
+    return !gone.isEmpty();
+  }
+
+  /**
+   * Assigns free partitions to their new members, and gives each member whose assignment has
+   * changed a new version.
+   *
+   * @return whether any partition was assigned or released
+   */
+  boolean settle(LongSupplier versions) {
+    boolean given = false;
+    for (Member member : members.values()) {
+      given |= member.consumer != null && !member.isSettled() && releaseUnread(member);
+    }
+    // A new reader must wait until it is known where to start.
+    Set<PartitionId> unstable = pending.partitions();
+    for (Member member : members.values()) {
+      if (member.isSettled() && member.held.equals(member.sentAssignment)) {
+        continue;
+      }
+      for (PartitionId partition : member.target) {
+        if (!unstable.contains(partition) && holders.putIfAbsent(partition, member.id) == null) {
+          member.held.add(partition);
+          given = true;
+        }
+      }
+      Set<PartitionId> toRead = new HashSet<>(member.held);
+      toRead.retainAll(member.target);
+      if (!toRead.equals(member.sentAssignment)) {
+        member.sentAssignment = toRead;
+        member.version = versions.getAsLong();
+      }
+    }
+    return given;
+  }
+
+  /** Releases the partitions that must move, and that the consumer has revoked or never got. */
+  private boolean releaseUnread(Member member) {
+    List<PartitionId> unread =
+        member.held.stream()
+            .filter(it -> !member.target.contains(it) && !member.consumer.mayRead(it))
+            .toList();
+    unread.forEach(member.held::remove);
+    unread.forEach(holders::remove);
+    return !unread.isEmpty();
+  }
+
+  /** Whether an open transaction has offsets in a partition that the member would start to read. */
+  boolean startIsPending(Member member, List<PartitionId> reading) {
+    Set<PartitionId> unstable = pending.partitions();
+    reading.forEach(unstable::remove);
+    return unstable.stream().anyMatch(member.assignment()::contains);
+  }
+
+  /** The partitions that a member may read, each with the group's committed position. */
+  List<AssignedPartition> assignment(Member member) {
+    List<AssignedPartition> all = new ArrayList<>();
+    Set<PartitionId> inOrder =
+        new TreeSet<>(
+            Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition));
+    inOrder.addAll(member.sentAssignment);
+    for (PartitionId partition : inOrder) {
+      CommittedOffset at = offsets.getOrDefault(partition, new CommittedOffset(partition, -1, -1));
+      all.add(
+          new AssignedPartition(
+              partition,
+              topicNames.get(partition.topicId()),
+              Math.max(-1, at.offset()),
+              at.leaderEpoch()));
+    }
+    return all;
+  }
+
+  /** The largest size that its committed offsets can reach with these and the pending ones. */
+  int offsetBytesWith(List<CommittedOffset> more) {
+    int bytes = GroupRecord.bytesOf(offsets.values());
+    for (List<CommittedOffset> later : List.of(more, pending.offsets())) {
+      for (CommittedOffset each : later) {
+        CommittedOffset before = offsets.get(each.partition());
+        bytes +=
+            Math.max(
+                0, GroupRecord.bytesOf(each) - (before == null ? 0 : GroupRecord.bytesOf(before)));
+      }
+    }
+    return bytes;
+  }
+}

@@ -1,0 +1,126 @@
+package io.tidemark.internal.coordinator.group;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.coordinator.CoordinatorLog;
+import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
+import io.tidemark.internal.coordinator.group.record.GroupRecord;
+import io.tidemark.internal.coordinator.group.record.GroupRecord.OffsetsDeleted;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.group.ConsumerProtocol;
+import io.tidemark.internal.protocol.group.GroupRequest.DeleteOffsets;
+import io.tidemark.internal.protocol.group.GroupRequestRules;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.group.GroupResponse.DescribedConsumer;
+import io.tidemark.internal.protocol.group.GroupResponse.Done;
+import io.tidemark.internal.protocol.group.GroupResponse.Failed;
+import io.tidemark.internal.protocol.group.GroupResponse.GroupDescribed;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/** Describes and deletes groups for operators. */
+final class GroupAdministration {
+  private final int epoch;
+  private final GroupRegistry groups;
+  private final CoordinatorLog<GroupRecord> log;
+
+  GroupAdministration(int epoch, GroupRegistry groups, CoordinatorLog<GroupRecord> log) {
+    this.epoch = epoch;
+    this.groups = groups;
+    this.log = log;
+  }
+
+  GroupResponse describe(String groupId) {
+    Group group = groups.find(groupId);
+    if (!group.exists()) {
+      return notFound(group);
+    }
+    String leadersAssignor = group.classic == null ? "" : group.classic.protocol();
+    return new GroupDescribed(
+        ErrorCode.NONE,
+        group.state(),
+        group.protocolType(),
+        group.coordinatorAssigns() ? group.assignor() : leadersAssignor,
+        GroupListing.membersOf(group, groups.topics()),
+        group.classic == null ? List.of() : group.classic.members(),
+        group.members.values().stream()
+            .filter(it -> it.consumer != null)
+            .map(
+                it ->
+                    new DescribedConsumer(
+                        it.consumer.membership, it.consumer.epoch(), List.copyOf(it.target)))
+            .toList(),
+        group.consumerEpoch());
+  }
+
+  GroupResponse delete(String groupId) {
+    Group group = groups.find(groupId);
+    if (!group.exists()) {
+      return notFound(group);
+    }
+    if (group.hasMembers() || !group.pending.isEmpty()) {
+      return notEmpty(group);
+    }
+    if (group.id.startsWith(GroupRequestRules.OUTBOX_PREFIX) && hasLiveOffsets(group)) {
+      return new Failed(
+          ErrorCode.INVALID_REQUEST,
+          "without group '%s', its outbox would publish events twice; use Outbox.remove"
+              .formatted(group.id));
+    }
+    groups.delete(group);
+    return new Done(ErrorCode.NONE);
+  }
+
+  /** Those in deleted topics protect nothing, and no client can name them. */
+  private boolean hasLiveOffsets(Group group) {
+    Set<UUID> read =
+        group.offsets.keySet().stream().map(PartitionId::topicId).collect(Collectors.toSet());
+    return groups.topics().values().stream().anyMatch(it -> read.contains(it.id()));
+  }
+
+  GroupResponse deleteOffsets(DeleteOffsets request) {
+    Group group = groups.find(request.groupId());
+    if (!group.exists()) {
+      return notFound(group);
+    }
+    if (group.hasClassicMembers() && !group.protocolType().equals(ConsumerProtocol.TYPE)) {
+      return notEmpty(group);
+    }
+    Set<UUID> subscribed =
+        group.subscribedTopics().stream()
+            .map(groups.topics()::get)
+            .filter(Objects::nonNull)
+            .map(TopicIdAndPartitionCount::id)
+            .collect(Collectors.toSet());
+    if (request.partitions().stream().anyMatch(it -> subscribed.contains(it.topicId()))) {
+      return new Failed(
+          ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC,
+          "members of group '%s' read this topic; stop them first".formatted(group.id));
+    }
+    OffsetsDeleted record =
+        new OffsetsDeleted(
+            epoch,
+            group.id,
+            request.partitions().stream().distinct().filter(group.offsets::containsKey).toList());
+    apply(record);
+    log.append(() -> record);
+    return new Done(ErrorCode.NONE);
+  }
+
+  void apply(OffsetsDeleted record) {
+    record.partitions().forEach(groups.find(record.groupId()).offsets::remove);
+  }
+
+  private static Failed notFound(Group group) {
+    return new Failed(
+        ErrorCode.GROUP_ID_NOT_FOUND, "group '%s' does not exist".formatted(group.id));
+  }
+
+  private static Failed notEmpty(Group group) {
+    return new Failed(
+        ErrorCode.NON_EMPTY_GROUP,
+        "group '%s' has members or open transactions; stop them first".formatted(group.id));
+  }
+}

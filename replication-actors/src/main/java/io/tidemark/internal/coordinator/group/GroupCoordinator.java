@@ -1,0 +1,198 @@
+package io.tidemark.internal.coordinator.group;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.coordinator.Coordinator;
+import io.tidemark.internal.coordinator.CoordinatorLog;
+import io.tidemark.internal.coordinator.CoordinatorShard;
+import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
+import io.tidemark.internal.coordinator.group.record.GroupRecord;
+import io.tidemark.internal.coordinator.group.record.MemberRecordReader;
+import io.tidemark.internal.memory.CapacityLimit;
+import io.tidemark.internal.metadata.TopicRestoreState;
+import io.tidemark.internal.protocol.NodeTag;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupRequestRules;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * The consumer groups of one partition of the internal topic, as a state machine of the coordinator
+ * runtime.
+ */
+public final class GroupCoordinator
+    implements CoordinatorShard<GroupRequest, GroupResponse, GroupRecord> {
+  /**
+   * Versions of assignments also increase from one coordinator to the next, because each one starts
+   * above all earlier versions.
+   */
+  private static final int VERSION_BITS = 20;
+
+  private final int epoch;
+  private final GroupRegistry groups;
+  private final TransactionalOffsetCommits transactions;
+  private final ClassicProtocolHandler classic;
+  private final ConsumerProtocolHandler consumers;
+  private final GroupAdministration administration;
+  private final GroupPrincipalLimits owners;
+  private final MemberRecordReader members = new MemberRecordReader();
+  private boolean leads;
+
+  private GroupCoordinator(
+      PartitionId partition, int epoch, GroupSettings settings, CoordinatorLog<GroupRecord> log) {
+    this.epoch = epoch;
+    this.groups = new GroupRegistry(epoch, settings, log);
+    this.classic = new ClassicProtocolHandler(groups, settings);
+    this.owners = new GroupPrincipalLimits(epoch, settings.maxGroups(), groups, log);
+    this.consumers = new ConsumerProtocolHandler(groups);
+    this.administration = new GroupAdministration(epoch, groups, log);
+    this.transactions = new TransactionalOffsetCommits(epoch, partition, groups, settings, log);
+  }
+
+  /**
+   * @param epoch the partition's leader epoch
+   */
+  public static Coordinator<GroupRequest, GroupResponse, GroupRecord> create(
+      PartitionId partition, int epoch, GroupSettings settings) {
+    return new Coordinator<>(
+        epoch, settings.log(), log -> new GroupCoordinator(partition, epoch, settings, log));
+  }
+
+  @Override
+  public GroupRecord started() {
+    return new GroupRecord.CoordinatorStarted(epoch);
+  }
+
+  @Override
+  public void load(GroupRecord record) {
+    members.read(record).ifPresent(this::restore);
+    if (record instanceof GroupRecord.OffsetsDeleted deleted) {
+      administration.apply(deleted);
+    } else if (record instanceof GroupRecord.OffsetsCommitted offsets) {
+      groups.load(offsets);
+    } else if (record instanceof GroupRecord.OffsetsPending pending) {
+      transactions.load(pending);
+    } else if (record instanceof GroupRecord.GroupIdle idle) {
+      groups.load(idle);
+    } else if (record instanceof GroupRecord.GroupExpired expired) {
+      groups.load(expired);
+      owners.load(expired);
+    } else if (record instanceof GroupRecord.GroupOwned owned) {
+      owners.load(owned);
+    } else if (!(record instanceof GroupRecord.CoordinatorStarted
+        || record instanceof GroupRecord.GroupChanged
+        || record instanceof GroupRecord.MembersChanged)) {
+      throw new IllegalArgumentException("unknown record " + record);
+    }
+  }
+
+  private void restore(GroupRecord.GroupChanged group) {
+    groups.load(group);
+    classic.load(group);
+  }
+
+  @Override
+  public void lead(long firstOffset, long now) {
+    members.largeGroups().forEach(this::restore);
+    members.clear();
+    leads = true;
+    groups.loaded(firstOffset << VERSION_BITS, now);
+  }
+
+  @Override
+  public void on(GroupRequest request, Consumer<GroupResponse> answer, long now) {
+    GroupResponse invalid = GroupRequestRules.refuseId(request);
+    if (invalid != null) {
+      answer.accept(invalid);
+    } else if (request instanceof GroupRequest.OfPrincipal signed) {
+      owners.on(signed, answer, () -> on(signed.request(), answer, now));
+    } else if (request instanceof GroupRequest.JoinGroup join) {
+      classic.join(join, answer, now);
+    } else if (request instanceof GroupRequest.SyncGroup sync) {
+      classic.sync(sync, answer, now);
+    } else if (request instanceof GroupRequest.ClassicHeartbeat heartbeat) {
+      answer.accept(classic.heartbeat(heartbeat, now));
+    } else if (request instanceof GroupRequest.ReserveMemberId reservation) {
+      answer.accept(classic.reserve(reservation));
+    } else if (request instanceof GroupRequest.RemoveMember removal) {
+      answer.accept(classic.remove(removal, now));
+    } else if (request instanceof GroupRequest.ConsumerHeartbeat heartbeat) {
+      answer.accept(consumers.heartbeat(heartbeat, now));
+    } else if (request instanceof GroupRequest.PatternMatched matched) {
+      answer.accept(consumers.patternMatched(matched));
+    } else if (request instanceof GroupRequest.DescribeGroup) {
+      answer.accept(administration.describe(request.groupId()));
+    } else if (request instanceof GroupRequest.DeleteGroup) {
+      answer.accept(administration.delete(request.groupId()));
+    } else if (request instanceof GroupRequest.DeleteOffsets deletion) {
+      answer.accept(administration.deleteOffsets(deletion));
+    } else if (request instanceof GroupRequest.CommitInTransaction commit) {
+      transactions.commit(commit, answer);
+    } else if (request instanceof GroupRequest.WriteMarker marker) {
+      answer.accept(transactions.writeMarker(marker.request()));
+    } else if (request instanceof GroupRequest.DescribeProducers) {
+      answer.accept(transactions.describe());
+    } else {
+      answer.accept(groups.on(request, now));
+    }
+  }
+
+  @Override
+  public void topicsChanged(Map<String, TopicIdAndPartitionCount> topics) {
+    groups.topicsChanged(topics, leads);
+  }
+
+  @Override
+  public void nodeFenced(NodeTag node) {
+    for (String id : groups.ids()) {
+      Group group = groups.get(id);
+      List<Group.Member> gone =
+          group.members.values().stream().filter(it -> it.isNative() && node.marks(it.id)).toList();
+      if (!gone.isEmpty()) {
+        groups.remove(group, gone);
+      }
+    }
+  }
+
+  @Override
+  public void restoreChanged(TopicRestoreState restore) {
+    groups.expires = !restore.kept();
+  }
+
+  @Override
+  public void timePassed(long now, long wallClockMs) {
+    groups.timePassed(now, wallClockMs);
+    transactions.timePassed(now);
+    if (leads) {
+      owners.forgetRemovedGroups();
+    }
+  }
+
+  @Override
+  public GroupResponse refused(ErrorCode error, String reason) {
+    return new GroupResponse.Failed(error, reason);
+  }
+
+  @Override
+  public long heapBytes() {
+    return groups.heapBytes();
+  }
+
+  @Override
+  public Map<CapacityLimit, Double> usedRatios() {
+    return groups.usedRatios(owners.usedRatio());
+  }
+
+  @Override
+  public Collection<String> keys() {
+    return groups.ids();
+  }
+
+  @Override
+  public List<GroupRecord> stateOf(String groupId) {
+    return owners.withOwner(groupId, groups.wholeState(groupId));
+  }
+}

@@ -1,0 +1,85 @@
+package io.tidemark.internal.coordinator.group;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.clock.AgreedTime;
+import io.tidemark.internal.coordinator.Coordinator;
+import io.tidemark.internal.coordinator.CoordinatorKind;
+import io.tidemark.internal.coordinator.group.record.GroupRecord;
+import io.tidemark.internal.coordinator.group.record.GroupRecordCodec;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Request;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupRequestRules;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.protocol.replica.WriteMarkerRequest;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/** The coordinators of consumer groups. */
+public record GroupCoordinatorKind(GroupSettings settings)
+    implements CoordinatorKind<GroupRequest, GroupResponse, GroupRecord> {
+  @Override
+  public String topic() {
+    return TopicName.GROUPS;
+  }
+
+  @Override
+  public boolean route(
+      Request<?> request,
+      Consumer<Response> answer,
+      BiConsumer<GroupRequest, Consumer<GroupResponse>> to) {
+    if (request instanceof GroupRequest group) {
+      to.accept(group, answer::accept);
+      return true;
+    }
+    if (request instanceof WriteMarkerRequest marker) {
+      to.accept(
+          new GroupRequest.WriteMarker(marker),
+          done ->
+              answer.accept(new ProduceResponse(done.error(), -1, -1, CurrentLeader.UNKNOWN, "")));
+      return true;
+    }
+    return false;
+  }
+
+  @Override
+  public int partitionOf(GroupRequest request, int partitions) {
+    if (request instanceof GroupRequest.DescribeProducers describe) {
+      return describe.partition();
+    }
+    return request instanceof GroupRequest.WriteMarker marker
+        ? marker.request().partition().partition()
+        : GroupRequestRules.partitionFor(request, partitions);
+  }
+
+  @Override
+  public Coordinator<GroupRequest, GroupResponse, GroupRecord> create(
+      PartitionId partition, int leaderEpoch, int maxBatchBytes) {
+    return GroupCoordinator.create(partition, leaderEpoch, settings.within(maxBatchBytes));
+  }
+
+  @Override
+  public GroupResponse refused(ErrorCode error, String reason) {
+    return new GroupResponse.Failed(error, reason);
+  }
+
+  @Override
+  public byte[] encode(GroupRecord record) {
+    return GroupRecordCodec.encode(record);
+  }
+
+  @Override
+  public GroupRecord decode(byte[] bytes) {
+    return GroupRecordCodec.decode(bytes);
+  }
+
+  /** Groups need the time only to delete offsets. */
+  @Override
+  public boolean believes(AgreedTime time) {
+    return time.isKnown() && !time.isDoubted();
+  }
+}

@@ -1,0 +1,78 @@
+package io.tidemark.internal.coordinator.group;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.ConsumerProtocol;
+import io.tidemark.internal.protocol.group.GroupResponse.GroupsListed;
+import io.tidemark.internal.protocol.group.GroupResponse.ListedGroup;
+import io.tidemark.internal.protocol.group.GroupResponse.ListedMember;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+
+/** Lists groups in pages, so that heartbeats do not wait behind a long listing. */
+final class GroupListing {
+  /** A page ends after the group with which it reaches so many groups, members and offsets. */
+  static final int PAGE_ENTRIES = 1_000;
+
+  private static final int ENTRY_BYTES = 64;
+
+  private GroupListing() {}
+
+  static GroupsListed firstPage(
+      Collection<Group> groups, Map<String, TopicIdAndPartitionCount> topics) {
+    List<ListedGroup> page = new ArrayList<>();
+    Iterator<Group> rest = groups.iterator();
+    for (int entries = 0; entries < PAGE_ENTRIES && rest.hasNext(); ) {
+      Group group = rest.next();
+      if (group.exists()) {
+        ListedGroup listed = describe(group, topics);
+        page.add(listed);
+        // The empty ID asks for the first page, so no page may end with that group.
+        entries +=
+            group.id.isEmpty()
+                ? 0
+                : 1
+                    + group.id.length() / ENTRY_BYTES
+                    + listed.members().size()
+                    + group.offsets.size();
+      }
+    }
+    return new GroupsListed(ErrorCode.NONE, page, rest.hasNext());
+  }
+
+  private static ListedGroup describe(Group group, Map<String, TopicIdAndPartitionCount> topics) {
+    return new ListedGroup(
+        group.id,
+        membersOf(group, topics),
+        group.offsets.values().stream()
+            .filter(it -> it.offset() >= 0)
+            .map(it -> new CommittedOffset(it.partition(), it.offset(), it.leaderEpoch()))
+            .toList(),
+        group.state(),
+        group.protocolType(),
+        group.consumerEpoch());
+  }
+
+  /** The coordinator can read the assignments of classic members only if they are consumers. */
+  static List<ListedMember> membersOf(Group group, Map<String, TopicIdAndPartitionCount> topics) {
+    List<ListedMember> all = new ArrayList<>();
+    group.members.values().stream()
+        .filter(it -> !it.isProxy())
+        .forEach(it -> all.add(new ListedMember(it.id, List.copyOf(it.held))));
+    if (group.classic != null) {
+      boolean isReadable = group.protocolType().equals(ConsumerProtocol.TYPE);
+      MixedProtocolGroup mixed = new MixedProtocolGroup(group, topics);
+      for (var each : group.classic.members()) {
+        all.add(
+            new ListedMember(
+                each.member().id(),
+                isReadable ? List.copyOf(mixed.assignmentOf(each)) : List.of()));
+      }
+    }
+    return all;
+  }
+}

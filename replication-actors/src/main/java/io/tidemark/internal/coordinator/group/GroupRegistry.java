@@ -1,0 +1,615 @@
+package io.tidemark.internal.coordinator.group;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.coordinator.CoordinatorLog;
+import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
+import io.tidemark.internal.coordinator.group.record.GroupRecord;
+import io.tidemark.internal.coordinator.group.record.GroupRecord.GroupChanged;
+import io.tidemark.internal.coordinator.group.record.GroupRecord.GroupExpired;
+import io.tidemark.internal.coordinator.group.record.GroupRecord.GroupIdle;
+import io.tidemark.internal.coordinator.group.record.GroupRecord.OffsetsCommitted;
+import io.tidemark.internal.coordinator.group.record.MemberRecordWriter;
+import io.tidemark.internal.memory.CapacityLimit;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
+import io.tidemark.internal.protocol.group.GroupRequest.FetchOffsets;
+import io.tidemark.internal.protocol.group.GroupRequest.Heartbeat;
+import io.tidemark.internal.protocol.group.GroupRequest.Leave;
+import io.tidemark.internal.protocol.group.GroupRequestRules;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.group.GroupResponse.Assigned;
+import io.tidemark.internal.protocol.group.GroupResponse.Done;
+import io.tidemark.internal.protocol.group.GroupResponse.Failed;
+import io.tidemark.internal.protocol.group.GroupResponse.OffsetsFetched;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+
+/**
+ * The groups of one coordinator. Changes are passed on to be written to the log, and answers must
+ * wait for that.
+ */
+final class GroupRegistry {
+  /** A group without members and offsets is shown for so long, as in Kafka. */
+  private static final long EMPTY_RETENTION_MS = 600_000;
+
+  private static final int GROUP_BYTES = 1 << 10;
+
+  /** Of members and offsets in the heap to their records. */
+  private static final int HEAP_RATIO = 3;
+
+  private final int epoch;
+  private final GroupSettings settings;
+  private final CoordinatorLog<GroupRecord> log;
+  private final MemberRecordWriter members;
+  private final TreeMap<String, Group> groups = new TreeMap<>();
+  private final Set<String> queued = new HashSet<>();
+  private Map<String, TopicIdAndPartitionCount> topics = Map.of();
+  private int partitionsOfAllTopics;
+  private long lastVersion;
+
+  /** False until a restore is finished. */
+  boolean expires = true;
+
+  /** All versions that this coordinator assigns are higher. */
+  private long versionsFrom;
+
+  /**
+   * @param log receives the records to write; each record is created when it is written
+   */
+  GroupRegistry(int epoch, GroupSettings settings, CoordinatorLog<GroupRecord> log) {
+    this.epoch = epoch;
+    this.settings = settings;
+    this.log = log;
+    this.members =
+        new MemberRecordWriter(
+            Math.min(settings.maxMemberBytes(), settings.log().appendBytes() / 8));
+  }
+
+  void load(GroupChanged record) {
+    Group group = groups.computeIfAbsent(record.groupId(), Group::new);
+    group.restore(record);
+  }
+
+  void load(OffsetsCommitted record) {
+    Group group = groups.computeIfAbsent(record.groupId(), Group::new);
+    put(group, record.offsets());
+  }
+
+  void load(GroupIdle record) {
+    Group group = groups.computeIfAbsent(record.groupId(), Group::new);
+    // Members may have joined before this record was written.
+    group.idleSinceMs = group.hasMembers() ? -1 : record.sinceMs();
+  }
+
+  void load(GroupExpired record) {
+    groups.remove(record.groupId());
+  }
+
+  private static void put(Group group, List<CommittedOffset> offsets) {
+    offsets.forEach(offset -> group.offsets.put(offset.partition(), offset));
+    group.idleSinceMs = -1;
+  }
+
+  /** Gives all members a full session, because the time of their last heartbeat is unknown. */
+  void loaded(long newVersionsFrom, long now) {
+    versionsFrom = newVersionsFrom;
+    lastVersion = newVersionsFrom;
+    for (Group group : groups.values()) {
+      for (Group.Member member : group.members.values()) {
+        member.recordHeartbeat(now);
+        if (member.consumer != null) {
+          member.consumer.awaitRevocation(now);
+        }
+      }
+      plan(group);
+      if (group.classic != null) {
+        group.classic.loaded(now);
+      }
+    }
+  }
+
+  long heapBytes() {
+    return HEAP_RATIO
+        * groups.values().stream()
+            .mapToLong(
+                it ->
+                    emptyBytes(it)
+                        + it.membershipBytes()
+                        + it.assignmentBytes()
+                        + it.offsetBytesWith(List.of()))
+            .sum();
+  }
+
+  Map<CapacityLimit, Double> usedRatios(double ofGroups) {
+    return Map.of(
+        CapacityLimit.GROUPS,
+        ofGroups,
+        CapacityLimit.GROUP_MEMBERS,
+        most(Group::size) / settings.maxMembers(),
+        CapacityLimit.GROUP_BYTES,
+        most(it -> Math.max(it.membershipBytes(), it.assignmentBytes()))
+            / GroupSettings.MAX_GROUP_BYTES,
+        CapacityLimit.GROUP_PARTITIONS,
+        most(it -> partitionsOf(it.subscribedTopics())) / settings.maxPartitions(),
+        CapacityLimit.GROUP_OFFSETS,
+        most(it -> it.offsetBytesWith(List.of())) / settings.maxOffsetBytes());
+  }
+
+  private double most(ToLongFunction<Group> size) {
+    return (double) groups.values().stream().mapToLong(size).max().orElse(0);
+  }
+
+  private static long emptyBytes(Group group) {
+    return (long) GROUP_BYTES / HEAP_RATIO + group.id.length();
+  }
+
+  /** Null if the records of a group may grow by so many bytes. */
+  Failed reserve(long bytes) {
+    String refusal = log.reserve(HEAP_RATIO * bytes);
+    return refusal == null ? null : new Failed(ErrorCode.GROUP_MAX_SIZE_REACHED, refusal);
+  }
+
+  Set<String> ids() {
+    return groups.keySet();
+  }
+
+  GroupResponse on(GroupRequest request, long now) {
+    String id = request.groupId();
+    if (request instanceof GroupRequest.ListGroups) {
+      return GroupListing.firstPage(groups.tailMap(id, id.isEmpty()).values(), topics);
+    }
+    Group group = find(id);
+    if (request instanceof Heartbeat heartbeat) {
+      return heartbeat(group, heartbeat, now);
+    }
+    if (request instanceof CommitOffsets commit) {
+      return commit(group, commit, now);
+    }
+    if (request instanceof Leave leave) {
+      return leave(group, leave);
+    }
+    if (request instanceof FetchOffsets fetch) {
+      List<CommittedOffset> offsets = new ArrayList<>();
+      groups.getOrDefault(fetch.groupId(), group).offsets.values().forEach(offsets::add);
+      return new OffsetsFetched(ErrorCode.NONE, offsets, List.copyOf(group.pending.partitions()));
+    }
+    throw new IllegalArgumentException("unknown request " + request);
+  }
+
+  private GroupResponse heartbeat(Group group, Heartbeat heartbeat, long now) {
+    String fault = GroupRequestRules.faultOf(heartbeat);
+    if (fault != null) {
+      return new Failed(ErrorCode.INVALID_REQUEST, fault);
+    }
+    Group.Member member = group.members.get(heartbeat.memberId());
+    if (member == null ? heartbeat.generation() != Heartbeat.JOIN : !member.isNative()) {
+      return OffsetCommitFencing.unknown(group.id, heartbeat.memberId());
+    }
+    if (member == null) {
+      Failed refusal = admit(group, heartbeat.memberId(), bytesOf(heartbeat), heartbeat.topics());
+      if (refusal != null) {
+        return refusal;
+      }
+      member =
+          group.add(
+              heartbeat.memberId(),
+              lastVersion,
+              subscribedTopics(heartbeat),
+              heartbeat.sessionTimeoutMs());
+      newGeneration(group);
+    }
+    boolean joins = heartbeat.generation() == Heartbeat.JOIN;
+    if (!joins && heartbeat.version() <= member.joined) {
+      return OffsetCommitFencing.unknown(group.id, member.id);
+    }
+    member.recordHeartbeat(now);
+    if (!joins && heartbeat.generation() != group.generation) {
+      return assigned(ErrorCode.ILLEGAL_GENERATION, group, member, heartbeat);
+    }
+    if (!member.topics.equals(subscribedTopics(heartbeat))) {
+      Failed refusal =
+          refuseSize(group, member.estimatedBytes(), bytesOf(heartbeat), heartbeat.topics());
+      if (refusal != null) {
+        return refusal;
+      }
+      member.subscribe(subscribedTopics(heartbeat));
+      newGeneration(group);
+    } else if (heartbeat.version() == member.version
+        && group.releasePartitions(member, heartbeat.held())) {
+      settle(group);
+      changed(group);
+    }
+    return assigned(ErrorCode.NONE, group, member, heartbeat);
+  }
+
+  private static List<String> subscribedTopics(Heartbeat heartbeat) {
+    return List.copyOf(new TreeSet<>(heartbeat.topics()));
+  }
+
+  private static GroupResponse assigned(
+      ErrorCode error, Group group, Group.Member member, Heartbeat heartbeat) {
+    long knownVersion = heartbeat.version();
+    // After a fail-over, the log may have a partition's new member without the marker before it.
+    if (knownVersion != member.version && group.startIsPending(member, heartbeat.held())) {
+      return new Failed(
+          ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+          "an open transaction may still change where member '%s' starts; try again"
+              .formatted(member.id));
+    }
+    return new Assigned(
+        error,
+        group.generation,
+        member.version,
+        knownVersion == member.version ? null : group.assignment(member),
+        member.isSettled());
+  }
+
+  private static int bytesOf(Heartbeat heartbeat) {
+    return GroupRecord.Member.sizeOf(heartbeat.memberId(), heartbeat.topics());
+  }
+
+  /**
+   * Creates the group if a member of this size may join and get its partitions from the
+   * coordinator. Returns null then, and otherwise the refusal.
+   */
+  Failed admit(Group group, String memberId, int bytes, List<String> wanted) {
+    if (memberId.startsWith(Group.Member.PROXY)) {
+      return new Failed(
+          ErrorCode.INVALID_REQUEST, "a member id must not begin with " + Group.Member.PROXY);
+    }
+    if (group.classic != null && !group.classic.acceptsAnyAssignor()) {
+      return ClassicGroupAdmission.inconsistent(group);
+    }
+    if (group.size() >= settings.maxMembers()) {
+      return full("group '%s' already has %s members".formatted(group.id, group.size()));
+    }
+    Failed refusal = refuseSize(group, 0, bytes, wanted);
+    return refusal != null ? refusal : keep(group);
+  }
+
+  /** Null when a member may grow from one size in bytes to another, and also read these topics. */
+  Failed refuseSize(Group group, int before, int after, List<String> wanted) {
+    Failed refusal =
+        settings.refuseSize("subscription", after, (long) group.membershipBytes() - before + after);
+    refusal = refusal == null ? reserve((long) after - before) : refusal;
+    if (refusal != null || partitionsOfAllTopics <= settings.maxPartitions()) {
+      return refusal;
+    }
+    Set<String> all = group.subscribedTopics();
+    all.addAll(wanted);
+    int partitions = partitionsOf(all);
+    return partitions <= settings.maxPartitions()
+        ? null
+        : full(
+            "group '%s' would read %s partitions, and its record holds %s with this frame size"
+                .formatted(group.id, partitions, settings.maxPartitions()));
+  }
+
+  private int partitionsOf(Set<String> names) {
+    return names.stream()
+        .map(topics::get)
+        .filter(Objects::nonNull)
+        .mapToInt(TopicIdAndPartitionCount::count)
+        .sum();
+  }
+
+  private Failed refuseToTake(Group group) {
+    if (groups.containsKey(group.id)) {
+      return null;
+    }
+    return groups.size() < settings.maxGroups()
+        ? reserve(emptyBytes(group))
+        : full(
+            "the coordinator of group '%s' already has %s groups"
+                .formatted(group.id, groups.size()));
+  }
+
+  private static Failed full(String what) {
+    return new Failed(ErrorCode.GROUP_MAX_SIZE_REACHED, what + "; the maximum is reached");
+  }
+
+  private GroupResponse commit(Group group, CommitOffsets commit, long now) {
+    String fault = GroupRequestRules.faultOf(commit);
+    if (fault != null) {
+      return new Failed(ErrorCode.INVALID_REQUEST, fault);
+    }
+    Group.Member member = group.members.get(commit.memberId());
+    boolean isNative = member != null && member.isNative();
+    if (isNative) {
+      member.recordHeartbeat(now);
+    } else if (group.classic != null) {
+      group.classic.heartbeat(commit.memberId(), commit.generation(), now);
+    }
+    Failed refusal = admit(group, commit, false);
+    if (refusal != null) {
+      return refusal;
+    }
+    if (isNative) {
+      if (commit.sequence() <= member.commitSequence) {
+        return new Done(ErrorCode.NONE);
+      }
+      member.commitSequence = commit.sequence();
+    }
+
+    if (commit.beginsTopic() && hasBegun(group, commit.offsets())) {
+      return new Done(ErrorCode.NONE);
+    }
+    put(group, commit.offsets());
+    log.append(() -> committed(group, commit.offsets()));
+    if (!group.pending.isEmpty() && !commit.beginsTopic()) {
+      group.pending.replaced(commit.offsets());
+      pendingChanged(group, List.of());
+    }
+    return new Done(ErrorCode.NONE);
+  }
+
+  private static boolean hasBegun(Group group, List<CommittedOffset> first) {
+    Set<UUID> ids = first.stream().map(it -> it.partition().topicId()).collect(Collectors.toSet());
+    return group.offsets.values().stream()
+        .anyMatch(it -> it.offset() >= 0 && ids.contains(it.partition().topicId()));
+  }
+
+  /** Null for an unknown group. */
+  Group get(String id) {
+    return groups.get(id);
+  }
+
+  /**
+   * Creates the group if the offsets may join a transaction. Returns null then, and otherwise the
+   * refusal.
+   */
+  Failed admitInTransaction(CommitOffsets commit) {
+    String fault = GroupRequestRules.faultOf(commit);
+    return fault == null
+        ? admit(find(commit.groupId()), commit, true)
+        : new Failed(ErrorCode.INVALID_REQUEST, fault);
+  }
+
+  private Failed admit(Group group, CommitOffsets commit, boolean inTransaction) {
+    Failed refusal = OffsetCommitFencing.refuse(group, commit, inTransaction, versionsFrom);
+    if (refusal == null && !makeRoom(group, commit.offsets())) {
+      return new Failed(
+          ErrorCode.INVALID_COMMIT_OFFSET_SIZE,
+          "the offsets of group '%s' would take more than %s bytes; use less metadata, or delete old offsets"
+              .formatted(group.id, settings.maxOffsetBytes()));
+    }
+    if (refusal == null) {
+      refusal =
+          reserve(
+              (long) group.offsetBytesWith(commit.offsets()) - group.offsetBytesWith(List.of()));
+    }
+    return refusal == null ? keep(group) : refusal;
+  }
+
+  /** Returns whether the offsets fit, if necessary in place of those of deleted topics. */
+  private boolean makeRoom(Group group, List<CommittedOffset> offsets) {
+    if (group.offsetBytesWith(offsets) <= settings.maxOffsetBytes()) {
+      return true;
+    }
+    Set<UUID> existing =
+        topics.values().stream().map(TopicIdAndPartitionCount::id).collect(Collectors.toSet());
+    List<PartitionId> gone =
+        group.offsets.keySet().stream().filter(it -> !existing.contains(it.topicId())).toList();
+    if (!gone.isEmpty()) {
+      gone.forEach(group.offsets::remove);
+      log.append(() -> new GroupRecord.OffsetsDeleted(epoch, group.id, gone));
+    }
+    return group.offsetBytesWith(offsets) <= settings.maxOffsetBytes();
+  }
+
+  /** A new, empty group for an unknown ID; see {@link #keep}. */
+  Group find(String id) {
+    return groups.getOrDefault(id, new Group(id));
+  }
+
+  /** Adds the group if it is new. Returns the refusal, or null. */
+  Failed keep(Group group) {
+    Failed refusal = refuseToTake(group);
+    if (refusal == null) {
+      groups.put(group.id, group);
+    }
+    return refusal;
+  }
+
+  void delete(Group group) {
+    groups.remove(group.id);
+    // A later group of this name needs a record of its own, after the deletion.
+    queued.remove(group.id);
+    deleted(group);
+  }
+
+  private void deleted(Group group) {
+    log.append(
+        () -> {
+          members.forget(group.id);
+          return new GroupExpired(epoch, group.id);
+        });
+  }
+
+  /**
+   * @param committed offsets whose transaction has just committed
+   */
+  void pendingChanged(Group group, List<CommittedOffset> committed) {
+    put(group, committed);
+    log.append(() -> group.pendingRecord(epoch));
+    settle(group);
+  }
+
+  /**
+   * Creates the record with the offsets at the time of the write, because the group's whole state
+   * may be written before it.
+   */
+  private OffsetsCommitted committed(Group group, List<CommittedOffset> offsets) {
+    return new OffsetsCommitted(
+        epoch,
+        group.id,
+        offsets.stream()
+            .map(CommittedOffset::partition)
+            .distinct()
+            .map(group.offsets::get)
+            .filter(Objects::nonNull)
+            .toList());
+  }
+
+  private GroupResponse leave(Group group, Leave leave) {
+    Group.Member member = group.members.get(leave.memberId());
+    if (member != null && member.isNative()) {
+      remove(group, List.of(member));
+    }
+    return new Done(ErrorCode.NONE);
+  }
+
+  void remove(Group group, List<Group.Member> gone) {
+    gone.forEach(group::remove);
+    newGeneration(group);
+  }
+
+  /**
+   * @param loaded whether all groups have been read from the log
+   */
+  void topicsChanged(Map<String, TopicIdAndPartitionCount> newer, boolean loaded) {
+    Map<String, TopicIdAndPartitionCount> before = topics;
+    topics = newer;
+    partitionsOfAllTopics = newer.values().stream().mapToInt(TopicIdAndPartitionCount::count).sum();
+    if (!loaded) {
+      return;
+    }
+    for (Group group : groups.values()) {
+      boolean concerned =
+          group.members.values().stream()
+              .flatMap(member -> member.topics.stream())
+              .anyMatch(topic -> !Objects.equals(before.get(topic), newer.get(topic)));
+      if (concerned) {
+        newGeneration(group);
+      }
+    }
+  }
+
+  /**
+   * @param timeMs milliseconds since the epoch
+   */
+  void timePassed(long now, long timeMs) {
+    for (Group group : groups.values()) {
+      List<Group.Member> expired =
+          group.members.values().stream().filter(it -> it.isExpired(now)).toList();
+      if (!expired.isEmpty()) {
+        remove(group, expired);
+      }
+      if (group.classic != null) {
+        group.classic.timePassed(now);
+      }
+    }
+    groups
+        .values()
+        .removeIf(
+            group ->
+                timeMs >= 0
+                    && !group.hasMembers()
+                    && group.pending.isEmpty()
+                    && (group.offsets.isEmpty()
+                        || !group.id.startsWith(GroupRequestRules.OUTBOX_PREFIX))
+                    && isExpired(group, timeMs));
+  }
+
+  /**
+   * Returns whether the group has expired. When an idle group is first seen, the time is written to
+   * the log, so that a fail-over does not start the period again.
+   */
+  private boolean isExpired(Group group, long timeMs) {
+    if (group.idleSinceMs < 0) {
+      GroupIdle idle = new GroupIdle(epoch, group.id, timeMs);
+      group.idleSinceMs = timeMs;
+      log.append(() -> idle);
+    }
+    long retentionMs =
+        group.offsets.isEmpty()
+            ? Math.min(EMPTY_RETENTION_MS, settings.offsetsRetentionMs())
+            : settings.offsetsRetentionMs();
+    // Waiting records of the group would otherwise be read after its deletion.
+    boolean expired =
+        expires && timeMs - group.idleSinceMs >= retentionMs && !queued.contains(group.id);
+    if (expired) {
+      deleted(group);
+    }
+    return expired;
+  }
+
+  Map<String, TopicIdAndPartitionCount> topics() {
+    return topics;
+  }
+
+  MixedProtocolGroup mixed(Group group) {
+    return new MixedProtocolGroup(group, topics);
+  }
+
+  void newGeneration(Group group) {
+    group.generation++;
+    mixed(group).membersChanged();
+    changed(group);
+    plan(group);
+  }
+
+  private void plan(Group group) {
+    group.plan(topics);
+    settle(group);
+  }
+
+  void settle(Group group) {
+    if (group.settle(() -> ++lastVersion)) {
+      changed(group);
+    }
+  }
+
+  void changed(Group group) {
+    if (queued.add(group.id)) {
+      log.appendAll(
+          () -> {
+            queued.remove(group.id);
+            return members.recordsOf(groups.getOrDefault(group.id, group).record(epoch));
+          });
+    }
+  }
+
+  /**
+   * All records for a group's current state; none for a group without any, which is thereby
+   * forgotten.
+   */
+  List<GroupRecord> wholeState(String groupId) {
+    Group group = groups.get(groupId);
+    if (group == null) {
+      return List.of();
+    }
+    if (!group.exists()) {
+      groups.remove(groupId);
+      return List.of();
+    }
+    List<GroupRecord> all = new ArrayList<>();
+
+    if (!group.offsets.isEmpty()) {
+      all.add(new OffsetsCommitted(epoch, groupId, List.copyOf(group.offsets.values())));
+    }
+    if (!group.pending.isEmpty()) {
+      all.add(group.pendingRecord(epoch));
+    }
+    // A crash may cut this list. No member may then hold a partition without its offsets.
+    if (group.hadMembers()) {
+      members.forget(groupId);
+      all.addAll(members.recordsOf(group.record(epoch)));
+    }
+    if (group.idleSinceMs >= 0) {
+      all.add(new GroupIdle(epoch, groupId, group.idleSinceMs));
+    }
+    return all;
+  }
+}

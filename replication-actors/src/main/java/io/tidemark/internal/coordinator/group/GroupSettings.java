@@ -1,0 +1,66 @@
+package io.tidemark.internal.coordinator.group;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.coordinator.CoordinatorSettings;
+import io.tidemark.internal.coordinator.group.record.GroupRecord;
+import io.tidemark.internal.protocol.group.GroupResponse;
+
+/**
+ * @param maxGroups maximum number of groups per coordinator
+ * @param maxMembers maximum number of members per group
+ * @param maxMemberBytes maximum size of a member's ID and topics, and of its assignment, because
+ *     one record contains them
+ * @param log limits of the coordinator's log
+ * @param offsetsRetentionMs how long offsets are kept after the last member has left and the last
+ *     commit was made (KIP-211)
+ */
+public record GroupSettings(
+    int maxGroups,
+    int maxMembers,
+    int maxMemberBytes,
+    CoordinatorSettings log,
+    long offsetsRetentionMs) {
+
+  private static final long SEVEN_DAYS_MS = 7 * 24 * 3_600_000L;
+
+  /** Of all subscriptions of a group, because one answer brings them to a classic leader. */
+  static final int MAX_GROUP_BYTES = 30 << 20;
+
+  /** With these limits, a member with 10,000 partitions fits into one batch. */
+  public static final GroupSettings DEFAULT =
+      new GroupSettings(10_000, 1_000, 256 << 10, CoordinatorSettings.DEFAULT, SEVEN_DAYS_MS);
+
+  /** One record contains all committed offsets of a group, and another one all pending ones. */
+  int maxOffsetBytes() {
+    return log.maxRecordBytes();
+  }
+
+  /** One member, and so one record, may get all partitions that the coordinator assigns. */
+  int maxPartitions() {
+    return log.maxRecordBytes() / GroupRecord.Member.PARTITION_BYTES;
+  }
+
+  /** Null when so many bytes are allowed for one member, and for all members of its group. */
+  GroupResponse.Failed refuseSize(String what, int ofMember, long ofGroup) {
+    return ofMember <= maxMemberBytes && ofGroup <= MAX_GROUP_BYTES
+        ? null
+        : new GroupResponse.Failed(
+            ErrorCode.GROUP_MAX_SIZE_REACHED,
+            "a member's %s would need %s bytes of %s, and those of its group %s of %s; divide the topics among several groups"
+                .formatted(what, ofMember, maxMemberBytes, ofGroup, MAX_GROUP_BYTES));
+  }
+
+  /** These limits, or lower ones for a transport with small frames. */
+  GroupSettings within(int maxBatchBytes) {
+    return new GroupSettings(
+        maxGroups,
+        maxMembers,
+        Math.min(maxMemberBytes, maxBatchBytes / 4),
+        log.within(maxBatchBytes),
+        offsetsRetentionMs);
+  }
+
+  public GroupSettings withOffsetsRetention(long ms) {
+    return new GroupSettings(maxGroups, maxMembers, maxMemberBytes, log, ms);
+  }
+}

@@ -1,0 +1,152 @@
+package io.tidemark.internal.coordinator.group;
+
+import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.group.ClassicMemberIds;
+import io.tidemark.internal.protocol.group.ClassicMembership;
+import io.tidemark.internal.protocol.group.ConsumerProtocol;
+import io.tidemark.internal.protocol.group.ConsumerProtocol.Subscription;
+import io.tidemark.internal.protocol.group.GroupResponse.AssignedPartition;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * Classic consumers in a group that also has other members. They stay in their {@link
+ * ClassicGroup}, but the coordinator assigns in place of their leader. For that, each has a proxy
+ * among the group's members.
+ *
+ * <p>Invariant: a proxy holds every partition that its consumer may still read. It releases
+ * partitions only when all classic consumers have joined and have said what they own.
+ */
+record MixedProtocolGroup(Group group, Map<String, TopicIdAndPartitionCount> topics) {
+  private static final Subscription NOTHING = new Subscription(List.of(), Map.of());
+
+  private static String proxyId(ClassicMembership member) {
+    return Group.Member.PROXY + ClassicMemberIds.lasting(member.id());
+  }
+
+  private static Subscription subscription(ClassicMembership member) {
+    return member.subscription().orElse(NOTHING);
+  }
+
+  private List<ClassicMembership.Assigned> consumers() {
+    return group.classic == null ? List.of() : group.classic.members();
+  }
+
+  private List<Group.Member> proxies() {
+    return group.members.values().stream().filter(Group.Member::isProxy).toList();
+  }
+
+  private Group.Member proxyOf(ClassicMembership.Assigned consumer) {
+    return group.members.get(proxyId(consumer.member()));
+  }
+
+  /** Creates the proxies when the first other member has come, and removes them after the last. */
+  void membersChanged() {
+    if (!group.coordinatorAssigns()) {
+      proxies().forEach(group::remove);
+    } else if (proxies().isEmpty()) {
+      updateProxies();
+      consumers().forEach(it -> group.hold(proxyOf(it), assignmentOf(it)));
+      consumers().forEach(it -> group.hold(proxyOf(it), ownedBy(it)));
+    }
+  }
+
+  /** Gives exactly the current consumers a proxy, and returns whether that changes the plan. */
+  boolean updateProxies() {
+    Set<Group.Member> gone = new HashSet<>(proxies());
+    boolean changed = false;
+    for (ClassicMembership.Assigned consumer : consumers()) {
+      Group.Member proxy = proxyOf(consumer);
+      if (proxy == null) {
+        proxy = group.add(proxyId(consumer.member()), 0, List.of(), 0);
+      }
+      List<String> wanted = subscription(consumer.member()).topics();
+      changed |= !gone.remove(proxy) || !wanted.equals(proxy.topics);
+      proxy.topics = wanted;
+    }
+    gone.forEach(group::remove);
+    return changed || !gone.isEmpty();
+  }
+
+  /** The group's record has the topics only once, in the consumers' subscriptions. */
+  void restoreTopics() {
+    forEachWithProxy(it -> proxyOf(it).topics = subscription(it.member()).topics());
+  }
+
+  private void forEachWithProxy(Consumer<ClassicMembership.Assigned> action) {
+    consumers().stream().filter(it -> proxyOf(it) != null).forEach(action);
+  }
+
+  /** All consumers have joined. Releases the partitions that must move and are no longer read. */
+  void release() {
+    for (ClassicMembership.Assigned consumer : consumers()) {
+      Group.Member proxy = proxyOf(consumer);
+      Set<PartitionId> kept = ownedBy(consumer);
+      kept.addAll(proxy.target);
+      group.releasePartitions(proxy, kept);
+    }
+  }
+
+  /** The assignments of the next generation, by member ID. */
+  Map<String, ByteBuffer> assign() {
+    Map<String, ByteBuffer> all = new HashMap<>();
+    for (ClassicMembership.Assigned consumer : consumers()) {
+      Group.Member proxy = proxyOf(consumer);
+      proxy.ofGeneration = new HashSet<>(proxy.assignment());
+      Map<String, List<Integer>> numbers = new TreeMap<>();
+      for (AssignedPartition each : group.assignment(proxy)) {
+        numbers
+            .computeIfAbsent(each.topic(), name -> new ArrayList<>())
+            .add(each.partition().partition());
+      }
+      all.put(consumer.member().id(), ConsumerProtocol.encodeAssignment(numbers));
+    }
+    return all;
+  }
+
+  /** Whether a consumer has a partition to get or to release, which takes a rebalance. */
+  boolean needsRebalance() {
+    for (ClassicMembership.Assigned consumer : consumers()) {
+      Group.Member proxy = proxyOf(consumer);
+      if (proxy == null) {
+        return true;
+      }
+      if (proxy.ofGeneration == null) {
+        proxy.ofGeneration = assignmentOf(consumer);
+      }
+      if (!proxy.ofGeneration.equals(proxy.held)
+          || !proxy.ofGeneration.equals(proxy.assignment())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  Set<PartitionId> assignmentOf(ClassicMembership.Assigned consumer) {
+    return existing(ConsumerProtocol.assignment(consumer.assignment()));
+  }
+
+  private Set<PartitionId> ownedBy(ClassicMembership.Assigned consumer) {
+    return existing(subscription(consumer.member()).owned());
+  }
+
+  private Set<PartitionId> existing(Map<String, List<Integer>> numbers) {
+    Set<PartitionId> all = new HashSet<>();
+    numbers.forEach(
+        (name, ofTopic) -> {
+          TopicIdAndPartitionCount topic = topics.get(name);
+          ofTopic.stream()
+              .filter(it -> topic != null && it >= 0 && it < topic.count())
+              .forEach(it -> all.add(new PartitionId(topic.id(), it)));
+        });
+    return all;
+  }
+}

@@ -1,0 +1,132 @@
+package io.tidemark.internal.coordinator.group;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.GroupState;
+import io.tidemark.internal.protocol.group.ClassicMemberIds;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
+import io.tidemark.internal.protocol.group.GroupResponse.Failed;
+
+/**
+ * Decides who may commit a group's offsets. A native member commits only its own partitions. As in
+ * Kafka, one of Kafka's consumers may commit any partition in its current generation or epoch.
+ */
+final class OffsetCommitFencing {
+  private OffsetCommitFencing() {}
+
+  /**
+   * Null when this member, in this generation, may commit.
+   *
+   * @param versionsFrom all versions that this coordinator has assigned are higher
+   */
+  static Failed refuse(
+      Group group, CommitOffsets commit, boolean inTransaction, long versionsFrom) {
+    if (commit.fromKafka()) {
+      return refuseAsKafka(group, commit, inTransaction);
+    }
+    if (commit.memberId().isEmpty()) {
+      return inTransaction || commit.beginsTopic() || !group.hasMembers()
+          ? null
+          : unknown(group.id, "");
+    }
+    Group.Member member = group.members.get(commit.memberId());
+    if (member == null
+        || !member.isNative()
+        || (inTransaction && commit.version() <= member.joined)) {
+      return unknown(group.id, commit.memberId());
+    }
+    // A rebalance that leaves the member its partitions does not abort its transaction.
+    return inTransaction
+        ? rejectUnassigned(group, member, commit)
+        : refuseOutdated(group, member, commit, versionsFrom);
+  }
+
+  private static Failed refuseAsKafka(Group group, CommitOffsets commit, boolean inTransaction) {
+    // Without a generation, the client chooses its partitions itself, whatever IDs it has.
+    boolean isAnonymous = commit.memberId().isEmpty() && commit.instanceId().isEmpty();
+    if (commit.generation() < 0 && (!group.hasMembers() || (inTransaction && isAnonymous))) {
+      return null;
+    }
+    if (!group.exists()) {
+      return new Failed(
+          commit.legacy() ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.GROUP_ID_NOT_FOUND,
+          "group '%s' does not exist; join again".formatted(group.id));
+    }
+    Group.Member member = group.members.get(commit.memberId());
+    if (member != null && member.consumer != null) {
+      return refuseStale(member, commit, inTransaction);
+    }
+    if (group.classic == null) {
+      return unknown(group.id, commit.memberId());
+    }
+    boolean namesOtherInstance =
+        !commit.instanceId().isEmpty()
+            && !commit.instanceId().equals(ClassicMemberIds.instanceOf(commit.memberId()));
+    Failed outdated =
+        group.classic.refuseOutdated(
+            namesOtherInstance
+                ? ClassicMemberIds.ofInstance(commit.instanceId())
+                : commit.memberId(),
+            commit.generation());
+    boolean lacksAssignment =
+        !inTransaction && group.classic.state() == GroupState.COMPLETING_REBALANCE;
+    return outdated == null && lacksAssignment ? ClassicMember.REJOIN : outdated;
+  }
+
+  private static Failed refuseStale(
+      Group.Member member, CommitOffsets commit, boolean inTransaction) {
+    if (commit.legacy() && !inTransaction) {
+      return new Failed(
+          ErrorCode.UNSUPPORTED_VERSION,
+          "group.protocol=consumer needs OffsetCommit of version 9 or later");
+    }
+    return member.consumer.mayCommit(commit.generation(), commit.offsets())
+        ? null
+        : new Failed(
+            commit.legacy() ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.STALE_MEMBER_EPOCH,
+            "member '%s' has not had these partitions ever since epoch %s; nothing was committed"
+                .formatted(member.id, commit.generation()));
+  }
+
+  private static Failed refuseOutdated(
+      Group group, Group.Member member, CommitOffsets commit, long versionsFrom) {
+    if (commit.generation() != group.generation) {
+      return new Failed(
+          ErrorCode.ILLEGAL_GENERATION,
+          "group '%s' has generation %s, but the commit of member '%s' has %s; nothing was committed"
+              .formatted(group.id, group.generation, member.id, commit.generation()));
+    }
+    if (commit.version() <= versionsFrom) {
+      return new Failed(
+          ErrorCode.ILLEGAL_GENERATION,
+          "member '%s' of group '%s' has sent no heartbeat since the coordinator moved here; nothing was committed"
+              .formatted(member.id, group.id));
+    }
+    return rejectUnassigned(group, member, commit);
+  }
+
+  private static Failed rejectUnassigned(Group group, Group.Member member, CommitOffsets commit) {
+    for (CommittedOffset offset : commit.offsets()) {
+      if (!member.held.contains(offset.partition())) {
+        return new Failed(
+            ErrorCode.ILLEGAL_GENERATION,
+            "member '%s' of group '%s' no longer has %s; nothing was committed"
+                .formatted(member.id, group.id, offset.partition()));
+      }
+    }
+    return null;
+  }
+
+  static Failed unknown(String groupId, String memberId) {
+    if (memberId.isEmpty()) {
+      return new Failed(
+          ErrorCode.UNKNOWN_MEMBER_ID,
+          "group '%s' has active members, and only they can commit; stop them first, or use another group id"
+              .formatted(groupId));
+    }
+    return new Failed(
+        ErrorCode.UNKNOWN_MEMBER_ID,
+        "group '%s' has no member '%s', or has removed it; join again"
+            .formatted(groupId, memberId));
+  }
+}

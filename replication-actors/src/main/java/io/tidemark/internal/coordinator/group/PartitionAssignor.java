@@ -1,0 +1,175 @@
+package io.tidemark.internal.coordinator.group;
+
+import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
+import io.tidemark.internal.protocol.PartitionId;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * Distributes partitions evenly to the members that subscribe to their topics, with as few moves as
+ * possible (KIP-54, KIP-429). The result depends only on the content of the input, not on its
+ * order.
+ *
+ * <p>It can keep partitions of the same number together, as Kafka's range assignor does. This holds
+ * for topics with the same subscribers and the same number of partitions, which are the ones that
+ * can be joined by key.
+ */
+final class PartitionAssignor {
+  /** The members that subscribe to a topic, as indexes of {@link #ids}. Topics share equal ones. */
+  private final class Subscribers {
+    private final BitSet members;
+    private int least;
+    private long leastAt = -1;
+
+    Subscribers(BitSet members) {
+      this.members = members;
+    }
+
+    int leastLoaded() {
+      if (leastAt != moves) {
+        leastAt = moves;
+        least = members.nextSetBit(0);
+        for (int i = least; i >= 0; i = members.nextSetBit(i + 1)) {
+          least = load[i] < load[least] ? i : least;
+        }
+      }
+      return least;
+    }
+  }
+
+  /** Partitions that go to the same member. */
+  private static final class Unit {
+    private final List<PartitionId> partitions;
+    private final Subscribers subscribers;
+    private int owner = -1;
+
+    Unit(List<PartitionId> partitions, Subscribers subscribers) {
+      this.partitions = partitions;
+      this.subscribers = subscribers;
+    }
+  }
+
+  /**
+   * Topics with equal keys are assigned together.
+   *
+   * @param topic null when the topic may be together with others
+   */
+  private record Key(Subscribers members, int partitions, String topic) {}
+
+  private final List<String> ids;
+  private final int[] load;
+  private long moves;
+  private final List<Unit> units = new ArrayList<>();
+
+  private PartitionAssignor(
+      Map<String, List<String>> subscriptions,
+      Map<String, TopicIdAndPartitionCount> topics,
+      boolean together) {
+    ids = subscriptions.keySet().stream().sorted().toList();
+    load = new int[ids.size()];
+    Map<List<String>, BitSet> bySubscription = new HashMap<>();
+    // Most members share one list, whose hash would cost more than the rest of the plan.
+    for (int from = 0, to = 0; from < ids.size(); from = to) {
+      List<String> names = subscriptions.get(ids.get(from));
+      while (to < ids.size() && names.equals(subscriptions.get(ids.get(to)))) {
+        to++;
+      }
+      bySubscription.computeIfAbsent(names, key -> new BitSet()).set(from, to);
+    }
+    Map<String, BitSet> subscribers = new TreeMap<>();
+    bySubscription.forEach(
+        (names, members) ->
+            names.forEach(it -> subscribers.computeIfAbsent(it, key -> new BitSet()).or(members)));
+    Map<BitSet, Subscribers> shared = new HashMap<>();
+    Map<Key, List<UUID>> alike = new LinkedHashMap<>();
+    subscribers.forEach(
+        (name, members) -> {
+          TopicIdAndPartitionCount topic = topics.get(name);
+          if (topic != null) {
+            Key key =
+                new Key(
+                    shared.computeIfAbsent(members, Subscribers::new),
+                    topic.count(),
+                    together ? null : name);
+            alike.computeIfAbsent(key, absent -> new ArrayList<>()).add(topic.id());
+          }
+        });
+    alike.forEach(
+        (key, topicIds) -> {
+          for (int i = 0; i < key.partitions(); i++) {
+            int number = i;
+            units.add(
+                new Unit(
+                    topicIds.stream().map(id -> new PartitionId(id, number)).toList(),
+                    key.members()));
+          }
+        });
+    // The small ones come last, and fill the gaps.
+    units.sort(Comparator.comparingInt(it -> -it.partitions.size()));
+  }
+
+  /**
+   * @param subscriptions topics by member ID
+   * @param topics the existing topics
+   * @param held the current assignment
+   * @param together whether partitions of the same number stay together
+   */
+  static Map<String, Set<PartitionId>> assign(
+      Map<String, List<String>> subscriptions,
+      Map<String, TopicIdAndPartitionCount> topics,
+      Map<PartitionId, String> held,
+      boolean together) {
+    return new PartitionAssignor(subscriptions, topics, together).result(held);
+  }
+
+  private Map<String, Set<PartitionId>> result(Map<PartitionId, String> held) {
+    for (Unit unit : units) {
+      unit.partitions.stream()
+          .map(held::get)
+          .map(holder -> holder == null ? -1 : Collections.binarySearch(ids, holder))
+          .filter(holder -> holder >= 0 && unit.subscribers.members.get(holder))
+          .findFirst()
+          .ifPresent(holder -> give(unit, holder));
+    }
+    for (Unit unit : units) {
+      if (unit.owner < 0) {
+        give(unit, unit.subscribers.leastLoaded());
+      }
+    }
+    while (balanceLoads()) {}
+    Map<String, Set<PartitionId>> assignment = new HashMap<>();
+    ids.forEach(member -> assignment.put(member, new HashSet<>()));
+    units.forEach(unit -> assignment.get(ids.get(unit.owner)).addAll(unit.partitions));
+    return assignment;
+  }
+
+  /** Terminates, because each move reduces the sum of the squared loads. */
+  private boolean balanceLoads() {
+    boolean moved = false;
+    for (Unit unit : units) {
+      int least = unit.subscribers.leastLoaded();
+      if (load[unit.owner] > load[least] + unit.partitions.size()) {
+        load[unit.owner] -= unit.partitions.size();
+        give(unit, least);
+        moved = true;
+      }
+    }
+    return moved;
+  }
+
+  private void give(Unit unit, int member) {
+    unit.owner = member;
+    load[member] += unit.partitions.size();
+    moves++;
+  }
+}

@@ -1,0 +1,187 @@
+package io.tidemark.internal.coordinator.group;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.coordinator.CoordinatorLog;
+import io.tidemark.internal.coordinator.group.record.GroupRecord;
+import io.tidemark.internal.coordinator.group.record.GroupRecord.Pending;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.replica.DescribeProducersResponse.ActiveProducer;
+import io.tidemark.internal.protocol.replica.TransactionRequest;
+import io.tidemark.internal.protocol.replica.TransactionResponse;
+import io.tidemark.internal.protocol.replica.WriteMarkerRequest;
+import io.tidemark.internal.record.TransactionMarker;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/**
+ * Commits offsets as a part of transactions (KIP-447). Like a partition's leader, it first has its
+ * partition added to the transaction, so that a marker will come.
+ *
+ * <p>Invariant: the transaction coordinator's answer counts only if no marker of that producer came
+ * since the question.
+ */
+final class TransactionalOffsetCommits {
+
+  /** Longer than any transaction may take. */
+  private static final long HANGING_NANOS = 20 * 60_000_000_000L;
+
+  private static final long CHECK_NANOS = 60_000_000_000L;
+
+  private final int epoch;
+  private final PartitionId partition;
+  private final GroupRegistry groups;
+  private final GroupSettings settings;
+  private final CoordinatorLog<GroupRecord> log;
+  private final Set<String> withPending = new TreeSet<>();
+
+  /** The producer IDs of unanswered questions. A marker removes those of its producer. */
+  private final Map<Long, Long> questions = new HashMap<>();
+
+  private long nextQuestion;
+
+  /** The offsets of one transaction in one group. */
+  private record Held(String groupId, long producerId, short producerEpoch, long transaction) {}
+
+  private Map<Held, Long> reportAt = new HashMap<>();
+  private long checkAt = Long.MIN_VALUE;
+
+  TransactionalOffsetCommits(
+      int epoch,
+      PartitionId partition,
+      GroupRegistry groups,
+      GroupSettings settings,
+      CoordinatorLog<GroupRecord> log) {
+    this.settings = settings;
+    this.epoch = epoch;
+    this.partition = partition;
+    this.groups = groups;
+    this.log = log;
+  }
+
+  void load(GroupRecord.OffsetsPending record) {
+    groups.load(
+        new GroupRecord.OffsetsCommitted(record.epoch(), record.groupId(), record.committed()));
+    groups.get(record.groupId()).pending.restore(record.pending());
+    withPending.add(record.groupId());
+  }
+
+  void commit(GroupRequest.CommitInTransaction request, Consumer<GroupResponse> answer) {
+    long question = nextQuestion++;
+    questions.put(question, request.producer().producerId());
+    log.ask(
+        TransactionRequest.AddPartitions.before(request.producer(), partition),
+        response -> {
+          if (questions.remove(question) == null) {
+            commit(request, answer);
+          } else if (response instanceof TransactionResponse.Failed failed) {
+            answer.accept(
+                request.refused(
+                    failed.errorOfWrite(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS), failed.message()));
+          } else {
+            answer.accept(store(request, (TransactionResponse.Accepted) response));
+          }
+        });
+  }
+
+  private GroupResponse store(
+      GroupRequest.CommitInTransaction request, TransactionResponse.Accepted added) {
+    GroupResponse refusal = groups.admitInTransaction(request.commit());
+    if (refusal != null) {
+      return refusal;
+    }
+    Group group = groups.get(request.groupId());
+    TransactionalProducer producer = request.producer();
+    Pending more =
+        new Pending(
+            producer.producerId(),
+            producer.epoch(),
+            added.coordinatorEpoch(),
+            added.transaction(),
+            request.commit().offsets());
+    if (group.pending.bytesWith(more) > settings.maxOffsetBytes()) {
+      return request.refused(
+          ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+          "the offsets of open transactions would take more than %s bytes in group '%s'; try again"
+              .formatted(settings.maxOffsetBytes(), group.id));
+    }
+    group.pending.add(more);
+    withPending.add(group.id);
+    groups.pendingChanged(group, List.of());
+    return new GroupResponse.Done(ErrorCode.NONE);
+  }
+
+  GroupResponse writeMarker(WriteMarkerRequest request) {
+    TransactionMarker marker = request.marker();
+    questions.values().removeIf(producerId -> producerId == marker.producerId());
+    List<Group> concerned =
+        waiting().stream().filter(it -> it.pending.of(marker.producerId()) != null).toList();
+    if (concerned.isEmpty()) {
+      // The write fails if another coordinator leads, which may have offsets of this transaction.
+      log.append(() -> new GroupRecord.CoordinatorStarted(epoch));
+    }
+    for (Group group : concerned) {
+      Pending pending = group.pending.of(marker.producerId());
+      if (marker.coordinatorEpoch() < pending.coordinatorEpoch()) {
+        return new GroupResponse.Done(ErrorCode.TRANSACTION_COORDINATOR_FENCED);
+      }
+      if (!request.mayEnd(pending.producerEpoch()) || marker.isBefore(pending.transaction())) {
+        return new GroupResponse.Done(ErrorCode.INVALID_PRODUCER_EPOCH);
+      }
+    }
+    concerned.forEach(
+        group ->
+            groups.pendingChanged(group, group.pending.end(marker.producerId(), marker.commit())));
+    return new GroupResponse.Done(ErrorCode.NONE);
+  }
+
+  private List<Group> waiting() {
+    withPending.removeIf(id -> groups.get(id) == null || groups.get(id).pending.isEmpty());
+    return withPending.stream().map(groups::get).toList();
+  }
+
+  /**
+   * The open transactions, as a partition's leader describes its own (KIP-664). They have no first
+   * offset here. Tools select a transaction by that offset, so the producer ID stands in for it.
+   */
+  GroupResponse describe() {
+    Map<Long, ActiveProducer> open = new TreeMap<>();
+    for (Group group : waiting()) {
+      for (Pending it : group.pending.all()) {
+        long id = it.producerId();
+        open.put(id, new ActiveProducer(id, it.producerEpoch(), -1, it.coordinatorEpoch(), id));
+      }
+    }
+    return new GroupResponse.ProducersDescribed(ErrorCode.NONE, List.copyOf(open.values()));
+  }
+
+  /** Reports offsets whose marker must have been lost. */
+  void timePassed(long now) {
+    if (now < checkAt) {
+      return;
+    }
+    checkAt = now + CHECK_NANOS;
+    Map<Held, Long> before = reportAt;
+    reportAt = new HashMap<>();
+    for (Group group : waiting()) {
+      for (Pending it : group.pending.all()) {
+        Held held = new Held(group.id, it.producerId(), it.producerEpoch(), it.transaction());
+        long due = before.getOrDefault(held, now + HANGING_NANOS);
+        reportAt.put(held, now < due ? due : now + HANGING_NANOS);
+        if (now >= due) {
+          log.warn(
+              "Offsets of producer %s have waited for their transaction for over 20 minutes, and block group '%.300s'; end it with: kafka-transactions abort --topic %s --partition %s --start-offset %1$s"
+                  .formatted(it.producerId(), group.id, TopicName.GROUPS, partition.partition()));
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,113 @@
+package io.tidemark.internal.coordinator.group.record;
+
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonPropertyOrder;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.codec.CborCodec;
+import io.tidemark.internal.protocol.group.ClassicMembership;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.ConsumerMembership;
+import java.util.Map;
+
+/**
+ * Encodes a {@link GroupRecord}: a version byte, then CBOR. The names of record types are fixed
+ * here, so that a class can be renamed and old logs stay readable. Partitions, offsets and Kafka's
+ * members are arrays without field names, because there are many.
+ */
+public final class GroupRecordCodec {
+  private static final CborCodec<GroupRecord> CODEC =
+      new CborCodec<>(
+          "group",
+          GroupRecord.class,
+          Map.of(
+              GroupRecord.class,
+              Kinds.class,
+              PartitionId.class,
+              PartitionByPosition.class,
+              CommittedOffset.class,
+              OffsetByPosition.class,
+              ClassicMembership.class,
+              ClassicByPosition.class,
+              ClassicMembership.Protocol.class,
+              ProtocolByPosition.class,
+              ClassicMembership.Assigned.class,
+              AssignedByPosition.class,
+              ConsumerMembership.class,
+              ConsumerByPosition.class,
+              GroupRecord.ConsumerState.class,
+              ConsumerStateByPosition.class));
+
+  private GroupRecordCodec() {}
+
+  public static byte[] encode(GroupRecord record) {
+    return CODEC.encode(record);
+  }
+
+  /**
+   * @throws IllegalArgumentException when a later release wrote the record, or the bytes are not a
+   *     group record
+   */
+  public static GroupRecord decode(byte[] bytes) {
+    return CODEC.decode(bytes);
+  }
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
+  @JsonSubTypes({
+    @JsonSubTypes.Type(value = GroupRecord.CoordinatorStarted.class, name = "coordinator-started"),
+    @JsonSubTypes.Type(value = GroupRecord.GroupChanged.class, name = "group-changed"),
+    @JsonSubTypes.Type(value = GroupRecord.MembersChanged.class, name = "members-changed"),
+    @JsonSubTypes.Type(value = GroupRecord.OffsetsCommitted.class, name = "offsets-committed"),
+    @JsonSubTypes.Type(value = GroupRecord.OffsetsPending.class, name = "offsets-pending"),
+    @JsonSubTypes.Type(value = GroupRecord.OffsetsDeleted.class, name = "offsets-deleted"),
+    @JsonSubTypes.Type(value = GroupRecord.GroupOwned.class, name = "group-owned"),
+    @JsonSubTypes.Type(value = GroupRecord.GroupIdle.class, name = "group-idle"),
+    @JsonSubTypes.Type(value = GroupRecord.GroupExpired.class, name = "group-expired"),
+  })
+  private interface Kinds {}
+
+  @JsonFormat(shape = JsonFormat.Shape.ARRAY)
+  @JsonPropertyOrder({"topicId", "partition"})
+  private interface PartitionByPosition {}
+
+  @JsonFormat(shape = JsonFormat.Shape.ARRAY)
+  @JsonPropertyOrder({"partition", "offset", "leaderEpoch", "metadata"})
+  private interface OffsetByPosition {}
+
+  @JsonFormat(shape = JsonFormat.Shape.ARRAY)
+  @JsonPropertyOrder({
+    "id",
+    "clientId",
+    "host",
+    "sessionTimeoutMs",
+    "rebalanceTimeoutMs",
+    "protocols"
+  })
+  private interface ClassicByPosition {}
+
+  @JsonFormat(shape = JsonFormat.Shape.ARRAY)
+  @JsonPropertyOrder({"name", "metadata"})
+  private interface ProtocolByPosition {}
+
+  @JsonFormat(shape = JsonFormat.Shape.ARRAY)
+  @JsonPropertyOrder({"member", "assignment"})
+  private interface AssignedByPosition {}
+
+  @JsonFormat(shape = JsonFormat.Shape.ARRAY)
+  @JsonPropertyOrder({
+    "id",
+    "instanceId",
+    "clientId",
+    "host",
+    "rebalanceTimeoutMs",
+    "assignor",
+    "topics",
+    "pattern"
+  })
+  private interface ConsumerByPosition {}
+
+  @JsonFormat(shape = JsonFormat.Shape.ARRAY)
+  @JsonPropertyOrder({"member", "matched", "epoch", "previousEpoch", "since"})
+  private interface ConsumerStateByPosition {}
+}

@@ -1,0 +1,88 @@
+package io.tidemark.internal.coordinator.group.record;
+
+import io.tidemark.internal.coordinator.group.record.GroupRecord.GroupChanged;
+import io.tidemark.internal.coordinator.group.record.GroupRecord.Member;
+import io.tidemark.internal.coordinator.group.record.GroupRecord.MembersChanged;
+import io.tidemark.internal.protocol.group.ClassicMembership.Assigned;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * Joins the records of a {@link MemberRecordWriter}. It ignores a change whose last parts a crash
+ * has cut.
+ */
+public final class MemberRecordReader {
+  private static final class Large {
+    final Map<String, Member> members = new TreeMap<>();
+    final Map<String, Assigned> classic = new LinkedHashMap<>();
+    GroupChanged lastPart;
+
+    void apply(MembersChanged part) {
+      lastPart = part.group();
+      part.removed().forEach(members::remove);
+      part.removedClassic().forEach(classic::remove);
+      lastPart.members().forEach(it -> members.put(it.id(), it));
+      lastPart.classicMembers().forEach(it -> classic.put(MemberRecordWriter.keyOf(it), it));
+    }
+
+    GroupChanged joined() {
+      return lastPart.with(members.values(), classic.values());
+    }
+  }
+
+  private final Map<String, Large> groups = new TreeMap<>();
+  private final List<MembersChanged> parts = new ArrayList<>();
+
+  /**
+   * Takes each record of the log.
+   *
+   * @return the group if this record completes a list of all its members. Changes of single members
+   *     show only in {@link #largeGroups}, because restoring a group for each would take long
+   */
+  public Optional<GroupChanged> read(GroupRecord record) {
+    if (record instanceof MembersChanged part) {
+      return readPart(part);
+    }
+    if (record instanceof GroupChanged small) {
+      groups.remove(small.groupId());
+      return Optional.of(small);
+    }
+    if (record instanceof GroupRecord.GroupExpired expired) {
+      groups.remove(expired.groupId());
+    }
+    return Optional.empty();
+  }
+
+  private Optional<GroupChanged> readPart(MembersChanged part) {
+    if (part.index() == 0) {
+      parts.clear();
+    }
+    parts.add(part);
+    if (parts.size() < part.parts()) {
+      return Optional.empty();
+    }
+    String id = part.group().groupId();
+    if (part.whole()) {
+      groups.put(id, new Large());
+    }
+    Large group = groups.get(id);
+    // Otherwise its earlier records are deleted, so the whole group follows.
+    if (group != null) {
+      parts.forEach(group::apply);
+    }
+    return part.whole() ? Optional.of(group.joined()) : Optional.empty();
+  }
+
+  public List<GroupChanged> largeGroups() {
+    return groups.values().stream().map(Large::joined).toList();
+  }
+
+  public void clear() {
+    groups.clear();
+    parts.clear();
+  }
+}

@@ -1,0 +1,136 @@
+package io.tidemark.internal.coordinator.group.record;
+
+import io.tidemark.internal.coordinator.group.record.GroupRecord.ClassicState;
+import io.tidemark.internal.coordinator.group.record.GroupRecord.GroupChanged;
+import io.tidemark.internal.coordinator.group.record.GroupRecord.Member;
+import io.tidemark.internal.coordinator.group.record.GroupRecord.MembersChanged;
+import io.tidemark.internal.protocol.EncodedStringSize;
+import io.tidemark.internal.protocol.group.ClassicMemberIds;
+import io.tidemark.internal.protocol.group.ClassicMembership.Assigned;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Creates the records of groups' members. A small group is one {@link GroupChanged}. A large one is
+ * split, and afterwards only its changed members are written. {@link MemberRecordReader} joins the
+ * parts.
+ *
+ * <p>Invariant: calls come in the order of the log.
+ */
+public final class MemberRecordWriter {
+  private final int partBytes;
+
+  /** The large groups as this coordinator has last written them. */
+  private final Map<String, GroupChanged> written = new HashMap<>();
+
+  private static final class Part {
+    final List<Member> members = new ArrayList<>();
+    final List<Assigned> classic = new ArrayList<>();
+    final List<String> removed = new ArrayList<>();
+    final List<String> removedClassic = new ArrayList<>();
+    int bytes;
+  }
+
+  /**
+   * @param partBytes the size of the members in one record; a larger member is alone
+   */
+  public MemberRecordWriter(int partBytes) {
+    this.partBytes = partBytes;
+  }
+
+  /** The next records of the group must not depend on earlier ones. */
+  public void forget(String groupId) {
+    written.remove(groupId);
+  }
+
+  public List<GroupRecord> recordsOf(GroupChanged group) {
+    GroupChanged last = written.remove(group.groupId());
+    boolean whole =
+        last == null
+            || group.members().size() + group.classicMembers().size() <= 1
+            || !keepsOrder(last, group);
+    List<Part> parts = difference(whole ? group.with(List.of(), List.of()) : last, group);
+    if (whole && parts.size() == 1) {
+      return List.of(group);
+    }
+    written.put(group.groupId(), group);
+    List<GroupRecord> records = new ArrayList<>();
+    for (Part it : parts) {
+      records.add(
+          new MembersChanged(
+              group.epoch(),
+              records.size(),
+              parts.size(),
+              whole,
+              group.with(it.members, it.classic),
+              it.removed,
+              it.removedClassic));
+    }
+    return records;
+  }
+
+  /** A restarted static member keeps its place. */
+  static String keyOf(Assigned classic) {
+    return ClassicMemberIds.lasting(classic.member().id());
+  }
+
+  /** The order of classic members decides who leads, and the reader adds new ones at the end. */
+  private static boolean keepsOrder(GroupChanged before, GroupChanged after) {
+    List<String> wanted = after.classicMembers().stream().map(MemberRecordWriter::keyOf).toList();
+    List<String> kept =
+        before.classicMembers().stream()
+            .map(MemberRecordWriter::keyOf)
+            .filter(new HashSet<>(wanted)::contains)
+            .toList();
+    return wanted.subList(0, kept.size()).equals(kept);
+  }
+
+  private List<Part> difference(GroupChanged before, GroupChanged after) {
+    List<Part> parts = new ArrayList<>(List.of(new Part()));
+    compare(
+        before.members(),
+        after.members(),
+        Member::id,
+        it -> withRoom(parts, it.estimatedBytes()).members.add(it),
+        id -> withRoom(parts, EncodedStringSize.of(List.of(id))).removed.add(id));
+    compare(
+        before.classicMembers(),
+        after.classicMembers(),
+        MemberRecordWriter::keyOf,
+        it -> withRoom(parts, ClassicState.sizeOf(it)).classic.add(it),
+        id -> withRoom(parts, EncodedStringSize.of(List.of(id))).removedClassic.add(id));
+    return parts;
+  }
+
+  private static <T> void compare(
+      List<T> before,
+      List<T> after,
+      Function<T, String> key,
+      Consumer<T> changed,
+      Consumer<String> removed) {
+    Map<String, T> left = new LinkedHashMap<>();
+    before.forEach(it -> left.put(key.apply(it), it));
+    for (T each : after) {
+      if (!each.equals(left.remove(key.apply(each)))) {
+        changed.accept(each);
+      }
+    }
+    left.keySet().forEach(removed);
+  }
+
+  private Part withRoom(List<Part> parts, int bytes) {
+    Part part = parts.get(parts.size() - 1);
+    if (part.bytes > 0 && part.bytes + bytes > partBytes) {
+      part = new Part();
+      parts.add(part);
+    }
+    part.bytes += bytes;
+    return part;
+  }
+}

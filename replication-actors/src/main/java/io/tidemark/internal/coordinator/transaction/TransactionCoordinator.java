@@ -1,0 +1,247 @@
+package io.tidemark.internal.coordinator.transaction;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.coordinator.Coordinator;
+import io.tidemark.internal.coordinator.CoordinatorLog;
+import io.tidemark.internal.coordinator.CoordinatorSettings;
+import io.tidemark.internal.coordinator.CoordinatorShard;
+import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
+import io.tidemark.internal.memory.CapacityLimit;
+import io.tidemark.internal.metadata.TopicRestoreState;
+import io.tidemark.internal.protocol.NodeTag;
+import io.tidemark.internal.protocol.TransactionState;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.replica.TransactionRequest;
+import io.tidemark.internal.protocol.replica.TransactionRequest.DescribeTransaction;
+import io.tidemark.internal.protocol.replica.TransactionRequest.ListTransactions;
+import io.tidemark.internal.protocol.replica.TransactionResponse;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * The transactions of one partition of the internal topic, as a state machine of the coordinator
+ * runtime. A request that must wait for the previous transaction's markers waits here, which saves
+ * the client's pause before a retry.
+ */
+public final class TransactionCoordinator
+    implements CoordinatorShard<TransactionRequest, TransactionResponse, TransactionRecord> {
+  private static final long MAX_WAIT_NANOS = 500_000_000;
+
+  /** So long after a fencing, a write that was under way may still open a transaction. */
+  private static final long LATE_WRITE_NANOS = 2_000_000_000;
+
+  private record PendingRequest(
+      TransactionRequest request, Consumer<TransactionResponse> answer, long deadline) {}
+
+  private final int epoch;
+  private final CoordinatorLog<TransactionRecord> log;
+  private final TransactionStore store;
+  private final TransactionMarkerSender markers;
+  private final TransactionRules rules;
+  private final Map<String, List<Runnable>> waiting = new TreeMap<>();
+
+  /** The next new producer ID; −1 until the controller has given one. */
+  private long spareId = -1;
+
+  private boolean askedForId;
+  private TopicRestoreState restore = TopicRestoreState.NONE;
+  private long now;
+
+  /** In ms since the epoch, as of the last tick; −1 before the first one. */
+  private long wallClockMs = -1;
+
+  private TransactionCoordinator(
+      int epoch, CoordinatorSettings settings, CoordinatorLog<TransactionRecord> log) {
+    this.epoch = epoch;
+    this.log = log;
+    this.store = new TransactionStore(epoch, log);
+    this.markers = new TransactionMarkerSender(epoch, log, this::complete);
+    this.rules =
+        new TransactionRules(
+            epoch,
+            store,
+            markers,
+            this::takeProducerId,
+            settings.maxRecordBytes() / TransactionRecord.PARTITION_BYTES);
+  }
+
+  /**
+   * @param epoch the partition's leader epoch
+   */
+  public static Coordinator<TransactionRequest, TransactionResponse, TransactionRecord> create(
+      int epoch, CoordinatorSettings settings) {
+    return new Coordinator<>(
+        epoch, settings, log -> new TransactionCoordinator(epoch, settings, log));
+  }
+
+  @Override
+  public TransactionRecord started() {
+    return new TransactionRecord.Confirmed(epoch);
+  }
+
+  @Override
+  public void load(TransactionRecord record) {
+    store.load(record);
+  }
+
+  @Override
+  public void restoreChanged(TopicRestoreState newer) {
+    restore = newer;
+  }
+
+  @Override
+  public void lead(long firstOffset, long at) {
+    now = at;
+    store
+        .all()
+        .values()
+        .forEach(it -> it.predatesRestore = restore.fences(it.current.producerId()));
+    store.busy().stream().filter(it -> it.state().isPrepared()).forEach(markers::send);
+  }
+
+  @Override
+  public void on(TransactionRequest request, Consumer<TransactionResponse> answer, long at) {
+    now = at;
+    if (request instanceof ListTransactions) {
+      answer.accept(described(store.all().values()));
+    } else if (request instanceof DescribeTransaction) {
+      TransactionMetadata known = store.all().get(request.transactionalId());
+      answer.accept(
+          known == null
+              ? refused(ErrorCode.TRANSACTIONAL_ID_NOT_FOUND, "the transactional id is unknown")
+              : described(List.of(known)));
+    } else if (restore.fences(TransactionRules.producerOf(request).producerId())) {
+      answer.accept(refused(ErrorCode.PRODUCER_FENCED, TopicRestoreState.FENCED));
+    } else {
+      decide(new PendingRequest(request, answer, now + MAX_WAIT_NANOS));
+    }
+  }
+
+  private static TransactionResponse described(Collection<TransactionMetadata> all) {
+    return new TransactionResponse.Described(
+        ErrorCode.NONE, all.stream().map(TransactionMetadata::description).toList());
+  }
+
+  private void decide(PendingRequest call) {
+    String id = call.request().transactionalId();
+    TransactionMetadata known = store.all().get(id);
+    TransactionResponse response =
+        wallClockMs >= 0 && hasNextEpoch(known)
+            ? rules.decide(call.request(), known, wallClockMs)
+            : refused(
+                ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+                "the transaction coordinator waits for a producer id from the controller");
+    if (response.error().isRetriable() && now < call.deadline()) {
+      waiting
+          .computeIfAbsent(id, key -> new ArrayList<>())
+          .add(log.ofThisRequest(() -> decide(call)));
+    } else {
+      store.confirm();
+      call.answer().accept(response);
+    }
+  }
+
+  private boolean hasNextEpoch(TransactionMetadata known) {
+    if (spareId >= 0 || (known != null && !known.isExhausted())) {
+      return true;
+    }
+    if (!askedForId) {
+      askedForId = true;
+      log.ask(new ControllerRequest.InitProducerId(), this::producerIdGiven);
+    }
+    return false;
+  }
+
+  private void producerIdGiven(ControllerResponse response) {
+    askedForId = false;
+    if (response instanceof ControllerResponse.ProducerIdGiven given) {
+      spareId = given.producerId();
+      resumeAll();
+    }
+  }
+
+  private long takeProducerId() {
+    long taken = spareId;
+    spareId = -1;
+    return taken;
+  }
+
+  private void complete(TransactionMetadata transaction) {
+    transaction.become(
+        transaction.state().isDecided(true)
+            ? TransactionState.COMPLETE_COMMIT
+            : TransactionState.COMPLETE_ABORT);
+    store.changed(transaction, transaction.updatedMs);
+    resume(transaction.id);
+  }
+
+  private void resume(String id) {
+    List<Runnable> calls = waiting.remove(id);
+    if (calls != null) {
+      calls.forEach(Runnable::run);
+    }
+  }
+
+  private void resumeAll() {
+    List.copyOf(waiting.keySet()).forEach(this::resume);
+  }
+
+  /** An open transaction would block its group and all readers of committed records. */
+  @Override
+  public void nodeFenced(NodeTag node) {
+    store.all().values().stream()
+        .filter(it -> NodeTag.in(it.owner.instance()).equals(node))
+        .forEach(it -> it.abandon(now + LATE_WRITE_NANOS));
+  }
+
+  @Override
+  public void topicsChanged(Map<String, TopicIdAndPartitionCount> topics) {
+    markers.topicsChanged(topics.values());
+  }
+
+  @Override
+  public void timePassed(long at, long atMs) {
+    now = at;
+    wallClockMs = atMs;
+    markers.retry();
+    for (TransactionMetadata each : store.busy()) {
+      if ((each.isOverdue(wallClockMs) || each.isAbandoned(now)) && hasNextEpoch(each)) {
+        rules.prepare(each, false, false, wallClockMs);
+      }
+    }
+    store.expire(wallClockMs);
+    resumeAll();
+  }
+
+  @Override
+  public TransactionResponse refused(ErrorCode error, String reason) {
+    return new TransactionResponse.Failed(error, reason);
+  }
+
+  @Override
+  public long heapBytes() {
+    return store.heapBytes();
+  }
+
+  @Override
+  public Map<CapacityLimit, Double> usedRatios() {
+    return Map.of(
+        CapacityLimit.TRANSACTIONAL_IDS,
+        store.shares().usedRatio(store.all().size(), TransactionRules.MAX_IDS));
+  }
+
+  @Override
+  public Collection<String> keys() {
+    return store.all().keySet();
+  }
+
+  @Override
+  public List<TransactionRecord> stateOf(String id) {
+    return List.of(store.recordOf(id));
+  }
+}

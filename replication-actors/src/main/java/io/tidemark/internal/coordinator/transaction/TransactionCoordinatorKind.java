@@ -1,0 +1,78 @@
+package io.tidemark.internal.coordinator.transaction;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.coordinator.Coordinator;
+import io.tidemark.internal.coordinator.CoordinatorKind;
+import io.tidemark.internal.coordinator.CoordinatorSettings;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Request;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.replica.CoordinatorRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.TransactionRequest;
+import io.tidemark.internal.protocol.replica.TransactionResponse;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** The coordinators of transactions. */
+public record TransactionCoordinatorKind(CoordinatorSettings settings)
+    implements CoordinatorKind<TransactionRequest, TransactionResponse, TransactionRecord> {
+  @Override
+  public String topic() {
+    return TopicName.TRANSACTIONS;
+  }
+
+  @Override
+  public boolean route(
+      Request<?> request,
+      Consumer<Response> answer,
+      BiConsumer<TransactionRequest, Consumer<TransactionResponse>> to) {
+    if (request instanceof CoordinatorRequest carried) {
+      to.accept(carried.body(), answer::accept);
+      return true;
+    }
+    return false;
+  }
+
+  @Override
+  public Optional<Function<TopicImage, ReplicaRequest<?>>> addressing(Request<?> request) {
+    return request instanceof TransactionRequest body
+        ? Optional.of(topic -> addressed(body, topic))
+        : Optional.empty();
+  }
+
+  private CoordinatorRequest addressed(TransactionRequest body, TopicImage topic) {
+    return new CoordinatorRequest(
+        new PartitionId(topic.id(), partitionOf(body, topic.partitions())), body);
+  }
+
+  @Override
+  public int partitionOf(TransactionRequest request, int partitions) {
+    return request.partitionOf(partitions);
+  }
+
+  @Override
+  public Coordinator<TransactionRequest, TransactionResponse, TransactionRecord> create(
+      PartitionId partition, int leaderEpoch, int maxBatchBytes) {
+    return TransactionCoordinator.create(leaderEpoch, settings.within(maxBatchBytes));
+  }
+
+  @Override
+  public TransactionResponse refused(ErrorCode error, String reason) {
+    return new TransactionResponse.Failed(error, reason);
+  }
+
+  @Override
+  public byte[] encode(TransactionRecord record) {
+    return TransactionRecord.CODEC.encode(record);
+  }
+
+  @Override
+  public TransactionRecord decode(byte[] bytes) {
+    return TransactionRecord.CODEC.decode(bytes);
+  }
+}

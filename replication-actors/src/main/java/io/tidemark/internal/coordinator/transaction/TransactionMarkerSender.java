@@ -1,0 +1,94 @@
+package io.tidemark.internal.coordinator.transaction;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.coordinator.CoordinatorLog;
+import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.WriteMarkerRequest;
+import io.tidemark.internal.record.TransactionMarker;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/** Sends the markers of decided transactions, until each partition has confirmed its own. */
+final class TransactionMarkerSender {
+  private final int epoch;
+  private final CoordinatorLog<TransactionRecord> log;
+  private final Consumer<TransactionMetadata> written;
+  private final List<Runnable> retries = new ArrayList<>();
+  private final Map<UUID, Integer> partitionCounts = new HashMap<>();
+
+  /** Null when the counts have them. They are read only when a transaction needs them. */
+  private Collection<TopicIdAndPartitionCount> newerTopics;
+
+  /**
+   * @param written called when a transaction needs no further markers
+   */
+  TransactionMarkerSender(
+      int epoch, CoordinatorLog<TransactionRecord> log, Consumer<TransactionMetadata> written) {
+    this.epoch = epoch;
+    this.log = log;
+    this.written = written;
+  }
+
+  void topicsChanged(Collection<TopicIdAndPartitionCount> topics) {
+    newerTopics = topics;
+  }
+
+  /**
+   * Only existing partitions join a transaction. So one that is unknown later was deleted, and
+   * needs no marker.
+   */
+  boolean exists(PartitionId id) {
+    if (newerTopics != null) {
+      partitionCounts.clear();
+      newerTopics.forEach(topic -> partitionCounts.put(topic.id(), topic.count()));
+      newerTopics = null;
+    }
+    return id.partition() >= 0 && id.partition() < partitionCounts.getOrDefault(id.topicId(), 0);
+  }
+
+  void send(TransactionMetadata decided) {
+    if (decided.partitions.isEmpty()) {
+      // Later, so that waiting requests do not change the state before the decision is answered.
+      retries.add(() -> written.accept(decided));
+      return;
+    }
+    TransactionMarker marker =
+        new TransactionMarker(
+            decided.marker.producerId(),
+            decided.marker.epoch(),
+            decided.state().isDecided(true),
+            epoch,
+            decided.legacy ? decided.number : TransactionMarker.UNNUMBERED);
+    decided.partitions.forEach(
+        id -> send(decided, new WriteMarkerRequest(id, marker, decided.legacy)));
+  }
+
+  private void send(TransactionMetadata decided, WriteMarkerRequest request) {
+    log.ask(
+        request,
+        response -> {
+          // A partition with a later epoch of the producer has ended this transaction already.
+          boolean ended =
+              response.error() == ErrorCode.NONE
+                  || response.error() == ErrorCode.INVALID_PRODUCER_EPOCH;
+          if (!ended && exists(request.partition())) {
+            retries.add(() -> send(decided, request));
+          } else if (decided.partitions.remove(request.partition())
+              && decided.partitions.isEmpty()) {
+            written.accept(decided);
+          }
+        });
+  }
+
+  void retry() {
+    List<Runnable> due = List.copyOf(retries);
+    retries.clear();
+    due.forEach(Runnable::run);
+  }
+}

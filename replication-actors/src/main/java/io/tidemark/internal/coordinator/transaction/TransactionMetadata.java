@@ -1,0 +1,169 @@
+package io.tidemark.internal.coordinator.transaction;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.coordinator.transaction.TransactionRecord.Identity;
+import io.tidemark.internal.coordinator.transaction.TransactionRecord.Owner;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TransactionState;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.replica.TransactionResponse;
+import io.tidemark.internal.record.ProducerIds;
+import java.time.Instant;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.LongSupplier;
+
+/** The state of one transactional id at its coordinator. */
+final class TransactionMetadata {
+  /** The last epoch that a client gets. The next one is left for its markers. */
+  static final short MAX_EPOCH = Short.MAX_VALUE - 1;
+
+  final String id;
+  Owner owner;
+  Identity current = Identity.NONE;
+
+  /** The identity before the last decision, with which its owner may repeat a request. */
+  Identity last = Identity.NONE;
+
+  /** The identity in the markers of the last decision. */
+  Identity marker = Identity.NONE;
+
+  /** Whether that decision kept the epoch. */
+  boolean legacy;
+
+  /** Counts the transactions. It tells those apart that share an epoch. */
+  long number;
+
+  private TransactionState state = TransactionState.EMPTY;
+
+  /** The partitions that still need a marker. */
+  final Set<PartitionId> partitions = new LinkedHashSet<>();
+
+  /** When the last transaction got its first partition, in ms since the epoch. */
+  long startedMs = -1;
+
+  long updatedMs;
+
+  /** Whether the current identity is from a backup. Its producer may have later epochs. */
+  boolean predatesRestore;
+
+  /**
+   * The identity when the owner's node was fenced. So an owner that lives loses one transaction at
+   * most.
+   */
+  private Identity abandoned = Identity.NONE;
+
+  private long abandonedUntil;
+
+  TransactionMetadata(String id) {
+    this.id = id;
+  }
+
+  TransactionMetadata(TransactionRecord.Changed record) {
+    id = record.id();
+    owner = record.owner();
+    current = record.current();
+    last = record.last();
+    marker = record.marker();
+    legacy = record.legacy();
+    number = record.number();
+    state = record.state();
+    partitions.addAll(record.partitions());
+    startedMs = record.startedMs();
+    updatedMs = record.updatedMs();
+  }
+
+  TransactionState state() {
+    return state;
+  }
+
+  void become(TransactionState next) {
+    if (!state.mayBecome(next)) {
+      throw new IllegalStateException(
+          "transaction '%s' cannot change from %s to %s".formatted(id, state, next));
+    }
+    state = next;
+  }
+
+  /** Returns whether {@link #nextEpoch} needs a new producer ID. */
+  boolean isExhausted() {
+    return current.producerId() < 0 || current.epoch() >= MAX_EPOCH || predatesRestore;
+  }
+
+  void nextEpoch(LongSupplier producerIds) {
+    int principal = ProducerIds.principalOf(current.producerId());
+    last = current;
+    current =
+        isExhausted()
+            ? new Identity(ProducerIds.of(principal, producerIds.getAsLong()), (short) 0)
+            : current.next();
+    predatesRestore = false;
+  }
+
+  /** The rest of the ID and the epoch stay, so no identity is ever given twice. */
+  void handTo(int principal) {
+    current = new Identity(ProducerIds.of(principal, current.producerId()), current.epoch());
+  }
+
+  boolean isCurrent(TransactionalProducer producer) {
+    return current.equals(Identity.of(producer));
+  }
+
+  boolean isLast(TransactionalProducer producer) {
+    return last.producerId() >= 0 && last.equals(Identity.of(producer));
+  }
+
+  /** Gives up the open transaction, or else one that begins before this time. */
+  void abandon(long until) {
+    abandoned = current;
+    abandonedUntil = state == TransactionState.ONGOING ? Long.MAX_VALUE : until;
+  }
+
+  boolean isAbandoned(long now) {
+    return state == TransactionState.ONGOING && current.equals(abandoned) && now < abandonedUntil;
+  }
+
+  boolean isOverdue(long wallClockMs) {
+    return state == TransactionState.ONGOING
+        && (predatesRestore || wallClockMs - startedMs >= owner.timeoutMs());
+  }
+
+  /** The answer to a producer that is not the current one. */
+  TransactionResponse fenced(TransactionalProducer producer) {
+    return new TransactionResponse.Failed(
+        ErrorCode.PRODUCER_FENCED,
+        isLast(producer)
+            ? "the transaction of '%s' has already ended, perhaps by its time-out of %s ms, or because its node was fenced"
+                .formatted(id, owner.timeoutMs())
+            : "%s took over the transactional id '%s' at %s; give each running producer an id of its own"
+                .formatted(owner.name(), id, Instant.ofEpochMilli(owner.sinceMs())));
+  }
+
+  TransactionRecord record(int epoch) {
+    return new TransactionRecord.Changed(
+        epoch,
+        id,
+        owner,
+        current,
+        last,
+        marker,
+        legacy,
+        number,
+        state,
+        List.copyOf(partitions),
+        startedMs,
+        updatedMs);
+  }
+
+  TransactionResponse.Description description() {
+    return new TransactionResponse.Description(
+        id,
+        current.producerId(),
+        current.epoch(),
+        state,
+        owner.timeoutMs(),
+        startedMs,
+        List.copyOf(partitions));
+  }
+}

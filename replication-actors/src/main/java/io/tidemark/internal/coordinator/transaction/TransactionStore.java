@@ -1,0 +1,125 @@
+package io.tidemark.internal.coordinator.transaction;
+
+import io.tidemark.internal.coordinator.CoordinatorLog;
+import io.tidemark.internal.coordinator.PrincipalLimits;
+import io.tidemark.internal.record.ProducerIds;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** The transactional ids of one coordinator, and their records in its log. */
+final class TransactionStore {
+  private static final long EXPIRY_MS = 7 * 24 * 3_600_000L;
+  private static final long EXPIRY_CHECK_MS = 60_000;
+
+  private static final int ID_BYTES = 700;
+  private static final int PARTITION_BYTES = 100;
+
+  private final int epoch;
+  private final CoordinatorLog<TransactionRecord> log;
+  private final Map<String, TransactionMetadata> all = new TreeMap<>();
+
+  /** The ids with an open or a prepared transaction. */
+  private final Map<String, TransactionMetadata> busy = new TreeMap<>();
+
+  private final Set<String> unwritten = new HashSet<>();
+  private final PrincipalLimits shares = new PrincipalLimits();
+  private long checkedMs;
+
+  TransactionStore(int epoch, CoordinatorLog<TransactionRecord> log) {
+    this.epoch = epoch;
+    this.log = log;
+  }
+
+  void load(TransactionRecord record) {
+    if (record instanceof TransactionRecord.Changed changed) {
+      put(new TransactionMetadata(changed));
+    } else if (record instanceof TransactionRecord.Expired expired) {
+      all.remove(expired.id());
+      shares.remove(expired.id());
+      busy.remove(expired.id());
+    } else if (!(record instanceof TransactionRecord.Confirmed)) {
+      throw new IllegalArgumentException("unknown record " + record);
+    }
+  }
+
+  Map<String, TransactionMetadata> all() {
+    return all;
+  }
+
+  long heapBytes() {
+    return (long) ID_BYTES * all.size()
+        + PARTITION_BYTES * busy.values().stream().mapToLong(it -> it.partitions.size()).sum();
+  }
+
+  /** Null, or why there is no memory for another id. */
+  String reserveId() {
+    return log.reserve(ID_BYTES);
+  }
+
+  PrincipalLimits shares() {
+    return shares;
+  }
+
+  List<TransactionMetadata> busy() {
+    return List.copyOf(busy.values());
+  }
+
+  void changed(TransactionMetadata transaction, long wallClockMs) {
+    transaction.updatedMs = wallClockMs < 0 ? transaction.updatedMs : wallClockMs;
+    put(transaction);
+    write(transaction.id);
+  }
+
+  private void put(TransactionMetadata transaction) {
+    all.put(transaction.id, transaction);
+    shares.put(transaction.id, ProducerIds.principalOf(transaction.current.producerId()));
+    if (transaction.state().isIdle()) {
+      busy.remove(transaction.id);
+    } else {
+      busy.put(transaction.id, transaction);
+    }
+  }
+
+  /**
+   * Makes the next answer wait for a write. A coordinator that was replaced cannot write, so it
+   * never answers from outdated state.
+   */
+  void confirm() {
+    if (unwritten.isEmpty()) {
+      log.append(() -> new TransactionRecord.Confirmed(epoch));
+    }
+  }
+
+  private void write(String id) {
+    if (unwritten.add(id)) {
+      log.append(
+          () -> {
+            unwritten.remove(id);
+            return recordOf(id);
+          });
+    }
+  }
+
+  TransactionRecord recordOf(String id) {
+    return all.containsKey(id)
+        ? all.get(id).record(epoch)
+        : new TransactionRecord.Expired(epoch, id);
+  }
+
+  void expire(long wallClockMs) {
+    if (Math.abs(wallClockMs - checkedMs) < EXPIRY_CHECK_MS) {
+      return;
+    }
+    checkedMs = wallClockMs;
+    for (TransactionMetadata each : List.copyOf(all.values())) {
+      if (each.state().isIdle() && wallClockMs - each.updatedMs >= EXPIRY_MS) {
+        all.remove(each.id);
+        shares.remove(each.id);
+        write(each.id);
+      }
+    }
+  }
+}

@@ -1,0 +1,146 @@
+package io.tidemark.internal.metadata;
+
+import io.tidemark.common.Acl;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.Acl.Permission;
+import io.tidemark.common.Acl.Resource;
+import io.tidemark.internal.protocol.RequiredPermission;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import org.pcollections.HashTreePMap;
+import org.pcollections.HashTreePSet;
+import org.pcollections.PMap;
+import org.pcollections.PSet;
+import org.pcollections.PSortedSet;
+import org.pcollections.TreePSet;
+
+/** The access rules of a cluster, and their meaning, which is that of Kafka. Immutable. */
+public final class AclsImage {
+  static final AclsImage NONE = new AclsImage(TreePSet.empty(), HashTreePMap.empty());
+
+  private static final String EVERYBODY = Acl.USER + Acl.ANY;
+  private static final Map<Operation, Set<Operation>> IMPLIED_BY =
+      Map.of(
+          Operation.DESCRIBE,
+          Set.of(Operation.READ, Operation.WRITE, Operation.DELETE, Operation.ALTER),
+          Operation.DESCRIBE_CONFIGS,
+          Set.of(Operation.ALTER_CONFIGS));
+
+  /**
+   * @param name {@link Acl#ANY} for all rules that can match more than one name
+   */
+  private record Key(String principal, Resource resource, String name) {
+    static Key of(Acl acl) {
+      boolean isLiteral = acl.patternType() == Acl.PatternType.LITERAL;
+      return new Key(acl.principal(), acl.resource(), isLiteral ? acl.name() : Acl.ANY);
+    }
+  }
+
+  private final PSortedSet<Acl> all;
+
+  /** The same rules, so that a request looks at only a few of them. */
+  private final PMap<Key, PSet<Acl>> index;
+
+  private AclsImage(PSortedSet<Acl> all, PMap<Key, PSet<Acl>> index) {
+    this.all = all;
+    this.index = index;
+  }
+
+  /** All rules, in order. */
+  public NavigableSet<Acl> all() {
+    return all;
+  }
+
+  AclsImage plus(Acl acl) {
+    Key key = Key.of(acl);
+    return new AclsImage(all.plus(acl), index.plus(key, at(key).plus(acl)));
+  }
+
+  AclsImage minus(Acl acl) {
+    Key key = Key.of(acl);
+    PSet<Acl> left = at(key).minus(acl);
+    return new AclsImage(all.minus(acl), left.isEmpty() ? index.minus(key) : index.plus(key, left));
+  }
+
+  private PSet<Acl> at(Key key) {
+    return index.getOrDefault(key, HashTreePSet.empty());
+  }
+
+  /**
+   * Returns whether a rule allows the access, and none denies it.
+   *
+   * @param principal with {@link Acl#USER}
+   */
+  public boolean allow(String principal, String host, RequiredPermission access) {
+    if (allowExactly(principal, host, access)) {
+      return true;
+    }
+    return switch (access.operation()) {
+      case CREATE -> allowExactly(principal, host, RequiredPermission.cluster(Operation.CREATE));
+      case IDEMPOTENT_WRITE -> allowAnyWrite(principal, host);
+      default -> false;
+    };
+  }
+
+  /** A client that may write to some topic may have a producer ID (KIP-679). */
+  private boolean allowAnyWrite(String principal, String host) {
+    return all.stream()
+        .filter(acl -> acl.principal().equals(principal) || acl.principal().equals(EVERYBODY))
+        .filter(acl -> acl.resource() == Resource.TOPIC)
+        // No topic has a star in its name, so no literal rule denies this sample of a prefix.
+        .map(
+            acl ->
+                acl.patternType() == Acl.PatternType.PREFIXED ? acl.name() + Acl.ANY : acl.name())
+        .anyMatch(
+            topic ->
+                allowExactly(principal, host, RequiredPermission.topic(Operation.WRITE, topic)));
+  }
+
+  private boolean allowExactly(String principal, String host, RequiredPermission access) {
+    String name = access.resource() == Resource.CLUSTER ? Acl.CLUSTER : access.name();
+    if (name == null || name.isEmpty()) {
+      return false;
+    }
+    boolean allowed = false;
+    for (String who : List.of(principal, EVERYBODY)) {
+      for (String what : List.of(name, Acl.ANY)) {
+        PSet<Acl> rules = index.get(new Key(who, access.resource(), what));
+        // Even an empty set's iterator is many objects, and a request can have thousands of names.
+        for (Acl acl : rules == null ? Set.<Acl>of() : rules) {
+          if (acl.covers(name) && applies(acl, host, access.operation())) {
+            if (acl.permission() == Permission.DENY) {
+              return false;
+            }
+            allowed = true;
+          }
+        }
+      }
+    }
+    return allowed;
+  }
+
+  private static boolean applies(Acl acl, String host, Operation operation) {
+    boolean isImplied =
+        acl.permission() == Permission.ALLOW
+            && IMPLIED_BY.getOrDefault(operation, Set.of()).contains(acl.operation());
+    return (acl.host().equals(Acl.ANY) || acl.host().equals(host))
+        && (acl.operation() == operation || acl.operation() == Operation.ALL || isImplied);
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof AclsImage that && all.equals(that.all);
+  }
+
+  @Override
+  public int hashCode() {
+    return all.hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return all.toString();
+  }
+}

@@ -1,0 +1,129 @@
+package io.tidemark.internal.metadata;
+
+import io.tidemark.common.BackupStatus;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.Origin;
+import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import io.tidemark.internal.protocol.metadata.StoreWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import org.pcollections.PMap;
+import org.pcollections.TreePMap;
+
+/**
+ * The state of backups and restores in the metadata.
+ *
+ * @param topics the restored topics until the restore is finished; true while one is being filled
+ * @param orders by node, until the new cluster is restored
+ */
+public record BackupsImage(
+    BackupStatus status,
+    RestoreState restore,
+    PMap<UUID, Boolean> topics,
+    PMap<Integer, RestoreOrder> orders,
+    Origin origin,
+    StoreWriter writer) {
+
+  static final BackupsImage NONE =
+      new BackupsImage(
+          BackupStatus.OFF,
+          RestoreState.NONE,
+          TreePMap.empty(),
+          TreePMap.empty(),
+          Origin.NONE,
+          StoreWriter.NONE);
+
+  /** Returns whether the cluster serves no calls, because it must restore itself first. */
+  public boolean isClosed() {
+    return !orders.isEmpty() || restore.cancelled();
+  }
+
+  /** Stays true under a controller without {@code tidemark.backup.url}. */
+  public boolean hasHadStore() {
+    return status.enabled()
+        || writer.mark().number() > 0
+        || writer.standing() == StoreWriter.Standing.FENCED;
+  }
+
+  /** Returns whether timers, jobs and outboxes wait. */
+  public boolean holdsWork() {
+    return isClosed() || origin.rehearsal();
+  }
+
+  /**
+   * Any unfinished restore may be a copy for practice, and nobody can undo a call to the outside.
+   */
+  public boolean holdsCalls(UUID topicId) {
+    return topics.containsKey(topicId);
+  }
+
+  /** Returns whether the topic's replicas still read the backup. It has no leaders until then. */
+  public boolean fills(UUID topicId) {
+    return topics.getOrDefault(topicId, false);
+  }
+
+  public TopicRestoreState of(UUID topicId) {
+    return new TopicRestoreState(
+        fills(topicId) && !restore.cancelled() ? restore : null,
+        restore.seals(),
+        topics.containsKey(topicId),
+        restore.fencedBelow());
+  }
+
+  BackupsImage with(BackupStatus newer) {
+    return new BackupsImage(newer, restore, topics, orders, origin, writer);
+  }
+
+  BackupsImage with(RestoreState newer) {
+    return new BackupsImage(
+        status,
+        newer,
+        newer.phase() == RestoreState.Phase.NONE ? NONE.topics : topics,
+        newer.phase() == RestoreState.Phase.OPEN ? NONE.orders : orders,
+        origin,
+        writer);
+  }
+
+  BackupsImage with(MetadataRecord.RestoreOrdered it) {
+    return new BackupsImage(
+        status,
+        restore,
+        topics,
+        !it.order().exists() ? orders.minus(it.brokerId()) : orders.plus(it.brokerId(), it.order()),
+        origin,
+        writer);
+  }
+
+  BackupsImage with(Origin newer) {
+    return new BackupsImage(status, restore, topics, orders, newer, writer);
+  }
+
+  BackupsImage with(MetadataRecord.TopicRestored topic) {
+    return new BackupsImage(
+        status, restore, topics.plus(topic.topicId(), topic.filling()), orders, origin, writer);
+  }
+
+  BackupsImage with(StoreWriter newer) {
+    return new BackupsImage(status, restore, topics, orders, origin, newer);
+  }
+
+  BackupsImage without(UUID topicId) {
+    return new BackupsImage(status, restore, topics.minus(topicId), orders, origin, writer);
+  }
+
+  /** The records of a snapshot; none for a cluster that never had a backup or a restore. */
+  List<MetadataRecord> records() {
+    List<MetadataRecord> records = new ArrayList<>();
+    if (!equals(NONE)) {
+      records.add(new MetadataRecord.BackupsChanged(status));
+      records.add(new MetadataRecord.StoreWriterChanged(writer));
+      records.add(new MetadataRecord.RestoreChanged(restore));
+      topics.forEach((id, filling) -> records.add(new MetadataRecord.TopicRestored(id, filling)));
+      orders.forEach((id, order) -> records.add(new MetadataRecord.RestoreOrdered(id, order)));
+      records.add(new MetadataRecord.OriginChanged(origin));
+    }
+    return records;
+  }
+}

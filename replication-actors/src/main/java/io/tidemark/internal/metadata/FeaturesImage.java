@@ -1,0 +1,57 @@
+package io.tidemark.internal.metadata;
+
+import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.internal.version.FeatureLevel;
+import io.tidemark.internal.version.RequiredFeatureLevel;
+import org.pcollections.PMap;
+import org.pcollections.TreePMap;
+
+/**
+ * The cluster's feature level, and what its nodes run (KIP-778).
+ *
+ * <p>Invariant: the level never falls, and each build here supports it.
+ *
+ * @param builds of the registered brokers, by ID
+ */
+public record FeaturesImage(FeatureLevel level, PMap<Integer, BuildVersion> builds) {
+  static final FeaturesImage NONE = new FeaturesImage(FeatureLevel.NONE, TreePMap.empty());
+
+  /** Returns whether the formats of this level may be used. */
+  public boolean allows(int neededLevel) {
+    return neededLevel <= Math.max(1, level.number());
+  }
+
+  /** Returns whether all parts of these records or of this message may be used. */
+  public boolean allowsAllOf(Object value) {
+    // The first check saves a walk through the records of a large fail-over.
+    return allows(BuildVersion.CURRENT.maxLevel()) || allows(RequiredFeatureLevel.of(value));
+  }
+
+  /** The highest level that all registered brokers support; 0 for none. */
+  public int commonLevel() {
+    int highest = builds.values().stream().mapToInt(BuildVersion::maxLevel).min().orElse(0);
+    return builds.values().stream().allMatch(it -> it.supports(highest)) ? highest : 0;
+  }
+
+  /** The highest level that any registered broker supports. */
+  public int highestLevel() {
+    return builds.values().stream().mapToInt(BuildVersion::maxLevel).max().orElse(0);
+  }
+
+  /** The build of a registered broker. */
+  public BuildVersion of(int brokerId) {
+    return builds.getOrDefault(brokerId, BuildVersion.UNKNOWN);
+  }
+
+  FeaturesImage with(int brokerId, BuildVersion build) {
+    return new FeaturesImage(level, builds.plus(brokerId, build));
+  }
+
+  FeaturesImage without(int brokerId) {
+    return new FeaturesImage(level, builds.minus(brokerId));
+  }
+
+  FeaturesImage with(FeatureLevel raised) {
+    return new FeaturesImage(raised, builds);
+  }
+}

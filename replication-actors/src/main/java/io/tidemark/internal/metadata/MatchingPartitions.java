@@ -1,0 +1,33 @@
+package io.tidemark.internal.metadata;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.PartitionId;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/** The partitions whose state meets a condition. It must get every change since the empty image. */
+public final class MatchingPartitions {
+  private final Predicate<PartitionState> condition;
+  private final Set<PartitionId> matching = new LinkedHashSet<>();
+
+  public MatchingPartitions(Predicate<PartitionState> condition) {
+    this.condition = condition;
+  }
+
+  public void changed(MetadataChange change) {
+    for (PartitionId partition : change.partitions()) {
+      PartitionState state = change.after().partition(partition);
+      if (state != null && condition.test(state)) {
+        matching.add(partition);
+      } else {
+        matching.remove(partition);
+      }
+    }
+  }
+
+  public Set<PartitionId> all() {
+    return Collections.unmodifiableSet(matching);
+  }
+}

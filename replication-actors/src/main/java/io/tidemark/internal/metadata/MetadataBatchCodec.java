@@ -1,0 +1,104 @@
+package io.tidemark.internal.metadata;
+
+import io.tidemark.common.Compression;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.internal.version.UnsupportedFeatureLevelException;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+
+/** Converts between metadata records and record batches. A pure core. */
+public final class MetadataBatchCodec {
+  private static final int INITIAL_BYTES = 1_024;
+
+  private MetadataBatchCodec() {}
+
+  /**
+   * Applies the committed records of these batches to the image.
+   *
+   * @param limit records at and after this offset are not committed
+   */
+  static MetadataImage apply(MetadataImage image, ByteBuffer batches, long limit) {
+    return change(image, batches, limit).after();
+  }
+
+  /**
+   * Like {@link #apply}, and also returns which partitions have changed.
+   *
+   * @throws UnsupportedFeatureLevelException at a feature level above this build's
+   */
+  public static MetadataChange change(MetadataImage image, ByteBuffer batches, long limit) {
+    return change(image, batches, limit, MetadataRecordCodec::decode);
+  }
+
+  public static MetadataChange change(
+      MetadataImage image,
+      ByteBuffer batches,
+      long limit,
+      Function<byte[], MetadataRecord> decoder) {
+    Set<PartitionId> partitions = new LinkedHashSet<>();
+    MetadataImage next = image;
+    for (RecordBatch batch : RecordBatches.list(batches.duplicate())) {
+      if (batch.baseOffset() >= limit) {
+        break;
+      }
+      batch.validate();
+      for (Record record : batch.records()) {
+        if (record.offset() >= next.nextOffset()) {
+          MetadataRecord decoded = recordOf(batch, record, decoder);
+          checkLevel(decoded);
+          partitions.addAll(touchedBy(decoded, next));
+          next = next.apply(record.offset(), decoded);
+        }
+      }
+    }
+
+    return new MetadataChange(image, next, partitions);
+  }
+
+  /** A level below this build's is no obstacle here, because a later record may raise it. */
+  private static void checkLevel(MetadataRecord record) {
+    if (record instanceof MetadataRecord.FeatureLevelSet set
+        && set.level().number() > BuildVersion.CURRENT.maxLevel()) {
+      throw new UnsupportedFeatureLevelException(
+          BuildVersion.CURRENT.misfit("the cluster", set.level()).orElseThrow());
+    }
+  }
+
+  private static List<PartitionId> touchedBy(MetadataRecord record, MetadataImage before) {
+    if (record instanceof MetadataRecord.PartitionChanged changed) {
+      return List.of(changed.partition());
+    }
+    TopicImage topic = TopicImage.changedBy(record, before.topicsById());
+    return topic == null ? List.of() : before.partitionsOf(topic.name());
+  }
+
+  /** Control batches only mark the start of an epoch. */
+  private static MetadataRecord recordOf(
+      RecordBatch batch, Record record, Function<byte[], MetadataRecord> decoder) {
+    if (batch.isControl()) {
+      return new MetadataRecord.LeaderStarted(-1, batch.leaderEpoch());
+    }
+    byte[] bytes = new byte[record.value().remaining()];
+    record.value().duplicate().get(bytes);
+    return decoder.apply(bytes);
+  }
+
+  /** Creates one batch, so that the records are appended atomically. */
+  public static ByteBuffer batchOf(List<MetadataRecord> records, long timestamp) {
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, INITIAL_BYTES);
+    for (MetadataRecord record : records) {
+      ByteBuffer value = ByteBuffer.wrap(MetadataRecordCodec.encode(record));
+      builder.append(timestamp, null, value, List.of());
+    }
+    return builder.build(0, -1);
+  }
+}

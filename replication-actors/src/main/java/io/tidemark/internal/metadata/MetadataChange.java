@@ -1,0 +1,52 @@
+package io.tidemark.internal.metadata;
+
+import io.tidemark.internal.protocol.PartitionId;
+import java.util.LinkedHashSet;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * Committed records that a node has applied. The node publishes this on its event stream. Handle
+ * only the named partitions: then the cost of a change does not depend on the size of the cluster.
+ *
+ * @param partitions all that were created, changed or deleted, or whose topic's settings changed
+ */
+public record MetadataChange(
+    MetadataImage before, MetadataImage after, Set<PartitionId> partitions) {
+
+  /** For an image whose records are unknown, such as a snapshot's. */
+  public static MetadataChange to(MetadataImage image) {
+    return new MetadataChange(MetadataImage.EMPTY, image, image.partitions().keySet());
+  }
+
+  /** Compares all partitions. Either image may be the newer one. */
+  public static MetadataChange between(MetadataImage before, MetadataImage after) {
+    Set<PartitionId> changed = new LinkedHashSet<>(before.partitions().keySet());
+    changed.addAll(after.partitions().keySet());
+    changed.removeIf(
+        id ->
+            Objects.equals(before.partition(id), after.partition(id))
+                && configOf(id, before).equals(configOf(id, after)));
+    return new MetadataChange(before, after, changed);
+  }
+
+  private static TopicConfig configOf(PartitionId partition, MetadataImage image) {
+    return image.topicsById().get(partition.topicId()).config();
+  }
+
+  /** This change for a receiver that has the image {@code known}, and may have missed others. */
+  @SuppressWarnings("ReferenceEquality") // Comparing the contents would visit all partitions.
+  public MetadataChange since(MetadataImage known) {
+    return before == known ? this : between(known, after);
+  }
+
+  /** Returns whether a broker has registered or left, or has changed its state. */
+  public boolean changesBrokers() {
+    return !before.brokers().equals(after.brokers());
+  }
+
+  /** Returns whether a restore has begun, ended or entered another phase. */
+  public boolean changesRestore() {
+    return !before.backups().restore().equals(after.backups().restore());
+  }
+}

@@ -1,0 +1,449 @@
+package io.tidemark.internal.metadata;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerFenced;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerRegistered;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerShuttingDown;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerSnapshot;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerUnfenced;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.ClusterNamed;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.ProducerIdsGiven;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.ReplicaCount;
+import io.tidemark.internal.protocol.metadata.SettingsOwner;
+import io.tidemark.internal.wire.WireSerializer;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.pcollections.HashTreePMap;
+import org.pcollections.HashTreePSet;
+import org.pcollections.OrderedPSet;
+import org.pcollections.PMap;
+import org.pcollections.PSet;
+import org.pcollections.TreePMap;
+
+/**
+ * The cluster's metadata at one offset: the result of applying all records of the metadata log.
+ * Immutable; a new image shares most of its data with the previous one.
+ *
+ * <p>Applying a record that does not fit throws an exception, for example after a gap or with a
+ * wrong broker epoch. A replica that continued would differ from the others forever.
+ *
+ * @param nextOffset offset of the next record to apply
+ * @param clusterId a random ID that is the same on all nodes: the incarnation of the first broker
+ *     that registered; null before that
+ * @param brokers the brokers by ID
+ * @param topicsByName the topics by name
+ * @param topicsById the same topics by ID
+ * @param partitions the state of each partition
+ * @param assignments the partitions with a replica on each broker
+ * @param preferredLeaders of how many partitions each broker is the first replica
+ * @param nextProducerId all IDs below it are already assigned
+ * @param acls the access rules
+ * @param deletedTopics IDs of the last deleted topics, oldest first. A broker that was down deletes
+ *     their logs when it returns
+ * @param backups the state of backups and restores
+ * @param versions the feature level, and the builds of the brokers
+ * @param nodes the modes of nodes, and other facts that outlast their registrations
+ * @param settings those that were changed at run time
+ * @param hostings by the names of present and removed topics with standbys
+ */
+public record MetadataImage(
+    long nextOffset,
+    UUID clusterId,
+    PMap<Integer, RegisteredBroker> brokers,
+    PMap<String, TopicImage> topicsByName,
+    PMap<UUID, TopicImage> topicsById,
+    PMap<PartitionId, PartitionState> partitions,
+    PMap<Integer, PSet<PartitionId>> assignments,
+    PMap<Integer, Integer> preferredLeaders,
+    long nextProducerId,
+    AclsImage acls,
+    PSet<UUID> deletedTopics,
+    BackupsImage backups,
+    FeaturesImage versions,
+    NodesImage nodes,
+    RuntimeSettings settings,
+    PMap<String, Hosting> hostings) {
+  static final int MAX_DELETED_TOPICS = 10_000;
+
+  public static final MetadataImage EMPTY =
+      new MetadataImage(
+          0,
+          null,
+          TreePMap.empty(),
+          TreePMap.empty(),
+          HashTreePMap.empty(),
+          HashTreePMap.empty(),
+          HashTreePMap.empty(),
+          TreePMap.empty(),
+          0,
+          AclsImage.NONE,
+          OrderedPSet.empty(),
+          BackupsImage.NONE,
+          FeaturesImage.NONE,
+          NodesImage.NONE,
+          RuntimeSettings.NONE,
+          TreePMap.empty());
+
+  private static final Comparator<PartitionId> BY_TOPIC_AND_NUMBER =
+      Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition);
+
+  /**
+   * @throws IllegalArgumentException when the record does not fit the metadata before it
+   */
+  public MetadataImage apply(long offset, MetadataRecord record) {
+    require(
+        offset == nextOffset,
+        "expected the record at offset %s, but got offset %s",
+        nextOffset,
+        offset);
+    Draft draft = new Draft(this);
+    if (record instanceof ClusterNamed r) {
+      draft.clusterId = r.clusterId();
+    } else if (record instanceof MetadataRecord.FeatureLevelSet r) {
+      require(
+          r.level().number() > versions.level().number(),
+          "%s is not above %s",
+          r.level(),
+          versions.level());
+      draft.versions = versions.with(r.level());
+    } else if (record instanceof BrokerSnapshot r) {
+      draft.brokers = brokers.plus(r.brokerId(), restored(r));
+      draft.versions = versions.with(r.brokerId(), r.build());
+    } else if (record instanceof BrokerRegistered r) {
+      draft.brokers = brokers.plus(r.brokerId(), registered(offset, r));
+      draft.versions = versions.with(r.brokerId(), r.build());
+      draft.clusterId = clusterId == null ? r.incarnation() : clusterId;
+    } else if (record instanceof BrokerFenced r) {
+      RegisteredBroker fenced = broker(r.brokerId(), r.brokerEpoch()).asFenced(r.expired());
+      draft.brokers = brokers.plus(r.brokerId(), fenced);
+    } else if (record instanceof BrokerUnfenced r) {
+      draft.brokers =
+          brokers.plus(r.brokerId(), broker(r.brokerId(), r.brokerEpoch()).asUnfenced());
+    } else if (record instanceof MetadataRecord.LeaseRevoked r) {
+      draft.brokers = brokers.plus(r.brokerId(), broker(r.brokerId(), r.brokerEpoch()).asRevoked());
+    } else if (record instanceof BrokerShuttingDown r) {
+      draft.brokers =
+          brokers.plus(r.brokerId(), broker(r.brokerId(), r.brokerEpoch()).withShuttingDown());
+    } else if (record instanceof MetadataRecord.BrokerUnregistered r) {
+      require(partitionsOn(r.brokerId()).isEmpty(), "broker %s has replicas", r.brokerId());
+      draft.brokers = brokers.minus(broker(r.brokerId(), r.brokerEpoch()).id());
+      draft.assignments = assignments.minus(r.brokerId());
+      draft.versions = versions.without(r.brokerId());
+      draft.nodes = nodes.with(r.brokerId(), NodeState.ACTIVE);
+      draft.settings = settings.with(SettingsOwner.broker(r.brokerId()), Map.of());
+    } else if (record instanceof MetadataRecord.NodeChanged r) {
+      require(brokers.containsKey(r.brokerId()), "broker %s is not registered", r.brokerId());
+      draft.nodes = nodes.with(r.brokerId(), r.state());
+    } else if (record instanceof MetadataRecord.DirectoriesSeen r) {
+      draft.nodes = nodes.with(r);
+    } else if (record instanceof MetadataRecord.QuorumRecovered r) {
+      draft.nodes = nodes.recoveredOn(r.brokerId());
+    } else if (record instanceof MetadataRecord.SettingsChanged r) {
+      draft.settings = settings.with(r.owner(), r.values());
+    } else if (record instanceof MetadataRecord.HostingChanged r) {
+      draft.hostings = hostings.plus(r.topic(), r.hosting());
+    } else if (record instanceof TopicCreated r) {
+      require(!topicsByName.containsKey(r.name()), "topic '%s' already exists", r.name());
+      require(!topicsById.containsKey(r.topicId()), "topic id %s already exists", r.topicId());
+      draft.put(TopicImage.of(r));
+    } else if (record instanceof MetadataRecord.TopicConfigured r) {
+      require(topicsById.containsKey(r.topicId()), "topic id %s does not exist", r.topicId());
+      draft.put(topicsById.get(r.topicId()).withConfigs(r.configs()));
+    } else if (record instanceof MetadataRecord.TopicDeleted r) {
+      draft.delete(r.topicId());
+    } else if (record instanceof PartitionChanged r) {
+      draft.put(r.partition(), r.state());
+    } else if (record instanceof MetadataRecord.BackupsChanged r) {
+      draft.backups = backups.with(r.status());
+    } else if (record instanceof MetadataRecord.StoreWriterChanged r) {
+      draft.backups = backups.with(r.writer());
+    } else if (record instanceof MetadataRecord.RestoreChanged r) {
+      draft.backups = backups.with(r.restore());
+    } else if (record instanceof MetadataRecord.RestoreOrdered r) {
+      draft.backups = backups.with(r);
+    } else if (record instanceof MetadataRecord.OriginChanged r) {
+      draft.backups = backups.with(r.origin());
+    } else if (record instanceof MetadataRecord.TopicRestored r) {
+      require(topicsById.containsKey(r.topicId()), "topic id %s does not exist", r.topicId());
+      draft.backups = backups.with(r);
+    } else if (record instanceof ProducerIdsGiven r) {
+      draft.nextProducerId = r.next();
+    } else if (record instanceof MetadataRecord.AclCreated r) {
+      draft.acls = acls.plus(r.acl());
+    } else if (record instanceof MetadataRecord.AclDeleted r) {
+      draft.acls = acls.minus(r.acl());
+    } else if (!(record instanceof MetadataRecord.LeaderStarted
+        || record instanceof MetadataRecord.NoOperation)) {
+      throw new IllegalArgumentException("unknown record " + record);
+    }
+    return draft.image(offset + 1);
+  }
+
+  /** Returns whether the partition's topic is known to be deleted. */
+  public boolean isDeleted(PartitionId partition) {
+    return deletedTopics.contains(partition.topicId());
+  }
+
+  /** Returns whether all replicas of the partition run, and none is known to have its records. */
+  public boolean isLost(PartitionId partition) {
+    PartitionState state = partition(partition);
+    return state.isr().isEmpty()
+        && state.elr().isEmpty()
+        && !backups.fills(partition.topicId())
+        && state.replicas().stream().allMatch(it -> brokers.get(it).eligible());
+  }
+
+  /** The state of a partition; null when it does not exist. */
+  public PartitionState partition(PartitionId partition) {
+    return partitions.get(partition);
+  }
+
+  /**
+   * The partition's number and topic name for messages; the topic's ID when its name is unknown.
+   */
+  public String nameOf(PartitionId partition) {
+    TopicImage topic = topicsById.get(partition.topicId());
+    return "partition %s of topic '%s'"
+        .formatted(partition.partition(), topic == null ? partition.topicId() : topic.name());
+  }
+
+  /** The partitions of a topic in order; empty when the topic does not exist. */
+  public List<PartitionId> partitionsOf(String topic) {
+    TopicImage known = topic == null ? null : topicsByName.get(topic);
+    return known == null
+        ? List.of()
+        : IntStream.range(0, known.partitions())
+            .mapToObj(number -> new PartitionId(known.id(), number))
+            .toList();
+  }
+
+  /** The partitions with a replica on this broker, always in the same order. */
+  public List<PartitionId> partitionsOn(int brokerId) {
+    return assignments.getOrDefault(brokerId, HashTreePSet.empty()).stream()
+        .sorted(BY_TOPIC_AND_NUMBER)
+        .toList();
+  }
+
+  public Hosting hosting(String topic) {
+    return hostings.getOrDefault(topic, Hosting.NONE);
+  }
+
+  /** The processes that run the topic's state. One that is down counts until it is replaced. */
+  public List<Hosting.Host> hostsOf(String topic) {
+    return hosting(topic).hosts().stream().filter(this::isRegistered).toList();
+  }
+
+  public boolean isRegistered(Hosting.Host host) {
+    RegisteredBroker broker = brokers.get(host.brokerId());
+    return broker != null && broker.incarnation().equals(host.incarnation());
+  }
+
+  /** The brokers that may get replicas and votes, whether they run or not. */
+  public List<RegisteredBroker> activeBrokers() {
+    return brokers.values().stream()
+        .filter(it -> nodes.of(it.id()).mode() == NodeState.Mode.ACTIVE)
+        .toList();
+  }
+
+  /** How many replicas this existing partition is meant to have. */
+  public ReplicaCount replicaCountOf(PartitionId partition) {
+    return topicsById.get(partition.topicId()).replicas();
+  }
+
+  /** The smallest maximum message size of all registered brokers; unlimited when there are none. */
+  public int smallestMaxMessageBytes() {
+    return brokers.values().stream()
+        .mapToInt(RegisteredBroker::maxMessageBytes)
+        .min()
+        .orElse(Integer.MAX_VALUE);
+  }
+
+  /** The size of the largest batch that the transport of every broker can carry. */
+  public int maxBatchBytes() {
+    return smallestMaxMessageBytes() - WireSerializer.OVERHEAD_BYTES;
+  }
+
+  /** The same metadata at another offset. */
+  MetadataImage at(long offset) {
+    return new Draft(this).image(offset);
+  }
+
+  private static RegisteredBroker restored(BrokerSnapshot r) {
+    return new RegisteredBroker(
+        r.brokerId(),
+        r.brokerEpoch(),
+        r.incarnation(),
+        r.directoryId(),
+        r.address(),
+        r.livenessPort(),
+        r.rack(),
+        r.maxMessageBytes(),
+        r.fenced(),
+        r.shuttingDown(),
+        r.interrupted(),
+        r.expired(),
+        r.kafkaAddress(),
+        r.clientPort(),
+        r.revoked());
+  }
+
+  private static RegisteredBroker registered(long offset, BrokerRegistered r) {
+    return new RegisteredBroker(
+        r.brokerId(),
+        offset,
+        r.incarnation(),
+        r.directoryId(),
+        r.address(),
+        r.livenessPort(),
+        Objects.requireNonNullElse(r.rack(), ""),
+        r.maxMessageBytes(),
+        true,
+        false,
+        false,
+        false,
+        r.kafkaAddress(),
+        r.clientPort(),
+        false);
+  }
+
+  private RegisteredBroker broker(int id, long epoch) {
+    RegisteredBroker broker = brokers.get(id);
+    require(
+        broker != null && broker.epoch() == epoch,
+        "broker %s is not registered with epoch %s",
+        id,
+        epoch);
+    return broker;
+  }
+
+  private static void require(boolean holds, String message, Object... arguments) {
+    if (!holds) {
+      throw new IllegalArgumentException(message.formatted(arguments));
+    }
+  }
+
+  /** The components of the next image while a record is applied. */
+  private static final class Draft {
+    private UUID clusterId;
+    private PMap<Integer, RegisteredBroker> brokers;
+    private PMap<String, TopicImage> topicsByName;
+    private PMap<UUID, TopicImage> topicsById;
+    private PMap<PartitionId, PartitionState> partitions;
+    private PMap<Integer, PSet<PartitionId>> assignments;
+    private PMap<Integer, Integer> preferredLeaders;
+    private long nextProducerId;
+    private AclsImage acls;
+    private PSet<UUID> deletedTopics;
+    private BackupsImage backups;
+    private FeaturesImage versions;
+    private NodesImage nodes;
+    private RuntimeSettings settings;
+    private PMap<String, Hosting> hostings;
+
+    private Draft(MetadataImage image) {
+      clusterId = image.clusterId;
+      brokers = image.brokers;
+      topicsByName = image.topicsByName;
+      topicsById = image.topicsById;
+      partitions = image.partitions;
+      assignments = image.assignments;
+      preferredLeaders = image.preferredLeaders;
+      nextProducerId = image.nextProducerId;
+      acls = image.acls;
+      deletedTopics = image.deletedTopics;
+      backups = image.backups;
+      versions = image.versions;
+      nodes = image.nodes;
+      settings = image.settings;
+      hostings = image.hostings;
+    }
+
+    private void put(TopicImage topic) {
+      topicsByName = topicsByName.plus(topic.name(), topic);
+      topicsById = topicsById.plus(topic.id(), topic);
+    }
+
+    private void put(PartitionId id, PartitionState next) {
+      TopicImage topic = topicsById.get(id.topicId());
+      require(topic != null, "partition %s belongs to a topic that does not exist", id);
+      if (id.partition() >= topic.partitions()) {
+        put(topic.withPartitions(id.partition() + 1));
+      }
+      PartitionState before = partitions.get(id);
+      List<Integer> left = before == null ? List.of() : before.replicas();
+      if (!left.equals(next.replicas())) {
+        countPreferred(left, -1);
+        countPreferred(next.replicas(), 1);
+        left.forEach(broker -> assignments = assignments.plus(broker, on(broker).minus(id)));
+        next.replicas()
+            .forEach(broker -> assignments = assignments.plus(broker, on(broker).plus(id)));
+      }
+      partitions = partitions.plus(id, next);
+    }
+
+    private void delete(UUID topicId) {
+      deletedTopics = deletedTopics.plus(topicId);
+      if (deletedTopics.size() > MAX_DELETED_TOPICS) {
+        deletedTopics = deletedTopics.minus(deletedTopics.iterator().next());
+      }
+      TopicImage topic = topicsById.get(topicId);
+      if (topic == null) {
+        return;
+      }
+      topicsByName = topicsByName.minus(topic.name());
+      topicsById = topicsById.minus(topicId);
+      backups = backups.without(topicId);
+      for (int i = 0; i < topic.partitions(); i++) {
+        PartitionId id = new PartitionId(topicId, i);
+        countPreferred(partitions.get(id).replicas(), -1);
+        for (int broker : partitions.get(id).replicas()) {
+          assignments = assignments.plus(broker, on(broker).minus(id));
+        }
+        partitions = partitions.minus(id);
+      }
+    }
+
+    private void countPreferred(List<Integer> replicas, int change) {
+      if (!replicas.isEmpty()) {
+        int first = replicas.get(0);
+        int count = preferredLeaders.getOrDefault(first, 0) + change;
+        preferredLeaders =
+            count == 0 ? preferredLeaders.minus(first) : preferredLeaders.plus(first, count);
+      }
+    }
+
+    private PSet<PartitionId> on(int broker) {
+      return assignments.getOrDefault(broker, HashTreePSet.empty());
+    }
+
+    private MetadataImage image(long nextOffset) {
+      return new MetadataImage(
+          nextOffset,
+          clusterId,
+          brokers,
+          topicsByName,
+          topicsById,
+          partitions,
+          assignments,
+          preferredLeaders,
+          nextProducerId,
+          acls,
+          deletedTopics,
+          backups,
+          versions,
+          nodes,
+          settings,
+          hostings);
+    }
+  }
+}

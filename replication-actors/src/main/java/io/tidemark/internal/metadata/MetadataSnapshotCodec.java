@@ -1,0 +1,81 @@
+package io.tidemark.internal.metadata;
+
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerSnapshot;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.ClusterNamed;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.ProducerIdsGiven;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
+import io.tidemark.internal.version.BuildVersion;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Stores an image as the shortest list of records that produces it, in one record batch with its
+ * checksum (KIP-630). A pure core.
+ */
+public final class MetadataSnapshotCodec {
+  private MetadataSnapshotCodec() {}
+
+  public static ByteBuffer of(MetadataImage image) {
+    List<MetadataRecord> records = new ArrayList<>();
+    if (image.versions().level().number() > 0) {
+      records.add(new MetadataRecord.FeatureLevelSet(image.versions().level()));
+    }
+    if (image.clusterId() != null) {
+      records.add(new ClusterNamed(image.clusterId()));
+    }
+    for (RegisteredBroker broker : image.brokers().values()) {
+      BuildVersion build = image.versions().of(broker.id());
+      records.add(
+          new BrokerSnapshot(
+              broker.id(),
+              broker.epoch(),
+              broker.incarnation(),
+              broker.directoryId(),
+              broker.address(),
+              broker.livenessPort(),
+              broker.rack(),
+              broker.maxMessageBytes(),
+              broker.fenced(),
+              broker.shuttingDown(),
+              broker.interrupted(),
+              broker.expired(),
+              broker.kafkaAddress(),
+              broker.clientPort(),
+              broker.revoked(),
+              build.version(),
+              build.minLevel(),
+              build.maxLevel()));
+    }
+    for (TopicImage topic : image.topicsByName().values()) {
+      records.add(
+          new TopicCreated(
+              topic.name(), topic.id(), topic.configs(), topic.defaults(), topic.replicas()));
+      image
+          .partitionsOf(topic.name())
+          .forEach(id -> records.add(new PartitionChanged(id, image.partition(id))));
+    }
+    image
+        .hostings()
+        .forEach((topic, it) -> records.add(new MetadataRecord.HostingChanged(topic, it)));
+    records.addAll(image.backups().records());
+    records.addAll(image.nodes().records());
+    image
+        .settings()
+        .all()
+        .forEach((owner, values) -> records.add(new MetadataRecord.SettingsChanged(owner, values)));
+    image.acls().all().forEach(acl -> records.add(new MetadataRecord.AclCreated(acl)));
+    image.deletedTopics().forEach(id -> records.add(new MetadataRecord.TopicDeleted(id)));
+    records.add(new ProducerIdsGiven(image.nextProducerId()));
+    return MetadataBatchCodec.batchOf(records, 0);
+  }
+
+  /**
+   * @param endOffset offset of the first record that the content does not cover
+   */
+  public static MetadataImage load(ByteBuffer content, long endOffset) {
+    return MetadataBatchCodec.apply(MetadataImage.EMPTY, content, Long.MAX_VALUE).at(endOffset);
+  }
+}

@@ -1,0 +1,71 @@
+package io.tidemark.internal.metadata;
+
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.DirectoriesSeen;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.pcollections.PMap;
+import org.pcollections.TreePMap;
+
+/**
+ * The facts about nodes that outlast their registrations.
+ *
+ * @param states by broker ID; a broker without an entry is {@link NodeState#ACTIVE}
+ * @param seenOffsets how much of the metadata log each directory is known to have had
+ * @param survivor the broker on which the quorum was last recovered; −1 for none
+ */
+public record NodesImage(
+    PMap<Integer, NodeState> states, Map<UUID, Long> seenOffsets, int survivor) {
+  static final NodesImage NONE = new NodesImage(TreePMap.empty(), Map.of(), -1);
+
+  public NodeState of(int brokerId) {
+    return states.getOrDefault(brokerId, NodeState.ACTIVE);
+  }
+
+  /** Returns 0 for an unknown directory. */
+  public long seenOffset(UUID directoryId) {
+    return directoryId == null ? 0 : seenOffsets.getOrDefault(directoryId, 0L);
+  }
+
+  NodesImage with(int brokerId, NodeState state) {
+    return new NodesImage(
+        state.equals(NodeState.ACTIVE) ? states.minus(brokerId) : states.plus(brokerId, state),
+        seenOffsets,
+        survivor);
+  }
+
+  NodesImage with(DirectoriesSeen seen) {
+    Map<UUID, Long> offsets = new TreeMap<>();
+    seen.directories().forEach(it -> offsets.put(it.directoryId(), it.offset()));
+    return new NodesImage(states, Collections.unmodifiableMap(offsets), survivor);
+  }
+
+  NodesImage recoveredOn(int brokerId) {
+    return new NodesImage(states, Map.of(), brokerId);
+  }
+
+  /** The records that produce these facts. */
+  List<MetadataRecord> records() {
+    List<MetadataRecord> records = new ArrayList<>();
+    if (survivor >= 0) {
+      records.add(new MetadataRecord.QuorumRecovered(survivor));
+    }
+    states.forEach((id, state) -> records.add(new MetadataRecord.NodeChanged(id, state)));
+    if (!seenOffsets.isEmpty()) {
+      records.add(recordOf(seenOffsets));
+    }
+    return records;
+  }
+
+  public static DirectoriesSeen recordOf(Map<UUID, Long> offsets) {
+    return new DirectoriesSeen(
+        offsets.entrySet().stream()
+            .map(it -> new MetadataRecord.DirectorySeen(it.getKey(), it.getValue()))
+            .toList());
+  }
+}

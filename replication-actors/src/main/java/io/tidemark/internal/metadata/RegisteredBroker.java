@@ -1,0 +1,111 @@
+package io.tidemark.internal.metadata;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * A registered broker.
+ *
+ * @param epoch offset of its registration record, so different for each incarnation (KIP-380)
+ * @param incarnation a new ID for each start of the process
+ * @param directoryId identifies the data directory
+ * @param address {@code host:port} of its actor system
+ * @param livenessPort a port that is open while the process lives; 0 for none
+ * @param rack empty when not set
+ * @param maxMessageBytes maximum message size of its transport
+ * @param fenced whether the broker counts as dead: it is in no ISR and leads no partition
+ * @param shuttingDown whether it is handing over its leaderships; it gets no new ones until it
+ *     registers again
+ * @param interrupted whether it was fenced since it registered
+ * @param expired whether a session timeout was the reason when it was last fenced
+ * @param kafkaAddress {@code host:port} for Kafka's clients, empty when it takes none
+ * @param clientPort the port for Tidemark's clients, on the host of its address; 0 for none
+ * @param revoked whether other nodes take over its entities; it never gets a session lease again
+ */
+public record RegisteredBroker(
+    int id,
+    long epoch,
+    UUID incarnation,
+    UUID directoryId,
+    String address,
+    int livenessPort,
+    String rack,
+    int maxMessageBytes,
+    boolean fenced,
+    boolean shuttingDown,
+    boolean interrupted,
+    boolean expired,
+    String kafkaAddress,
+    int clientPort,
+    boolean revoked) {
+
+  /** The host of its address, and of its other ports. */
+  public String host() {
+    return address.substring(0, address.lastIndexOf(':'));
+  }
+
+  /** A hash of its ID and its address. A copy of its directory runs under another one. */
+  public int addressHash() {
+    return (id + "@" + address).hashCode();
+  }
+
+  public static List<Integer> addressHashes(Collection<RegisteredBroker> brokers) {
+    return brokers.stream().map(RegisteredBroker::addressHash).sorted().toList();
+  }
+
+  /** Returns whether it may join an ISR and become leader. */
+  public boolean eligible() {
+    return !fenced && !shuttingDown;
+  }
+
+  /** Returns whether it may get a session lease. */
+  public boolean mayHoldLease() {
+    return !fenced && !revoked;
+  }
+
+  /** Returns whether it is fenced now because its session timed out. It has no valid lease then. */
+  public boolean isSilent() {
+    return fenced && expired;
+  }
+
+  public RegisteredBroker asFenced(boolean forSilence) {
+    return with(true, shuttingDown, forSilence, revoked, true);
+  }
+
+  RegisteredBroker asUnfenced() {
+    return with(false, shuttingDown, expired, revoked, interrupted);
+  }
+
+  public RegisteredBroker withShuttingDown() {
+    return with(fenced, true, expired, revoked, interrupted);
+  }
+
+  public RegisteredBroker asRevoked() {
+    return with(fenced, shuttingDown, expired, true, interrupted);
+  }
+
+  private RegisteredBroker with(
+      boolean isFenced,
+      boolean isShuttingDown,
+      boolean hasExpired,
+      boolean isRevoked,
+      boolean wasFenced) {
+    return new RegisteredBroker(
+        id,
+        epoch,
+        incarnation,
+        directoryId,
+        address,
+        livenessPort,
+        rack,
+        maxMessageBytes,
+        isFenced,
+        isShuttingDown,
+        wasFenced,
+        hasExpired,
+        kafkaAddress,
+        clientPort,
+        isRevoked);
+  }
+}

@@ -1,0 +1,62 @@
+package io.tidemark.internal.metadata;
+
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.metadata.SettingsOwner;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.pcollections.PMap;
+import org.pcollections.TreePMap;
+
+/** The settings that operators have changed at run time. They have Kafka's names. */
+public record RuntimeSettings(PMap<SettingsOwner, Map<String, String>> all) {
+  /** Bytes a second that a broker sends to replicas that are not in sync. */
+  public static final String LEADER_RATE = "leader.replication.throttled.rate";
+
+  /** Bytes a second that such replicas of a broker receive. */
+  public static final String FOLLOWER_RATE = "follower.replication.throttled.rate";
+
+  static final RuntimeSettings NONE =
+      new RuntimeSettings(
+          TreePMap.empty(
+              Comparator.comparing(SettingsOwner::kind).thenComparing(SettingsOwner::name)));
+
+  public Map<String, String> of(SettingsOwner owner) {
+    return all.getOrDefault(owner, Map.of());
+  }
+
+  /** The settings of all owners of one kind, by name. */
+  public Map<String, Map<String, String>> of(SettingsOwner.Kind kind) {
+    Map<String, Map<String, String>> found = new TreeMap<>();
+    all.forEach(
+        (owner, values) -> {
+          if (owner.kind() == kind) {
+            found.put(owner.name(), values);
+          }
+        });
+    return found;
+  }
+
+  /** A broker's own rate, or else that of all brokers. */
+  public Optional<Long> rate(int brokerId, String name) {
+    return Optional.ofNullable(of(SettingsOwner.broker(brokerId)).get(name))
+        .or(() -> Optional.ofNullable(of(SettingsOwner.ALL_BROKERS).get(name)))
+        .map(Long::valueOf);
+  }
+
+  public boolean areMovesPaused() {
+    return Boolean.parseBoolean(
+        of(SettingsOwner.ALL_BROKERS).get(ControllerRequest.AlterSettings.MOVES_PAUSED));
+  }
+
+  RuntimeSettings with(SettingsOwner owner, Map<String, String> values) {
+    return new RuntimeSettings(values.isEmpty() ? all.minus(owner) : all.plus(owner, values));
+  }
+
+  /** Without the values, which may be credentials. */
+  @Override
+  public String toString() {
+    return "settings of " + all.keySet();
+  }
+}

@@ -1,0 +1,56 @@
+package io.tidemark.internal.metadata;
+
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordReader;
+
+/**
+ * The timestamps that a topic accepts (KIP-32, KIP-937).
+ *
+ * @param beforeMaxMs maximum distance of a record's timestamp behind the leader's clock; {@link
+ *     #UNLIMITED} for any
+ * @param afterMaxMs maximum distance ahead of that clock; {@link #UNLIMITED} for any. A record from
+ *     the future would mislead searches by time
+ * @param logAppendTime whether the leader replaces all timestamps with its own time. The limits do
+ *     not apply then
+ */
+public record TimestampRules(long beforeMaxMs, long afterMaxMs, boolean logAppendTime) {
+  public static final long UNLIMITED = -1;
+
+  private static final long NO_TIMESTAMP = -1;
+
+  /** Keeps the producers' timestamps, however old they are. */
+  public static TimestampRules upTo(long afterMaxMs) {
+    return new TimestampRules(UNLIMITED, afterMaxMs, false);
+  }
+
+  /** Describes why a valid batch must be rejected; null if it need not. */
+  public String problemOf(RecordBatch batch, long wallClockMs) {
+    String problem = problemOf(batch.maxTimestamp(), wallClockMs);
+    if (!logAppendTime && beforeMaxMs != UNLIMITED) {
+      for (RecordReader reader = batch.reader(); problem == null && reader.next(); ) {
+        problem = problemOf(reader.timestamp(), wallClockMs);
+      }
+    }
+    return problem;
+  }
+
+  /** The same for one record's timestamp. */
+  public String problemOf(long timestamp, long wallClockMs) {
+    if (logAppendTime || timestamp == NO_TIMESTAMP) {
+      return null;
+    }
+    if (afterMaxMs != UNLIMITED
+        && timestamp > wallClockMs
+        && timestamp - wallClockMs > afterMaxMs) {
+      return problem(timestamp, afterMaxMs, "ahead of", wallClockMs);
+    }
+    return beforeMaxMs != UNLIMITED && timestamp < wallClockMs - beforeMaxMs
+        ? problem(timestamp, beforeMaxMs, "behind", wallClockMs)
+        : null;
+  }
+
+  private static String problem(long timestamp, long limitMs, String where, long wallClockMs) {
+    return "timestamp %s is more than %s ms %s the leader's clock (%s); check the record's timestamp and both clocks"
+        .formatted(timestamp, limitMs, where, wallClockMs);
+  }
+}

@@ -1,0 +1,359 @@
+package io.tidemark.internal.metadata;
+
+import io.tidemark.internal.log.compaction.CompactionSettings;
+import io.tidemark.internal.wire.WireSerializer;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A topic's settings.
+ *
+ * @param minInsyncReplicas a write is committed only while at least this many replicas are in sync,
+ *     but never more than the replication factor, see {@link #minIsr}
+ * @param uncleanLeaderElection whether a replica that may lack committed records can become leader
+ *     when no other is left. This gives availability, but can lose acknowledged records
+ * @param maxMessageBytes maximum size of a record batch
+ * @param retentionBytes minimum size of the records that each partition keeps; {@link #UNLIMITED}
+ *     keeps all
+ * @param retentionMs minimum time for which a record is kept; {@link #UNLIMITED} keeps it forever
+ * @param compaction null if the topic is not compacted
+ * @param tiering null if the topic is not tiered
+ */
+public record TopicConfig(
+    int minInsyncReplicas,
+    boolean uncleanLeaderElection,
+    int maxMessageBytes,
+    long retentionBytes,
+    long retentionMs,
+    TimestampRules timestamps,
+    CompactionSettings compaction,
+    TieredStorageConfig tiering) {
+
+  public static final String MIN_INSYNC_REPLICAS = "min-insync-replicas";
+  public static final String UNCLEAN_LEADER_ELECTION = "unclean-leader-election";
+  public static final String MAX_MESSAGE_BYTES = "max-message-bytes";
+  public static final String RETENTION_BYTES = "retention-bytes";
+  public static final String RETENTION_TIME = "retention-time";
+  public static final String TIMESTAMP_AFTER_MAX = "message-timestamp-after-max";
+
+  public static final String TIMESTAMP_BEFORE_MAX = "message-timestamp-before-max";
+  public static final String TIMESTAMP_TYPE = "message-timestamp-type";
+  public static final String CLEANUP_POLICY = "cleanup-policy";
+  public static final String DELETE_RETENTION = "delete.retention.ms";
+  public static final String MIN_CLEANABLE_DIRTY_RATIO = "min.cleanable.dirty.ratio";
+  public static final String MIN_COMPACTION_LAG = "min.compaction.lag.ms";
+  public static final String MAX_COMPACTION_LAG = "max.compaction.lag.ms";
+  public static final String REMOTE_STORAGE = "remote.storage.enable";
+  public static final String LOCAL_RETENTION_BYTES = "local.retention.bytes";
+  public static final String LOCAL_RETENTION_TIME = "local.retention.ms";
+  public static final long UNLIMITED = -1;
+
+  /** The settings of tiering. They have the same names and values as in Kafka. */
+  private static final Set<String> TIERING =
+      Set.of(REMOTE_STORAGE, LOCAL_RETENTION_BYTES, LOCAL_RETENTION_TIME);
+
+  /** The settings of compaction. They have the same names and values as in Kafka. */
+  public static final Set<String> COMPACTION =
+      Set.of(DELETE_RETENTION, MIN_CLEANABLE_DIRTY_RATIO, MIN_COMPACTION_LAG, MAX_COMPACTION_LAG);
+
+  /** Settings that Kafka's programs give their topics. They are stored, and have no effect. */
+  public static final Set<String> WITHOUT_EFFECT =
+      Set.of(
+          "compression.gzip.level",
+          "compression.lz4.level",
+          "compression.type",
+          "compression.zstd.level",
+          "errors.deadletterqueue.group.enable",
+          "file.delete.delay.ms",
+          "flush.messages",
+          "flush.ms",
+          "follower.replication.throttled.replicas",
+          "index.interval.bytes",
+          "leader.replication.throttled.replicas",
+          "max.decompressed.message.bytes",
+          "preallocate",
+          "remote.copy.lag.bytes",
+          "remote.copy.lag.ms",
+          "remote.log.copy.disable",
+          "remote.log.delete.on.disable",
+          "segment.bytes",
+          "segment.index.bytes",
+          "segment.jitter.ms",
+          "segment.ms");
+
+  /**
+   * A batch of the metadata log must fit into a message, and has the settings as they are given.
+   */
+  public static final int MAX_VALUE_LENGTH = 100;
+
+  /**
+   * Allows a record of 1 MiB with the overhead of its batch. Deletes no records unless the topic
+   * requests it.
+   */
+  public static final TopicConfig DEFAULT =
+      new TopicConfig(
+          2, false, 1_048_576 + 4_096, UNLIMITED, UNLIMITED, TimeUnit.HOURS.toMillis(1));
+
+  private static final String NO_LIMIT = "unlimited";
+
+  private static final Pattern DURATION = Pattern.compile("(\\d{1,19}) ?(ms|s|m|h|d)");
+  private static final Map<String, TimeUnit> UNITS =
+      Map.of(
+          "ms", TimeUnit.MILLISECONDS,
+          "s", TimeUnit.SECONDS,
+          "m", TimeUnit.MINUTES,
+          "h", TimeUnit.HOURS,
+          "d", TimeUnit.DAYS);
+
+  /** For a topic that keeps the producers' timestamps and is not compacted. */
+  public TopicConfig(
+      int minInsyncReplicas,
+      boolean uncleanLeaderElection,
+      int maxMessageBytes,
+      long retentionBytes,
+      long retentionMs,
+      long timestampAfterMaxMs) {
+    this(
+        minInsyncReplicas,
+        uncleanLeaderElection,
+        maxMessageBytes,
+        retentionBytes,
+        retentionMs,
+        TimestampRules.upTo(timestampAfterMaxMs),
+        null,
+        null);
+  }
+
+  /**
+   * @throws IllegalArgumentException with the setting's name, its value and the allowed values
+   */
+  public static TopicConfig parse(Map<String, String> configs) {
+    TopicConfig parsed = DEFAULT;
+    for (Map.Entry<String, String> entry : new TreeMap<>(configs).entrySet()) {
+      parsed = parsed.with(entry.getKey(), entry.getValue());
+    }
+    CompactionSettings compaction = compactionOf(configs);
+    String policy = configs.getOrDefault(CLEANUP_POLICY, "delete");
+    boolean deletes = policy.contains("delete");
+    return new TopicConfig(
+        parsed.minInsyncReplicas,
+        parsed.uncleanLeaderElection,
+        parsed.maxMessageBytes,
+        deletes ? parsed.retentionBytes : UNLIMITED,
+        deletes ? parsed.retentionMs : UNLIMITED,
+        parsed.timestamps,
+        policy.contains("compact") ? compaction : null,
+        tieringOf(configs, policy));
+  }
+
+  /** Kafka's default is −2: as much as the topic keeps. So nothing leaves the disks earlier. */
+  private static TieredStorageConfig tieringOf(Map<String, String> configs, String policy) {
+    TieredStorageConfig tiering =
+        new TieredStorageConfig(
+            Math.max(UNLIMITED, numberIn(configs, LOCAL_RETENTION_BYTES, -2, UNLIMITED)),
+            Math.max(UNLIMITED, numberIn(configs, LOCAL_RETENTION_TIME, -2, UNLIMITED)));
+    boolean enabled = flag(REMOTE_STORAGE, configs.getOrDefault(REMOTE_STORAGE, "false"));
+    if (enabled && policy.contains("compact")) {
+      throw refused(REMOTE_STORAGE, "true", "false, because the topic is compacted");
+    }
+    return enabled ? tiering : null;
+  }
+
+  private static CompactionSettings compactionOf(Map<String, String> configs) {
+    CompactionSettings defaults = CompactionSettings.DEFAULT;
+    long minLag = numberIn(configs, MIN_COMPACTION_LAG, 0, defaults.minLagMs());
+    String ratio = configs.get(MIN_CLEANABLE_DIRTY_RATIO);
+    return new CompactionSettings(
+        numberIn(configs, DELETE_RETENTION, 0, defaults.deleteRetentionMs()),
+        ratio == null ? defaults.minCleanableDirtyRatio() : ratio(MIN_CLEANABLE_DIRTY_RATIO, ratio),
+        minLag,
+        numberIn(configs, MAX_COMPACTION_LAG, Math.max(1, minLag), defaults.maxLagMs()));
+  }
+
+  private static long numberIn(Map<String, String> configs, String key, long least, long absent) {
+    return configs.containsKey(key)
+        ? number(key, configs.get(key), least, Long.MAX_VALUE, "")
+        : absent;
+  }
+
+  private static double ratio(String key, String value) {
+    String allowed = "a number from 0 to 1";
+    try {
+      double ratio = Double.parseDouble(value);
+      if (!(ratio >= 0 && ratio <= 1)) {
+        throw refused(key, value, allowed);
+      }
+      return ratio;
+    } catch (NumberFormatException e) {
+      throw refused(key, value, allowed);
+    }
+  }
+
+  /** Returns whether these settings ask for compaction instead of retention. */
+  public static boolean isOnlyCompacted(Map<String, String> configs) {
+    return "compact".equals(configs.get(CLEANUP_POLICY));
+  }
+
+  /** Describes why the settings are invalid; null for valid ones. */
+  public static String problemOf(Map<String, String> configs) {
+    for (Map.Entry<String, String> setting : configs.entrySet()) {
+      if (setting.getValue() == null) {
+        return "setting '%s' has no value; omit the setting to use its default"
+            .formatted(setting.getKey());
+      }
+      if (setting.getValue().length() > MAX_VALUE_LENGTH) {
+        return "the value of '%s' has more than %s characters"
+            .formatted(setting.getKey(), MAX_VALUE_LENGTH);
+      }
+    }
+    try {
+      parse(configs);
+      return null;
+    } catch (IllegalArgumentException e) {
+      return e.getMessage();
+    }
+  }
+
+  /** min(min ISR, replication factor): an ISR below this size commits nothing. */
+  public int minIsr(int replicationFactor) {
+    return Math.min(minInsyncReplicas, replicationFactor);
+  }
+
+  private TopicConfig with(String key, String value) {
+    int minInsync = minInsyncReplicas;
+    boolean unclean = uncleanLeaderElection;
+    int largest = maxMessageBytes;
+    long bytes = retentionBytes;
+    long ms = retentionMs;
+    long beforeMax = timestamps.beforeMaxMs();
+    long afterMax = timestamps.afterMaxMs();
+    boolean logAppendTime = timestamps.logAppendTime();
+    switch (key) {
+      case MIN_INSYNC_REPLICAS -> minInsync = (int) number(key, value, 1, Integer.MAX_VALUE, "");
+      case UNCLEAN_LEADER_ELECTION -> unclean = flag(key, value);
+      case MAX_MESSAGE_BYTES -> largest = (int) number(key, value, 0, Integer.MAX_VALUE, "");
+      case RETENTION_BYTES -> bytes = retentionBytes(key, value);
+      case RETENTION_TIME -> ms = duration(key, value);
+      case TIMESTAMP_AFTER_MAX -> afterMax = duration(key, value);
+      case CLEANUP_POLICY ->
+          oneOf(key, value, "delete", "compact", "compact,delete", "delete,compact", "");
+      case TIMESTAMP_BEFORE_MAX -> beforeMax = duration(key, value);
+      case TIMESTAMP_TYPE -> {
+        oneOf(key, value, "CreateTime", "LogAppendTime");
+        logAppendTime = value.equals("LogAppendTime");
+      }
+      default -> requireKnown(key, value);
+    }
+    return new TopicConfig(
+        minInsync,
+        unclean,
+        largest,
+        bytes,
+        ms,
+        new TimestampRules(beforeMax, afterMax, logAppendTime),
+        null,
+        null);
+  }
+
+  private static void requireKnown(String key, String value) {
+    if (!WITHOUT_EFFECT.contains(key) && !COMPACTION.contains(key) && !TIERING.contains(key)) {
+      throw refused(
+          "unknown setting " + key,
+          value,
+          String.join(
+              ", ",
+              MIN_INSYNC_REPLICAS,
+              UNCLEAN_LEADER_ELECTION,
+              MAX_MESSAGE_BYTES,
+              RETENTION_BYTES,
+              RETENTION_TIME,
+              TIMESTAMP_AFTER_MAX,
+              TIMESTAMP_BEFORE_MAX,
+              TIMESTAMP_TYPE,
+              CLEANUP_POLICY,
+              DELETE_RETENTION,
+              MIN_CLEANABLE_DIRTY_RATIO,
+              MIN_COMPACTION_LAG,
+              MAX_COMPACTION_LAG,
+              REMOTE_STORAGE,
+              LOCAL_RETENTION_BYTES,
+              LOCAL_RETENTION_TIME));
+    }
+  }
+
+  private static void oneOf(String key, String value, String... allowed) {
+    if (!List.of(allowed).contains(value)) {
+      throw refused(key, value, "'" + String.join("' or '", allowed) + "'");
+    }
+  }
+
+  private static long retentionBytes(String key, String value) {
+    return value.equals(NO_LIMIT)
+        ? UNLIMITED
+        : number(key, value, 0, Long.MAX_VALUE, ", or " + NO_LIMIT);
+  }
+
+  private static long duration(String key, String value) {
+    if (value.equals(NO_LIMIT)) {
+      return UNLIMITED;
+    }
+    Matcher duration = DURATION.matcher(value);
+    long ms =
+        duration.matches()
+            ? UNITS.get(duration.group(2)).toMillis(Long.parseUnsignedLong(duration.group(1)))
+            : -1;
+    if (ms < 0) {
+      throw refused(key, value, "a number from 0, and ms, s, m, h or d; or " + NO_LIMIT);
+    }
+    return ms;
+  }
+
+  private static long number(String key, String value, long from, long to, String orElse) {
+    String allowed = "an integer from " + from + " to " + to + orElse;
+    try {
+      long number = Long.parseLong(value);
+      if (number < from || number > to) {
+        throw refused(key, value, allowed);
+      }
+      return number;
+    } catch (NumberFormatException e) {
+      throw refused(key, value, allowed);
+    }
+  }
+
+  private static boolean flag(String key, String value) {
+    if ("true".equals(value) || "false".equals(value)) {
+      return Boolean.parseBoolean(value);
+    }
+    throw refused(key, value, "true or false");
+  }
+
+  private static IllegalArgumentException refused(String key, String value, String allowed) {
+    return new IllegalArgumentException("%s = %s; allowed: %s".formatted(key, value, allowed));
+  }
+
+  /**
+   * Describes why the brokers cannot apply these valid settings; null if they can. The largest
+   * integer means that the topic has no limit of its own.
+   *
+   * @param transportBytes the largest batch that all brokers can replicate
+   */
+  public static String sizeProblemOf(Map<String, String> configs, int transportBytes) {
+    int asked = Integer.parseInt(configs.getOrDefault(MAX_MESSAGE_BYTES, "0"));
+    if (asked <= transportBytes || asked == Integer.MAX_VALUE) {
+      return null;
+    }
+    return ("%s = %s, but the nodes can replicate batches of at most %s bytes; on all nodes and native clients, set"
+            + " akka.remote.artery.advanced.maximum-frame-size and maximum-large-frame-size to at least %s MiB")
+        .formatted(
+            MAX_MESSAGE_BYTES,
+            asked,
+            transportBytes,
+            ((long) asked + WireSerializer.OVERHEAD_BYTES >> 20) + 1);
+  }
+}

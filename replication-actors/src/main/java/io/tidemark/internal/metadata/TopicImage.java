@@ -1,0 +1,65 @@
+package io.tidemark.internal.metadata;
+
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.ReplicaCount;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * One creation of a topic.
+ *
+ * @param id a new ID each time a topic with this name is created
+ * @param partitions number of partitions; they are numbered from 0
+ * @param configs the settings as text, as requested
+ * @param defaults the defaults at its creation, for all other settings
+ * @param config the parsed settings
+ */
+public record TopicImage(
+    String name,
+    UUID id,
+    int partitions,
+    ReplicaCount replicas,
+    Map<String, String> configs,
+    Map<String, String> defaults,
+    TopicConfig config) {
+  static TopicImage of(MetadataRecord.TopicCreated created) {
+    return new TopicImage(
+            created.name(),
+            created.topicId(),
+            0,
+            created.replicas(),
+            Map.of(),
+            created.defaults(),
+            TopicConfig.DEFAULT)
+        .withConfigs(created.configs());
+  }
+
+  /** The topic that the record configures or deletes; null for none. */
+  static TopicImage changedBy(MetadataRecord record, Map<UUID, TopicImage> topics) {
+    if (record instanceof MetadataRecord.TopicConfigured configured) {
+      return topics.get(configured.topicId());
+    }
+    return record instanceof MetadataRecord.TopicDeleted it ? topics.get(it.topicId()) : null;
+  }
+
+  /** Its own settings, and the defaults of the others. */
+  public Map<String, String> allConfigs() {
+    return withDefaults(configs);
+  }
+
+  public Map<String, String> withDefaults(Map<String, String> own) {
+    Map<String, String> all = new TreeMap<>(defaults);
+    all.putAll(own);
+    return all;
+  }
+
+  public TopicImage withConfigs(Map<String, String> own) {
+    return new TopicImage(
+        name, id, partitions, replicas, own, defaults, TopicConfig.parse(withDefaults(own)));
+  }
+
+  TopicImage withPartitions(int count) {
+    return new TopicImage(name, id, count, replicas, configs, defaults, config);
+  }
+}

@@ -1,0 +1,29 @@
+package io.tidemark.internal.metadata;
+
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import io.tidemark.internal.record.ProducerIds;
+
+/**
+ * The effects of restores on one topic, for its replicas and coordinators.
+ *
+ * @param source the restore from whose backup the replicas read; null when they do not
+ * @param sealed whether leaders reject writes, because a restore may replace the topic
+ * @param kept whether retention, compaction and expiry wait. They would delete an old backup's
+ *     records within seconds
+ */
+public record TopicRestoreState(
+    RestoreState source, boolean sealed, boolean kept, long fencedBelow) {
+
+  public static final TopicRestoreState NONE = new TopicRestoreState(null, false, false, 0);
+
+  public static final String FENCED =
+      "the cluster was restored from a backup since this producer began; create a new producer";
+
+  /**
+   * Returns whether the producer is from before the restore. It may be ahead of the backup, and
+   * could commit a transaction whose earlier batches are lost.
+   */
+  public boolean fences(long producerId) {
+    return producerId >= 0 && ProducerIds.of(ProducerIds.NO_PRINCIPAL, producerId) < fencedBelow;
+  }
+}

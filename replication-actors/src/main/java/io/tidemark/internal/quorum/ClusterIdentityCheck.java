@@ -1,0 +1,202 @@
+package io.tidemark.internal.quorum;
+
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.IdentityCheck;
+import io.tidemark.internal.protocol.NodeIdentity;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Tells the nodes of this cluster from those of other clusters, and from copies.
+ *
+ * <p>The cluster ID keeps strangers out, as in KIP-595. A copy has the same IDs as a node that has
+ * moved. But the settings of a moved node name this cluster's nodes, and its directory has stopped
+ * at the old address.
+ *
+ * @param image this node's committed metadata
+ * @param metAt where the quorum has last accepted each broker. A voter that has moved may be needed
+ *     for the majority that registers its move
+ * @param works whether this node's quorum has recently committed a record
+ * @param isVouched whether this node, if it is new, may join although the settings differ
+ */
+public record ClusterIdentityCheck(
+    NodeIdentity self,
+    MetadataImage image,
+    Map<Integer, String> metAt,
+    boolean works,
+    boolean isVouched)
+    implements IdentityCheck {
+  private static final String FORK =
+      "stop the copy, and make it a cluster of its own with 'tidemark quorum fork'";
+
+  @Override
+  public Optional<Rejection> check(NodeIdentity peer) {
+    return check(peer, false);
+  }
+
+  /**
+   * @param wasAsked whether this node has chosen the peer. Its metadata may be too old to know it
+   */
+  public Optional<Rejection> check(NodeIdentity peer, boolean wasAsked) {
+    if (!peer.belongsToNode()) {
+      return self.cluster() == null || self.continues(peer) ? Optional.empty() : foreign(peer);
+    }
+    boolean hasOtherGeneration =
+        self.cluster() != null
+            && peer.cluster() != null
+            && self.generation() != peer.generation()
+            && Math.min(self.generation(), peer.generation()) != NodeIdentity.ANY_GENERATION;
+    return hasOtherGeneration ? foreign(peer) : checkMember(peer, wasAsked);
+  }
+
+  /** For the quorum, which also talks to other generations: see {@link StaleDirectoryCheck}. */
+  public Optional<Rejection> checkMember(NodeIdentity peer, boolean wasAsked) {
+    if (self.cluster() != null
+        && peer.cluster() != null
+        && !peer.cluster().equals(self.cluster())) {
+      return foreign(peer);
+    }
+    if (!wasAsked && isUnknownSurvivor(peer)) {
+      return reject(
+          peer,
+          false,
+          "has had a forced recovery, and this node's tidemark.controller.voters lacks it");
+    }
+    if (self.cluster() == null) {
+      return checkAsNew(peer, wasAsked);
+    }
+    if (self.directory().equals(peer.directory())) {
+      return peer.address().equals(self.address()) ? Optional.empty() : copy(peer, self.address());
+    }
+    RegisteredBroker known = image.brokers().get(peer.id());
+    if (known != null && hasRunApart(peer, known)) {
+      return reject(
+          peer,
+          true,
+          "runs on a copy of its directory that was used in another cluster; give it the original or an empty directory, or "
+              + FORK);
+    }
+    if (known != null && known.address().equals(peer.address())) {
+      return Optional.empty();
+    }
+    if (known != null && hasNewerGeneration(peer) && !isExpected(peer)) {
+      return copy(peer, known.address());
+    }
+    if (known != null && known.directoryId().equals(peer.directory())) {
+      return checkMove(peer, known);
+    }
+    return wasAsked || isExpected(peer) || familiarVoters(peer) > 0
+        ? Optional.empty()
+        : reject(
+            peer,
+            true,
+            "has no node of %s in tidemark.controller.voters; correct that setting, or %s"
+                .formatted(self.history(), FORK));
+  }
+
+  /** Without metadata, only the settings show that a survivor may have a new address. */
+  private boolean isUnknownSurvivor(NodeIdentity peer) {
+    return hasNewerGeneration(peer)
+        && image.brokers().isEmpty()
+        && peer.names(peer.address())
+        && !self.names(peer.address());
+  }
+
+  private boolean hasNewerGeneration(NodeIdentity peer) {
+    return self.generation() >= 0 && peer.generation() > self.generation();
+  }
+
+  /** Such a directory has other records under the same epochs, and its log may be the longest. */
+  private boolean hasRunApart(NodeIdentity peer, RegisteredBroker known) {
+    NodeIdentity.Registered last = peer.registered();
+    if (last == null
+        || peer.generation() != self.generation()
+        || !known.directoryId().equals(peer.directory())
+        || last.process() == known.incarnation().getLeastSignificantBits()) {
+      return false;
+    }
+    boolean contradicts = known.epoch() < last.until() && last.epoch() < image.nextOffset();
+    boolean comesFromElsewhere =
+        known.address().equals(peer.address()) && last.address() != peer.address().hashCode();
+    boolean hasJustMoved =
+        last.epoch() < known.epoch()
+            && peer.endOffset() >= image.nodes().seenOffset(peer.directory());
+    return contradicts || (comesFromElsewhere && !hasJustMoved);
+  }
+
+  /** Another cluster may have this node's address, or one of its voters', from the past. */
+  private Optional<Rejection> checkAsNew(NodeIdentity peer, boolean wasAsked) {
+    long shared = sharedVoters(peer);
+    boolean isMeant =
+        wasAsked
+            || self.names(peer.address())
+            || shared > (self.names(self.address()) && peer.names(self.address()) ? 1 : 0);
+    boolean accepts =
+        peer.cluster() == null ? isMeant || shared > 0 : isMeant && (isVouched || agreesWith(peer));
+    return accepts
+        ? Optional.empty()
+        : reject(peer, false, "has other voters in its settings than this new node");
+  }
+
+  private Optional<Rejection> checkMove(NodeIdentity peer, RegisteredBroker known) {
+    boolean originalWentOn = peer.endOffset() < image.nodes().seenOffset(peer.directory());
+    if (2 * familiarVoters(peer) < peer.voters().size() || (originalWentOn && !isExpected(peer))) {
+      return copy(peer, known.address());
+    }
+    return works && !known.fenced() && !peer.address().equals(metAt.get(peer.id()))
+        ? reject(peer, false, "has a directory that still runs at " + known.address())
+        : Optional.empty();
+  }
+
+  /** Whether the peer's settings name most of the voters in this node's. */
+  public boolean agreesWith(NodeIdentity peer) {
+    return 2 * sharedVoters(peer) > self.voters().size();
+  }
+
+  private long sharedVoters(NodeIdentity peer) {
+    return self.voters().stream().filter(peer.voters()::contains).count();
+  }
+
+  /** Whether this node's settings have the peer's address, and mean no other broker by it. */
+  private boolean isExpected(NodeIdentity peer) {
+    return self.names(peer.address())
+        && image.brokers().values().stream().noneMatch(it -> it.address().equals(peer.address()));
+  }
+
+  /** How many of the voters in the peer's settings this node knows. */
+  private long familiarVoters(NodeIdentity peer) {
+    Set<Integer> known = new HashSet<>(self.voters());
+    known.add(self.address().hashCode());
+    image.brokers().values().forEach(it -> known.add(it.address().hashCode()));
+    if (!isExpected(peer)) {
+      // It may only have taken the address of a stopped node.
+      known.remove(peer.address().hashCode());
+    }
+    return peer.voters().stream().filter(known::contains).count();
+  }
+
+  private Optional<Rejection> foreign(NodeIdentity peer) {
+    return reject(
+        peer,
+        true,
+        "belongs to %s, but the node at %s to %s; check the addresses and directories in their settings"
+            .formatted(peer.history(), self.address(), self.history()));
+  }
+
+  private static Optional<Rejection> copy(NodeIdentity peer, String original) {
+    return reject(
+        peer,
+        true,
+        "runs on a copy of the directory at %s; %s. If a voter has moved, name its new address in tidemark.controller.voters on all nodes"
+            .formatted(original, FORK));
+  }
+
+  private static Optional<Rejection> reject(NodeIdentity peer, boolean lasts, String reason) {
+    String who =
+        peer.belongsToNode() ? "node " + peer.id() + " at " + peer.address() : "the client";
+    return Optional.of(new Rejection(who + " " + reason, lasts));
+  }
+}

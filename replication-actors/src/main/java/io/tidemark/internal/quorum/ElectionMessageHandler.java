@@ -1,0 +1,243 @@
+package io.tidemark.internal.quorum;
+
+import static io.tidemark.internal.quorum.QuorumState.CANDIDATE;
+import static io.tidemark.internal.quorum.QuorumState.FOLLOWER;
+import static io.tidemark.internal.quorum.QuorumState.FORMING;
+import static io.tidemark.internal.quorum.QuorumState.LEADER;
+import static io.tidemark.internal.quorum.QuorumState.PROSPECTIVE;
+import static io.tidemark.internal.quorum.QuorumState.UNATTACHED;
+import static io.tidemark.internal.quorum.RoleTransitions.NO_NODE;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent.QuorumVote;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
+import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
+import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;
+import io.tidemark.internal.protocol.controller.QuorumMessage.VoteRequest;
+import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.quorum.model.QuorumMember;
+import io.tidemark.internal.quorum.model.QuorumSettings;
+import io.tidemark.internal.quorum.model.QuorumStep;
+import java.util.List;
+
+/** Handles messages about epochs, votes and leaders. */
+final class ElectionMessageHandler {
+  /**
+   * Divisor of the election timeout: within this part of it, members that see a leader die take
+   * turns.
+   */
+  private static final int SUSPICION_SPREAD = 5;
+
+  private final QuorumMember me;
+  private final QuorumSettings settings;
+  private final RoleTransitions roles;
+
+  ElectionMessageHandler(QuorumMember me, QuorumSettings settings, RoleTransitions roles) {
+    this.me = me;
+    this.settings = settings;
+    this.roles = roles;
+  }
+
+  /**
+   * The order of the checks is that of docs/internals/protocol.md. A pre-vote changes nothing here.
+   */
+  void voteArrived(long token, VoteRequest request, QuorumStep step) {
+    if (!isAddressedToMe(request)) {
+      answer(token, request, ErrorCode.INCONSISTENT_VOTER_SET, false, step);
+    } else if (!roles.isReachable(request.epoch(), step)
+        || EpochLimits.isDamaged(roles.voteStore.writer().log())) {
+      answer(token, request, ErrorCode.INVALID_REQUEST, false, step);
+    } else if (request.epoch() < roles.epoch()) {
+      answer(token, request, ErrorCode.FENCED_LEADER_EPOCH, false, step);
+    } else if (request.preVote()) {
+      boolean content =
+          roles.state == LEADER || (roles.state == FOLLOWER && roles.following.trustsLeader());
+      answer(token, request, ErrorCode.NONE, !content && isUpToDate(request), step);
+    } else {
+      vote(token, request, step);
+    }
+  }
+
+  /**
+   * Returns whether the request is for this directory. Only the candidate decides who can vote,
+   * because this member's log may not have the voters' record yet (KIP-853). A member with an empty
+   * directory does not vote: it has no log to compare, and may have voted before it was emptied.
+   */
+  private boolean isAddressedToMe(VoteRequest request) {
+    return roles.state != FORMING
+        && request.voter() == me.self()
+        && me.directoryId().equals(request.voterDirectory());
+  }
+
+  private void vote(long token, VoteRequest request, QuorumStep step) {
+    QuorumVote own = roles.voteStore.vote();
+    boolean newer = request.epoch() > own.epoch();
+    boolean again =
+        !newer
+            && own.votedFor() == request.candidateId()
+            && request.candidateDirectory().equals(own.votedDirectory());
+    boolean free = newer || again || own.votedFor() == NO_NODE;
+    boolean leaderless = newer || own.leaderId() == NO_NODE;
+    boolean granted = free && leaderless && isUpToDate(request);
+    if (!newer && (again || !granted)) {
+      answer(token, request, ErrorCode.NONE, granted, step);
+      return;
+    }
+    QuorumVote promise =
+        granted
+            ? new QuorumVote(
+                request.epoch(), NO_NODE, request.candidateId(), request.candidateDirectory())
+            : RoleTransitions.inEpoch(request.epoch());
+    long standAt = roles.electionDeadline(step);
+    if (!granted && roles.state == UNATTACHED) {
+      // A candidate that cannot win must not delay one that can.
+      standAt = Math.min(standAt, roles.deadline);
+    }
+    roles.unattached(
+        promise, standAt, step, then -> answer(token, request, ErrorCode.NONE, granted, then));
+  }
+
+  /** Raft §5.4.1: a leader must have all committed records. */
+  private boolean isUpToDate(VoteRequest request) {
+    LogState log = roles.voteStore.writer().log();
+    return request.lastEpoch() > log.lastEpoch()
+        || (request.lastEpoch() == log.lastEpoch() && request.endOffset() >= log.endOffset());
+  }
+
+  private void answer(
+      long token, VoteRequest request, ErrorCode error, boolean granted, QuorumStep step) {
+    step.add(
+        new QuorumEffect.AnswerVote(
+            token,
+            new VoteResponse(
+                error, me.self(), roles.epoch(), roles.leaderId(), granted, request.preVote())));
+  }
+
+  /**
+   * Ignores answers from another member than the voter that was asked. Such a member may still
+   * trust the dead leader. Its answer would then stop this member from standing for election, and
+   * that would confirm its belief.
+   */
+  void voteAnswered(VoteResponse response, QuorumStep step) {
+    boolean asked =
+        response.preVote()
+            ? roles.state == PROSPECTIVE
+            : roles.state == CANDIDATE && response.epoch() >= roles.epoch();
+    boolean stands = roles.state == PROSPECTIVE || roles.state == CANDIDATE;
+    if (!asked && stands && response.granted() && !response.preVote()) {
+      roles.voteWasLate();
+    }
+    if (!asked
+        || response.error() == ErrorCode.INCONSISTENT_VOTER_SET
+        || !roles.ballot.answered(response.voter())
+        || (!response.granted() && observeEpoch(response.epoch(), response.leaderId(), step))) {
+      return;
+    }
+    if (response.granted() && response.epoch() <= roles.epoch()) {
+      roles.ballot.grant(response.voter());
+    }
+    // This member has a higher epoch than the live leader, so it cannot follow that leader. It
+    // must force the quorum into a newer epoch.
+    boolean stranded =
+        !response.granted() && response.leaderId() != NO_NODE && response.epoch() < roles.epoch();
+    if (roles.state == PROSPECTIVE && (stranded || roles.ballot.isWon())) {
+      roles.candidate(step);
+    } else if (roles.state == CANDIDATE && roles.ballot.isWon()) {
+      roles.lead(step);
+    }
+  }
+
+  /**
+   * Records an epoch and its leader from a message, and returns whether they are new. An observer
+   * ignores epochs without a leader. Such an epoch may belong to a single voter that never gets a
+   * majority, and would separate the observer from the real leader.
+   */
+  boolean observeEpoch(int epoch, int leader, QuorumStep step) {
+    boolean known = leader != NO_NODE && leader != me.self();
+    if (roles.state == FORMING || epoch < roles.epoch() || !roles.isReachable(epoch, step)) {
+      return false;
+    }
+    if (epoch > roles.epoch()) {
+      boolean stands = roles.mayBeElected();
+      if (known) {
+        roles.follow(epoch, leader, step);
+      } else if (stands) {
+        roles.unattached(
+            RoleTransitions.inEpoch(epoch), roles.electionDeadline(step), step, then -> {});
+      }
+      return known || stands;
+    }
+    boolean seeking =
+        roles.state == UNATTACHED || roles.state == PROSPECTIVE || roles.state == CANDIDATE;
+    if (known && seeking) {
+      roles.follow(epoch, leader, step);
+      return true;
+    }
+    return false;
+  }
+
+  /**
+   * Makes a leader of an older epoch stand for election again. This member can never follow it, and
+   * a removed voter cannot start a newer epoch itself.
+   */
+  void endOlderEpoch(HelloResponse response, QuorumStep step) {
+    if (response.epoch() >= roles.epoch()
+        || roles.leaderId() != NO_NODE
+        || EpochLimits.isDamaged(roles.voteStore.writer().log())) {
+      return;
+    }
+    for (Voter voter : response.voters()) {
+      if (voter.id() == response.leaderId() && voter.id() != me.self()) {
+        step.add(
+            new QuorumEffect.SendEnd(
+                voter.id(),
+                new EndQuorumEpoch(
+                    roles.epoch(), NO_NODE, voter.directoryId(), List.of(voter.id()))));
+      }
+    }
+  }
+
+  void beginArrived(BeginQuorumEpoch message, QuorumStep step) {
+    if (me.directoryId().equals(message.voterDirectory())) {
+      observeEpoch(message.epoch(), message.leaderId(), step);
+    }
+  }
+
+  /**
+   * The first successor stands for election immediately; each further one waits a little longer.
+   */
+  void endArrived(EndQuorumEpoch message, QuorumStep step) {
+    if (roles.state == FORMING
+        || !me.directoryId().equals(message.voterDirectory())
+        || message.epoch() < roles.epoch()
+        || !roles.isReachable(message.epoch(), step)) {
+      return;
+    }
+    int turn = message.successors().indexOf(me.self());
+    long standAt =
+        turn < 0
+            ? roles.electionDeadline(step)
+            : step.now() + turn * settings.electionTimeoutNanos() / 2;
+    if (message.epoch() > roles.epoch() && roles.mayBeElected()) {
+      roles.unattached(RoleTransitions.inEpoch(message.epoch()), standAt, step, then -> {});
+    } else if (roles.state == FOLLOWER && roles.following.leader() == message.leaderId()) {
+      roles.following.suspect(standAt);
+    }
+  }
+
+  /**
+   * The leader is probably dead, but not certainly. The pre-vote finds out what the other voters
+   * know.
+   */
+  void suspected(int voter, QuorumStep step) {
+    if (roles.leading != null) {
+      roles.leading.suspected(voter);
+    } else if (roles.state == FOLLOWER && roles.following.leader() == voter) {
+      long spread = settings.electionTimeoutNanos() / SUSPICION_SPREAD;
+      roles.following.suspect(step.now() + roles.voters.turnOf(me.self(), spread, step));
+    }
+  }
+}

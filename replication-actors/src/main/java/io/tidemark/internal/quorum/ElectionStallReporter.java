@@ -1,0 +1,100 @@
+package io.tidemark.internal.quorum;
+
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.quorum.model.QuorumMember;
+import io.tidemark.internal.quorum.model.QuorumMember.Bootstrap;
+import io.tidemark.internal.quorum.model.QuorumStep;
+import io.tidemark.internal.quorum.model.VoterSet;
+import io.tidemark.internal.replication.ReplicaEffect;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * Reports which voters are missing while there is no controller. Without a controller, no node can
+ * join and no partition can get a new leader. The first report comes after 5 s, then one every
+ * minute.
+ */
+final class ElectionStallReporter {
+  private static final long NANOS_PER_SECOND = 1_000_000_000;
+  private static final long FIRST_REPORT = 5 * NANOS_PER_SECOND;
+  private static final long NEXT_REPORT = 60 * NANOS_PER_SECOND;
+  private static final long NONE = -1;
+
+  private final QuorumMember me;
+  private long since = NONE;
+  private long reportAt;
+
+  ElectionStallReporter(QuorumMember me) {
+    this.me = me;
+  }
+
+  void ends() {
+    since = NONE;
+  }
+
+  /** The quorum is still forming, which needs all voters. */
+  void bootstrapStalled(QuorumBootstrap bootstrap, QuorumStep step) {
+    stalled(() -> forming(bootstrap.missing()), step);
+  }
+
+  /** An election has ended without a majority. */
+  void electionStalled(VoteTally lost, QuorumStep step) {
+    stalled(
+        () ->
+            "%s of %s votes are needed, but these voters did not answer: %s"
+                .formatted(lost.needed(), lost.voters(), namesOf(lost.missing())),
+        step);
+  }
+
+  /** This member cannot be elected, and is looking for the leader. */
+  void leaderSearchStalled(VoterSet voters, QuorumStep step) {
+    stalled(
+        () ->
+            "no voter knows a leader; most of the voters must run: %s"
+                .formatted(namesOf(voters.without(me.self()))),
+        step);
+  }
+
+  private void stalled(Supplier<String> reason, QuorumStep step) {
+    if (since == NONE) {
+      since = step.now();
+      reportAt = since + FIRST_REPORT;
+    } else if (step.now() >= reportAt) {
+      reportAt = step.now() + NEXT_REPORT;
+      String message =
+          "no controller for %s s: %s. This node's address is %s%s"
+              .formatted(
+                  (step.now() - since) / NANOS_PER_SECOND, reason.get(), me.address(), hint());
+      step.replicate(out -> out.add(new ReplicaEffect.Report(true, message)));
+    }
+  }
+
+  private String forming(List<String> missing) {
+    if (me.bootstrap() == Bootstrap.MANUAL) {
+      return "no voter that answers belongs to a quorum. If this is the cluster's first start, call"
+          + " Tidemark.createQuorum() once, on one node. Otherwise, start the remaining voters";
+    }
+    if (me.namesOnlyItself()) {
+      return "this node has an empty directory, and waits for the nodes of an existing cluster";
+    }
+    return missing.isEmpty()
+        ? "all voters answered, but two of them have the same broker id"
+        : "the first start needs all voters, but these did not answer: "
+            + String.join(", ", missing);
+  }
+
+  private static String namesOf(List<Voter> voters) {
+    return voters.stream()
+        .map(voter -> "broker %s at %s".formatted(voter.id(), voter.address()))
+        .collect(Collectors.joining(", "));
+  }
+
+  /** A node answers only to the exact address that it uses for itself. */
+  private String hint() {
+    return me.voterAddresses().contains(me.address())
+        ? ""
+        : ", which is not in its list of voters: %s. List each voter with the address that it uses for itself; localhost is not the same as 127.0.0.1"
+            .formatted(String.join(", ", me.voterAddresses()));
+  }
+}

@@ -1,0 +1,52 @@
+package io.tidemark.internal.quorum;
+
+import io.tidemark.internal.log.LogState;
+
+/**
+ * Limits epochs to those that elections can have reached. Each election increases the epoch by one,
+ * so an epoch far above the known ones is damaged. A member that accepted it could follow no
+ * leader, and near 2³¹ no further election would be possible.
+ */
+public final class EpochLimits {
+  /**
+   * Maximum increase of a member's epoch by one message. With one election per second, it takes
+   * half a year to get this far.
+   */
+  static final int MAX_LEAP = 1 << 24;
+
+  /**
+   * Maximum distance between a member's epoch and the epoch of its log. It is reached only after
+   * several damaged messages without a successful election in between.
+   */
+  static final int MAX_ABOVE_LOG = 1 << 26;
+
+  /** More than the number of elections that can fail in a row. */
+  private static final int REPAIRED_ABOVE_LOG = 1 << 20;
+
+  private EpochLimits() {}
+
+  static boolean isReachable(int from, int epoch) {
+    return (long) epoch - from <= MAX_LEAP;
+  }
+
+  /**
+   * Returns whether the stored epoch is damaged. Such a member does not stand for election and does
+   * not vote.
+   */
+  public static boolean isDamaged(LogState log) {
+    return (long) log.vote().epoch() - lastOf(log) > MAX_ABOVE_LOG;
+  }
+
+  /**
+   * The epoch with which a member continues after the repair of a damaged one. It is above every
+   * epoch in which this member has voted, so that it never votes twice in an epoch. The other
+   * voters accept it.
+   */
+  public static int repaired(LogState log) {
+    return lastOf(log) + REPAIRED_ABOVE_LOG;
+  }
+
+  private static int lastOf(LogState log) {
+    return Math.max(0, log.lastEpoch());
+  }
+}

@@ -1,0 +1,265 @@
+package io.tidemark.internal.quorum;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.quorum.model.QuorumSettings;
+import io.tidemark.internal.quorum.model.QuorumStep;
+import io.tidemark.internal.record.CorruptRecordException;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.replication.LogWriter;
+import io.tidemark.internal.replication.ReplicaEffect.Send;
+import io.tidemark.internal.replication.follower.FollowerCore.Identities;
+import io.tidemark.internal.retry.RequestIdGenerator;
+import io.tidemark.internal.retry.RetryState;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Reads the metadata from the quorum's leader while this member's own log hangs or has failed. So
+ * its node still finds the controller, keeps its session, and learns of new leaders and ACLs.
+ *
+ * <p>Invariant: it fetches as a consumer does. It gets only committed records, and acknowledges and
+ * promises nothing. So it needs no disk, and has no part in any election or commit.
+ */
+final class FallbackMetadataFetcher {
+  /** Far above the IDs of the member's own requests. */
+  private static final long FIRST_REQUEST_ID = 1L << 62;
+
+  /** No voter has it, so these requests do not count as a voter's sign of life. */
+  private static final UUID NO_DIRECTORY = new UUID(0, 0);
+
+  private static final int MAX_TIMEOUT_FACTOR = 16;
+
+  private final int self;
+  private final QuorumSettings settings;
+  private final RoleTransitions roles;
+
+  /** The node has all committed records below it. Nothing is read before it has any. */
+  private long offset;
+
+  /** Whether the quorum has accepted this directory. An old copy must get no metadata. */
+  private boolean accepted;
+
+  private boolean active;
+  private boolean pausing;
+  private int asked = RoleTransitions.NO_NODE;
+  private int leader = RoleTransitions.NO_NODE;
+  private int epoch;
+  private final RequestIdGenerator ids = new RequestIdGenerator(FIRST_REQUEST_ID);
+  private final RetryState fetching = new RetryState(ids);
+
+  /** Of the first attempt. Any voter may answer it, because committed records are the same. */
+  private long askedAt;
+
+  /**
+   * Doubles with each late answer, so that a slow leader does not count as lost. A timely answer
+   * resets it. If a slow leader dies, this reader waits longer before it asks another voter.
+   */
+  private int timeoutFactor = 1;
+
+  /** Null unless the leader has deleted the next records. */
+  private SnapshotFetcher snapshot;
+
+  FallbackMetadataFetcher(int self, QuorumSettings settings, RoleTransitions roles) {
+    this.self = self;
+    this.settings = settings;
+    this.roles = roles;
+  }
+
+  static boolean isOwn(long requestId) {
+    return requestId >= FIRST_REQUEST_ID;
+  }
+
+  void applied(long endOffset) {
+    offset = Math.max(offset, endOffset);
+  }
+
+  /** The leader that answers; none while this reader is not needed, or is searching. */
+  int leader() {
+    return leader;
+  }
+
+  int epoch() {
+    return epoch;
+  }
+
+  /**
+   * Starts, continues or ends the reading. It continues until the member has caught up.
+   *
+   * @param knownLeader the leader that the node knows, in {@code knownEpoch}
+   */
+  void step(int knownLeader, int knownEpoch, QuorumStep step) {
+    accepted |= roles.following == null ? roles.leading != null : roles.following.trustsLeader();
+    boolean isBehind =
+        roles.voteStore.isPending() || roles.highWatermark() < offset || roles.epoch() < epoch;
+    if (!mayRead() || !(step.now() >= neededAt() || (active && isBehind))) {
+      active = false;
+      leader = RoleTransitions.NO_NODE;
+      snapshot = null;
+      fetching.end(RetryState.NEVER);
+    } else if (!active) {
+      active = true;
+      timeoutFactor = 1;
+      leader = knownLeader == self ? RoleTransitions.NO_NODE : knownLeader;
+      epoch = leader == RoleTransitions.NO_NODE ? 0 : knownEpoch;
+      asked = leader == RoleTransitions.NO_NODE ? nextVoter() : leader;
+      fetch(step);
+    } else if (fetching.isDue(step.now())) {
+      if (!pausing) {
+        leader = RoleTransitions.NO_NODE;
+        asked = nextVoter();
+      }
+      fetch(step);
+    }
+  }
+
+  private boolean mayRead() {
+    return accepted
+        && offset > 0
+        && roles.leading == null
+        && roles.state != QuorumState.STOPPED
+        && !roles.voters.without(self).isEmpty();
+  }
+
+  private long neededAt() {
+    LogWriter writer = roles.voteStore.writer();
+    if (roles.state == QuorumState.FAILED) {
+      return 0;
+    }
+    return writer.isBusy() ? writer.startedAt() + settings.fetchTimeoutNanos() / 4 : Long.MAX_VALUE;
+  }
+
+  private int nextVoter() {
+    List<Integer> others = roles.voters.without(self).stream().map(Voter::id).toList();
+    return others.isEmpty() ? asked : others.get((others.indexOf(asked) + 1) % others.size());
+  }
+
+  private void fetch(QuorumStep step) {
+    FetchRequest request =
+        FetchRequest.reader(
+            PartitionId.METADATA, -1, offset, settings.fetchMaxWaitMs(), settings.fetchMaxBytes());
+    long id = await(step);
+    step.replicate(out -> out.add(new Send(id, asked, request)));
+  }
+
+  private long await(QuorumStep step) {
+    askedAt = fetching.isOpen() ? askedAt : step.now();
+    pausing = false;
+    return fetching.send(step.now() + timeoutFactor * timeoutNanos());
+  }
+
+  private long timeoutNanos() {
+    return settings.fetchMaxWaitMs() * 1_000_000L + settings.requestTimeoutNanos();
+  }
+
+  void answered(long answeredId, ReplicaResponse response, QuorumStep step) {
+    if (snapshot != null && snapshot.isAnswerTo(answeredId)) {
+      snapshotAnswered((FetchSnapshotResponse) response, step);
+    } else if (fetching.awaits(answeredId)) {
+      fetchAnswered((FetchResponse) response, step);
+    }
+  }
+
+  private void fetchAnswered(FetchResponse response, QuorumStep step) {
+    ErrorCode error = response.error();
+    if (error != ErrorCode.NONE && error != ErrorCode.SNAPSHOT_NEEDED) {
+      int named = response.currentLeader().leaderId();
+      leader = RoleTransitions.NO_NODE;
+      asked =
+          named == RoleTransitions.NO_NODE || named == self || named == asked ? nextVoter() : named;
+      backOff(step);
+      return;
+    }
+    heardFrom(response.currentLeader(), step);
+    if (error == ErrorCode.SNAPSHOT_NEEDED) {
+      Identities reader =
+          new Identities(PartitionId.METADATA, self, -1, NO_DIRECTORY, leader, epoch);
+      if (snapshot == null || !snapshot.who.equals(reader)) {
+        snapshot = new SnapshotFetcher(reader, settings, ids);
+      }
+      snapshot.ask(step);
+      await(step);
+      return;
+    }
+    snapshot = null;
+    if (take(response.records(), step)) {
+      fetch(step);
+    } else {
+      backOff(step);
+    }
+  }
+
+  private void heardFrom(FetchResponse.CurrentLeader current, QuorumStep step) {
+    long missed = (step.now() - askedAt) / timeoutNanos();
+    if (missed == 0) {
+      timeoutFactor = 1;
+    } else if (missed >= timeoutFactor) {
+      timeoutFactor = Math.min(2 * timeoutFactor, MAX_TIMEOUT_FACTOR);
+    }
+    fetching.end(step.now());
+    leader = current.leaderId();
+    asked = leader;
+    epoch = current.leaderEpoch();
+  }
+
+  /** Returns false when the records were damaged on their way. */
+  private boolean take(ByteBuffer records, QuorumStep step) {
+    long end = offset;
+    try {
+      for (RecordBatch batch : RecordBatches.list(records.duplicate())) {
+        batch.validate();
+        if (batch.baseOffset() > end) {
+          return false;
+        }
+        end = Math.max(end, batch.nextOffset());
+      }
+    } catch (CorruptRecordException e) {
+      return false;
+    }
+    if (end > offset) {
+      offset = end;
+      step.add(new QuorumEffect.RecordsRead(records, end));
+    }
+    return true;
+  }
+
+  /** After a refusal, the next fetch begins the snapshot again. */
+  private void snapshotAnswered(FetchSnapshotResponse response, QuorumStep step) {
+    if (response.error() != ErrorCode.NONE) {
+      snapshot = null;
+      backOff(step);
+      return;
+    }
+    heardFrom(response.currentLeader(), step);
+    LogSnapshot whole = snapshot.answered(response, step);
+    if (whole == null) {
+      await(step);
+    } else {
+      snapshot = null;
+      applied(whole.endOffset());
+      step.add(new QuorumEffect.SnapshotRead(whole));
+      fetch(step);
+    }
+  }
+
+  private void backOff(QuorumStep step) {
+    pausing = true;
+    fetching.retryAt(step.now() + settings.retryBackoffNanos());
+  }
+
+  long nextDeadline() {
+    if (active) {
+      return fetching.dueAt();
+    }
+    return mayRead() ? neededAt() : Long.MAX_VALUE;
+  }
+}

@@ -1,0 +1,56 @@
+package io.tidemark.internal.quorum;
+
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.quorum.model.VoterSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/** The addresses of the quorum's members: the latest that each member sent, or the recorded one. */
+final class MemberAddresses {
+  private final Supplier<VoterSet> voters;
+  private final Map<Integer, String> advertised = new HashMap<>();
+
+  MemberAddresses(Supplier<VoterSet> voters) {
+    this.voters = voters;
+  }
+
+  /**
+   * Records the address that a member sent. A voter may have moved, but no other member can claim
+   * its ID.
+   */
+  void advertisedBy(int id, UUID directory, String address) {
+    if (!voters.get().contains(id) || voters.get().contains(id, directory)) {
+      advertised.put(id, address);
+    }
+  }
+
+  /** Records an address that another member sent. The voter's own message has priority. */
+  void learnFromPeer(Voter voter) {
+    String known = of(voter.id());
+    if (known == null
+        || voters.get().list().contains(new Voter(voter.id(), voter.directoryId(), known))) {
+      advertised.put(voter.id(), voter.address());
+    }
+  }
+
+  /** Returns null when the address is unknown. */
+  String of(int id) {
+    String last = advertised.get(id);
+    return last != null
+        ? last
+        : voters.get().list().stream()
+            .filter(voter -> voter.id() == id)
+            .map(Voter::address)
+            .findFirst()
+            .orElse(null);
+  }
+
+  List<Voter> ofVoters() {
+    return voters.get().list().stream()
+        .map(voter -> new Voter(voter.id(), voter.directoryId(), of(voter.id())))
+        .toList();
+  }
+}

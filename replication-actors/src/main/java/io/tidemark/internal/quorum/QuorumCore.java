@@ -1,0 +1,450 @@
+package io.tidemark.internal.quorum;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.QuorumDescription;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.QuorumVote;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
+import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.quorum.model.QuorumMember;
+import io.tidemark.internal.quorum.model.QuorumMember.Bootstrap;
+import io.tidemark.internal.quorum.model.QuorumSettings;
+import io.tidemark.internal.quorum.model.QuorumStep;
+import io.tidemark.internal.quorum.model.VoterChange;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * A member of the controller quorum, either a voter or an observer. It implements pull-based Raft
+ * (KIP-595, KIP-853, KIP-996) as a function from inputs to effects. {@link QuorumState} lists its
+ * states.
+ *
+ * <p>Invariant: while a promise (epoch, leader, vote, voters) is being written to disk, all other
+ * inputs wait in order. They are handled after the promise is durable. The only exception is a
+ * fetch, which may be referred to the leader at once.
+ */
+public class QuorumCore {
+  /** Maximum number of waiting inputs; further ones are dropped, as a network would. */
+  private static final int MAX_WAITING = 10_000;
+
+  /** The pause before a failed log is recovered, while the quorum may need this member. */
+  private static final long RECOVER_NANOS = 500_000_000;
+
+  /** The same while the others have a leader. */
+  private static final long RECOVER_LATER_NANOS = 2_000_000_000;
+
+  private static final String NOT_LEADER = "this member does not lead the quorum";
+
+  private final QuorumMember me;
+  private final RoleTransitions roles;
+  private final ElectionMessageHandler elections;
+  private final QuorumTimeoutHandler timeouts;
+  private final SnapshotScheduler snapshots;
+  private final Deque<QuorumInput> waiting = new ArrayDeque<>();
+  private final MemberAddresses addresses;
+  private final FallbackMetadataFetcher reader;
+
+  /** When the log failed; −1 while it works or is being recovered. */
+  private long failedAt = -1;
+
+  private boolean led;
+  private int reportedLeader = RoleTransitions.NO_NODE;
+  private int reportedEpoch = -1;
+  private String reportedAddress;
+  private long reportedHighWatermark;
+
+  public QuorumCore(QuorumMember me, QuorumSettings settings) {
+    this(me, settings, new RoleTransitions(me, settings));
+  }
+
+  QuorumCore(QuorumMember me, QuorumSettings settings, RoleTransitions roles) {
+    this.me = me;
+    this.roles = roles;
+    this.addresses = new MemberAddresses(() -> roles.voters);
+    this.reader = new FallbackMetadataFetcher(me.self(), settings, roles);
+    this.elections = new ElectionMessageHandler(me, settings, roles);
+    this.timeouts = new QuorumTimeoutHandler(me, settings, roles);
+    this.snapshots = new SnapshotScheduler(settings.snapshotIntervalBytes(), roles);
+  }
+
+  /**
+   * @param nowNanos monotonic clock, not negative
+   * @param entropy a different random number for each call, used for timeouts
+   */
+  public List<QuorumEffect> on(QuorumInput input, long nowNanos, long entropy) {
+    if (roles.state == QuorumState.STOPPED) {
+      return List.of();
+    }
+    QuorumStep step = new QuorumStep(nowNanos, entropy);
+    if (input instanceof QuorumInput.LogRecovered recovered) {
+      roles.recovered(recovered.log(), step);
+    } else if (input instanceof QuorumInput.LogPersisted persisted) {
+      persisted(persisted.log(), step);
+    } else if (input instanceof QuorumInput.LogFailed) {
+      roles.fail(step);
+      failedAt = nowNanos;
+    } else if (input instanceof QuorumInput.Answered it
+        && FallbackMetadataFetcher.isOwn(it.requestId())) {
+      reader.answered(it.requestId(), it.response(), step);
+    } else if (isListening() || !(input instanceof QuorumInput.TimePassed)) {
+      waiting.add(input);
+    }
+    processWaiting(step);
+    if (roles.leading != null && roles.leading.isRemoved(step)) {
+      roles.resign(step);
+    } else if (roles.leading != null && roles.leading.isHeldUpByDisk(nowNanos)) {
+      roles.resignForDisk("holds up records that the other voters have flushed", step);
+    }
+    reader.step(reportedLeader, reportedEpoch, step);
+    if (!isListening() && reader.leader() != RoleTransitions.NO_NODE) {
+      referToLeader(step);
+    }
+    if (nowNanos >= recoverAt()) {
+      failedAt = -1;
+      step.add(new QuorumEffect.RecoverLog());
+    }
+    publishLeader(step);
+    publishChanges(step);
+    return step.effects();
+  }
+
+  /**
+   * The node has applied the committed records below this offset. If the log hangs or fails, this
+   * member reads the next ones from the leader.
+   */
+  public void applied(long endOffset) {
+    reader.applied(endOffset);
+  }
+
+  /**
+   * Nobody tells observers of an election. They learn of it from the old leader, whose disk must
+   * not delay that. This answer promises nothing.
+   */
+  private void referToLeader(QuorumStep step) {
+    CurrentLeader leader = new CurrentLeader(reader.leader(), reader.epoch());
+    for (Iterator<QuorumInput> inputs = waiting.iterator(); inputs.hasNext(); ) {
+      if (inputs.next() instanceof QuorumInput.Asked ask) {
+        inputs.remove();
+        step.answer(
+            ask.token(),
+            ask.request().refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, leader, NOT_LEADER));
+      }
+    }
+  }
+
+  private long recoverAt() {
+    long pause = reader.leader() == RoleTransitions.NO_NODE ? RECOVER_NANOS : RECOVER_LATER_NANOS;
+    return failedAt < 0 ? Long.MAX_VALUE : failedAt + pause;
+  }
+
+  private void processWaiting(QuorumStep step) {
+    while (isListening() && !waiting.isEmpty()) {
+      process(waiting.poll(), step);
+      if (roles.following != null && roles.following.broken() != null) {
+        step.add(new QuorumEffect.Fatal(roles.following.broken()));
+        roles.stop(step);
+      }
+    }
+    if (roles.state == QuorumState.STOPPED) {
+      waiting.clear();
+    }
+    while (waiting.size() > MAX_WAITING) {
+      waiting.removeLast();
+    }
+  }
+
+  /**
+   * Returns whether too many inputs wait for the disk. A further request would never be answered,
+   * so the caller must not remember its sender.
+   */
+  public boolean dropsInputs() {
+    return waiting.size() >= MAX_WAITING;
+  }
+
+  private boolean isListening() {
+    return !roles.voteStore.isPending()
+        && roles.state != QuorumState.STOPPED
+        && roles.state != QuorumState.FAILED;
+  }
+
+  private void process(QuorumInput input, QuorumStep step) {
+    if (input instanceof QuorumInput.Asked ask) {
+      asked(ask.token(), ask.request(), step);
+    } else if (input instanceof QuorumInput.Answered answer) {
+      answered(answer.requestId(), answer.response(), step);
+    } else if (input instanceof QuorumInput.SnapshotMade made) {
+      snapshots.made(made, step);
+    } else if (input instanceof QuorumInput.VoteArrived vote) {
+      elections.voteArrived(vote.token(), vote.request(), step);
+    } else if (input instanceof QuorumInput.VoteAnswered answer) {
+      elections.voteAnswered(answer.response(), step);
+    } else if (input instanceof QuorumInput.BeginArrived begin) {
+      elections.beginArrived(begin.message(), step);
+    } else if (input instanceof QuorumInput.EndArrived end) {
+      elections.endArrived(end.message(), step);
+    } else if (input instanceof QuorumInput.HelloArrived hello) {
+      helloArrived(hello.token(), hello.request(), step);
+    } else if (input instanceof QuorumInput.HelloAnswered answer) {
+      helloAnswered(answer.response(), step);
+    } else if (input instanceof QuorumInput.AppendRequested append) {
+      if (roles.leading != null && roles.leading.epoch() == append.epoch()) {
+        roles.leading.append(append.batches(), step);
+      }
+    } else if (input instanceof QuorumInput.VoterChangeRequested request) {
+      voterChangeRequested(request.token(), request.change(), step);
+    } else if (input instanceof QuorumInput.Moved moved) {
+      addresses.advertisedBy(moved.id(), moved.directory(), moved.address());
+    } else if (input instanceof QuorumInput.Claimed claimed) {
+      timeouts.claimedBy(claimed.address());
+    } else if (input instanceof QuorumInput.CreateRequested) {
+      timeouts.createQuorum(step);
+    } else if (input instanceof QuorumInput.Suspected suspected) {
+      elections.suspected(suspected.voterId(), step);
+    } else if (input instanceof QuorumInput.DiskHangs hangs) {
+      if (hangs.brokerId() == me.self()
+          && roles.leading != null
+          && roles.leading.canBeReplaced(step.now())) {
+        roles.resignForDisk("hangs", step);
+      }
+    } else if (input instanceof QuorumInput.ResignRequested) {
+      timeouts.retire(step);
+    } else if (input instanceof QuorumInput.TimePassed) {
+      timeouts.timePassed(step);
+    } else {
+      throw new IllegalArgumentException("unknown input " + input);
+    }
+  }
+
+  private void voterChangeRequested(long token, VoterChange change, QuorumStep step) {
+    if (roles.leading == null) {
+      step.add(
+          new QuorumEffect.AnswerVoterChange(
+              token,
+              ErrorCode.NOT_CONTROLLER,
+              "this member does not lead the quorum, so it changed nothing; ask its leader"));
+      return;
+    }
+    roles.leading.changeVoters(token, change, step);
+    roles.votersAreIn(log(), step);
+  }
+
+  private void persisted(LogState log, QuorumStep step) {
+    roles.votersAreIn(log, step);
+    LogEvent event = roles.voteStore.persisted(log, step);
+    if (event != null && roles.leading != null) {
+      roles.leading.persisted(event, step);
+    } else if (event != null && roles.following != null) {
+      roles.following.persisted(event, step);
+    }
+  }
+
+  private void asked(long token, ReplicaRequest<?> request, QuorumStep step) {
+    if (roles.leading != null) {
+      roles.leading.asked(token, request, step);
+      return;
+    }
+    ErrorCode error = checkAsNonLeader(request.partition(), request.leaderEpoch());
+    step.answer(token, request.refused(error, new CurrentLeader(leaderId(), epoch()), NOT_LEADER));
+  }
+
+  private void answered(long requestId, ReplicaResponse response, QuorumStep step) {
+    if (response instanceof FetchResponse fetched) {
+      fetchAnswered(requestId, fetched, step);
+    } else if (response instanceof FetchSnapshotResponse piece) {
+      fetchSnapshotAnswered(requestId, piece, step);
+    } else if (response instanceof OffsetsForLeaderEpochResponse end) {
+      if (roles.following != null) {
+        roles.following.offsetsForLeaderEpochAnswered(requestId, end, step);
+      }
+    } else {
+      throw new IllegalArgumentException("unexpected answer " + response);
+    }
+  }
+
+  private void fetchAnswered(long requestId, FetchResponse response, QuorumStep step) {
+    if (roles.following != null
+        && roles.following.awaitsFetch(requestId)
+        && !moved(response.currentLeader(), step)) {
+      roles.following.fetchAnswered(requestId, response, step);
+    }
+  }
+
+  /**
+   * Follows a newer epoch that an answer names, which is more important than the answer itself. If
+   * elections cannot have reached that epoch, the answer is damaged, and this member asks again.
+   * Otherwise a follower would wait forever for that epoch.
+   */
+  private boolean moved(CurrentLeader current, QuorumStep step) {
+    return current.leaderEpoch() > epoch()
+        && (!roles.isReachable(current.leaderEpoch(), step)
+            || elections.observeEpoch(current.leaderEpoch(), current.leaderId(), step));
+  }
+
+  private void fetchSnapshotAnswered(
+      long requestId, FetchSnapshotResponse response, QuorumStep step) {
+    if (roles.following != null
+        && roles.following.awaitsSnapshot(requestId)
+        && !moved(response.currentLeader(), step)) {
+      roles.following.snapshotAnswered(response, step);
+    }
+  }
+
+  /** Checks the epoch before the role, as described in part 1 of docs/internals/protocol.md. */
+  private ErrorCode checkAsNonLeader(PartitionId asked, int requestEpoch) {
+    if (!asked.equals(PartitionId.METADATA)) {
+      return ErrorCode.UNKNOWN_TOPIC_ID;
+    }
+    if (requestEpoch >= 0 && requestEpoch < epoch()) {
+      return ErrorCode.FENCED_LEADER_EPOCH;
+    }
+    return requestEpoch > epoch()
+        ? ErrorCode.UNKNOWN_LEADER_EPOCH
+        : ErrorCode.NOT_LEADER_OR_FOLLOWER;
+  }
+
+  private void helloArrived(long token, HelloRequest request, QuorumStep step) {
+    addresses.advertisedBy(request.id(), request.directoryId(), request.address());
+    if (request.invites()) {
+      timeouts.invitedBy(request.address());
+    }
+    boolean blank =
+        me.bootstrap() == Bootstrap.TOGETHER
+            && voters().isEmpty()
+            && roles.voteStore.vote().equals(QuorumVote.NONE);
+    step.add(
+        new QuorumEffect.AnswerHello(
+            token,
+            new HelloResponse(
+                me.self(),
+                me.directoryId(),
+                me.address(),
+                blank,
+                addresses.ofVoters(),
+                leaderId(),
+                epoch())));
+  }
+
+  private void helloAnswered(HelloResponse response, QuorumStep step) {
+    if (!timeouts.helloAnswered()) {
+      return;
+    }
+    addresses.advertisedBy(response.id(), response.directoryId(), response.address());
+    response.voters().forEach(addresses::learnFromPeer);
+    if (roles.bootstrap != null) {
+      roles.form(roles.bootstrap.answered(response), step);
+    } else {
+      elections.observeEpoch(response.epoch(), response.leaderId(), step);
+      elections.endOlderEpoch(response, step);
+    }
+  }
+
+  /** The member's own knowledge counts, unless its disk keeps it from learning more. */
+  private void publishLeader(QuorumStep step) {
+    boolean readerKnowsMore =
+        !isListening() || leaderId() == RoleTransitions.NO_NODE || reader.epoch() > epoch();
+    if (reader.leader() != RoleTransitions.NO_NODE && readerKnowsMore) {
+      publishLeader(reader.leader(), reader.epoch(), step);
+    } else if (!roles.voteStore.isPending()) {
+      publishLeader(leaderId(), epoch(), step);
+    }
+  }
+
+  private void publishLeader(int leader, int epoch, QuorumStep step) {
+    String address = addressOf(leader);
+    boolean moved = !Objects.equals(reportedAddress, address);
+    if (reportedLeader != leader || reportedEpoch != epoch || moved) {
+      reportedLeader = leader;
+      reportedEpoch = epoch;
+      reportedAddress = address;
+      if (reportedLeader != RoleTransitions.NO_NODE && address == null) {
+        // This leader became a voter in a record that this log does not have yet. Other members
+        // know its address.
+        timeouts.sendHello(false, step);
+      }
+      step.add(new QuorumEffect.LeaderKnown(reportedLeader, reportedEpoch));
+    }
+  }
+
+  /** Adds effects for changes that matter to the log's users. */
+  private void publishChanges(QuorumStep step) {
+    if (roles.voteStore.isPending() || roles.state == QuorumState.FAILED) {
+      return;
+    }
+    LogState log = log();
+    if (log.snapshot().endOffset() > reportedHighWatermark) {
+      reportedHighWatermark = log.snapshot().endOffset();
+      step.add(new QuorumEffect.SnapshotLoaded(log.snapshot()));
+    }
+    if (roles.highWatermark() > reportedHighWatermark) {
+      reportedHighWatermark = roles.highWatermark();
+      step.add(new QuorumEffect.HighWatermarkMoved(reportedHighWatermark));
+    }
+    snapshots.askWhenDue(step);
+    boolean usable = roles.leading != null && roles.leading.isUsable();
+    if (usable && !led) {
+      step.add(new QuorumEffect.BecameLeader(roles.leading.epoch(), roles.leading.endOffset()));
+    }
+    led = usable;
+  }
+
+  /** When {@link QuorumInput.TimePassed} is due, on the clock of {@code now}. */
+  public long nextDeadline(long now) {
+    if (roles.state == QuorumState.STOPPED) {
+      return Long.MAX_VALUE;
+    }
+    long withoutDisk = Math.min(reader.nextDeadline(), recoverAt());
+    return isListening() ? Math.min(withoutDisk, timeouts.nextDeadline(now)) : withoutDisk;
+  }
+
+  /** The known leader; −1 for none. */
+  public int leaderId() {
+    return roles.leaderId();
+  }
+
+  public int epoch() {
+    return roles.epoch();
+  }
+
+  /** Returns whether this member leads, and a record of its epoch is committed. */
+  public boolean isLeader() {
+    return roles.leading != null && roles.leading.isUsable();
+  }
+
+  /** The state of all members; only while {@link #isLeader}. */
+  public QuorumDescription describe(long now) {
+    return roles.leading.describe(now);
+  }
+
+  /** The durable log; null until it is recovered. */
+  public LogState log() {
+    return roles.voteStore.writer() == null ? null : roles.voteStore.writer().log();
+  }
+
+  public long highWatermark() {
+    return roles.highWatermark();
+  }
+
+  /** The voters; empty until this member knows that the quorum has formed. */
+  public List<Voter> voters() {
+    return roles.voters.list();
+  }
+
+  /** A member's address: the latest that it sent, or the recorded one; null when unknown. */
+  public String addressOf(int id) {
+    return addresses.of(id);
+  }
+}

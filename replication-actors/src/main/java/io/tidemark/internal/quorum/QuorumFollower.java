@@ -1,0 +1,243 @@
+package io.tidemark.internal.quorum;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.LogRestarted;
+import io.tidemark.internal.log.LogEvent.LogTruncated;
+import io.tidemark.internal.log.LogEvent.SnapshotInstalled;
+import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.quorum.model.QuorumSettings;
+import io.tidemark.internal.quorum.model.QuorumStep;
+import io.tidemark.internal.quorum.model.VoterSet;
+import io.tidemark.internal.replication.LogWriter;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaStep;
+import io.tidemark.internal.replication.follower.FollowerCore;
+import io.tidemark.internal.replication.follower.FollowerCore.Identities;
+import io.tidemark.internal.retry.RequestIdGenerator;
+import java.util.function.Consumer;
+
+/** Follows one leader during one epoch, and suspects it when its answers stop. */
+final class QuorumFollower {
+  private final FollowerCore core;
+  private final VoterSet voters;
+  private final QuorumSettings settings;
+  private final LogWriter writer;
+  private final long committed;
+  private final RequestIdGenerator ids;
+  private long fetchDeadline;
+  private boolean fetched;
+  private boolean suspected;
+
+  /** The current fetch of the leader's snapshot, or null. The log does not change meanwhile. */
+  private SnapshotFetcher snapshot;
+
+  private String broken;
+
+  QuorumFollower(Identities who, VoterSet voters, QuorumSettings settings, Start from) {
+    this.core =
+        new FollowerCore(who, settings.replication(), from.writer(), from.committed(), from.ids());
+    this.ids = from.ids();
+    this.voters = voters;
+    this.settings = settings;
+    this.writer = from.writer();
+    this.committed = from.committed();
+  }
+
+  /**
+   * @param committed the highest high watermark that this member has ever known
+   */
+  record Start(LogWriter writer, long committed, RequestIdGenerator ids) {}
+
+  void start(QuorumStep step) {
+    renew(step);
+    run(step, out -> core.start(out));
+  }
+
+  int leader() {
+    return core.following().leader();
+  }
+
+  long highWatermark() {
+    return core.highWatermark();
+  }
+
+  /**
+   * Returns whether the leader is known to be alive. If so, this member does not support an
+   * election (KIP-996).
+   */
+  boolean trustsLeader() {
+    return fetched && !suspected;
+  }
+
+  /** Why this member must stop; null while it works. */
+  String broken() {
+    return broken;
+  }
+
+  /**
+   * Returns whether the request is outstanding. Answers to unknown or abandoned requests are
+   * ignored.
+   */
+  boolean awaitsFetch(long requestId) {
+    return snapshot == null && core.awaits(requestId);
+  }
+
+  boolean awaitsSnapshot(long requestId) {
+    return snapshot != null && snapshot.isAnswerTo(requestId);
+  }
+
+  void fetchAnswered(long requestId, FetchResponse response, QuorumStep step) {
+    if (core.isAnswerTo(requestId) && response.error() == ErrorCode.SNAPSHOT_NEEDED) {
+      renew(step);
+      snapshot = new SnapshotFetcher(core.following(), settings, ids);
+      snapshot.ask(step);
+      return;
+    }
+    if (core.isAnswerTo(requestId) && response.error() == ErrorCode.NONE) {
+      fetched = true;
+      renew(step);
+    }
+    FetchResponse own = withOwnStart(response);
+    run(step, out -> core.fetchAnswered(requestId, own, out));
+  }
+
+  /**
+   * Replaces the leader's log start offset by this member's own. A member deletes records only
+   * after its own snapshot, not because the leader has deleted them.
+   */
+  private FetchResponse withOwnStart(FetchResponse response) {
+    return new FetchResponse(
+        response.error(),
+        response.highWatermark(),
+        response.lastStableOffset(),
+        Math.min(writer.log().startOffset(), response.highWatermark()),
+        response.diverging(),
+        response.currentLeader(),
+        response.abortedTransactions(),
+        response.preferredReadReplica(),
+        response.records());
+  }
+
+  void snapshotAnswered(FetchSnapshotResponse response, QuorumStep step) {
+    if (writer.isBusy()) {
+      return;
+    }
+    if (response.error() == ErrorCode.NONE) {
+      renew(step);
+    }
+    LogSnapshot whole = snapshot.answered(response, step);
+    if (whole == null) {
+      return;
+    }
+    long known = Math.max(committed, core.highWatermark());
+    if (whole.endOffset() < known) {
+      broken =
+          "leader %s of epoch %s wants to replace this log by a %s, but this log is committed up to offset %s"
+              .formatted(leader(), core.following().leaderEpoch(), whole, known);
+    } else {
+      step.replicate(out -> writer.write(new SnapshotInstalled(whole), out));
+    }
+  }
+
+  void offsetsForLeaderEpochAnswered(
+      long requestId, OffsetsForLeaderEpochResponse response, QuorumStep step) {
+    run(step, out -> core.offsetsForLeaderEpochAnswered(requestId, response, out));
+  }
+
+  /** A slow local disk must not look like a silent leader. */
+  void persisted(LogEvent event, QuorumStep step) {
+    renew(step);
+    run(step, out -> core.persisted(out));
+    if (event instanceof SnapshotInstalled) {
+      snapshot = null;
+      run(step, out -> core.start(out));
+    }
+  }
+
+  void timePassed(QuorumStep step) {
+    if (snapshot != null) {
+      snapshot.timePassed(step);
+      return;
+    }
+    run(step, out -> core.timePassed(out));
+  }
+
+  /**
+   * Another node reported that the leader's process ended. A late answer of the leader does not
+   * change that.
+   */
+  void suspect(long standAt) {
+    suspected = true;
+    fetchDeadline = Math.min(fetchDeadline, standAt);
+  }
+
+  /** Returns whether the leader has been silent for too long or was reported dead. */
+  boolean isFetchTimedOut(long now) {
+    return now >= fetchDeadline && !writer.isBusy();
+  }
+
+  /**
+   * Keeps trying a silent leader, but no longer trusts it. This member may be a new voter whose log
+   * does not say so yet, and the others may need its vote.
+   */
+  void resetFetchTimeout(long at) {
+    fetched = false;
+    fetchDeadline = at;
+  }
+
+  /** After a leader's death, its followers take turns within a quarter of the timeout. */
+  private void renew(QuorumStep step) {
+    if (!suspected) {
+      long timeout = settings.fetchTimeoutNanos();
+      int self = core.following().self();
+      fetchDeadline = step.now() + timeout + voters.turnOf(self, timeout / 4, step);
+    }
+  }
+
+  long nextDeadline() {
+    if (writer.isBusy()) {
+      return Long.MAX_VALUE;
+    }
+    return Math.min(
+        fetchDeadline, snapshot == null ? core.nextDeadline() : snapshot.nextDeadline());
+  }
+
+  /**
+   * Stops the member if the leader wants to truncate committed records. A majority has these
+   * records, so a legitimate leader has them too. The request therefore proves that some member
+   * broke a promise, and truncating would hide the loss.
+   */
+  private void run(QuorumStep step, Consumer<ReplicaStep> work) {
+    ReplicaStep out = new ReplicaStep(step.now());
+    work.accept(out);
+    for (ReplicaEffect effect : out.effects()) {
+      if (effect instanceof ReplicaEffect.Persist persist && breaks(persist.event())) {
+        return;
+      }
+    }
+    out.effects().forEach(effect -> step.add(new QuorumEffect.Replicate(effect)));
+  }
+
+  private boolean breaks(LogEvent event) {
+    long known = Math.max(committed, core.highWatermark());
+    if (event instanceof LogTruncated cut && cut.endOffset() < known) {
+      broken =
+          "leader %s of epoch %s wants to truncate this log to offset %s, but it is committed up to offset %s"
+              .formatted(leader(), core.following().leaderEpoch(), cut.endOffset(), known);
+    } else if (event instanceof LogRestarted restarted) {
+      broken =
+          "leader %s of epoch %s has no records before offset %s, but this log ends at offset %s"
+              .formatted(
+                  leader(),
+                  core.following().leaderEpoch(),
+                  restarted.startOffset(),
+                  writer.log().endOffset());
+    }
+    return broken != null;
+  }
+}

@@ -1,0 +1,164 @@
+package io.tidemark.internal.quorum;
+
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.quorum.model.QuorumMember;
+import io.tidemark.internal.quorum.model.QuorumMember.Bootstrap;
+import io.tidemark.internal.quorum.model.QuorumSettings;
+import io.tidemark.internal.quorum.model.QuorumStep;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/** Actions of a member when its deadline has passed, for each state. */
+final class QuorumTimeoutHandler {
+  private final QuorumMember me;
+  private final QuorumSettings settings;
+  private final RoleTransitions roles;
+  private final ElectionStallReporter stallReporter;
+  private boolean retiring;
+
+  /** Number of members that have not answered the last Hello. */
+  private int awaitedHellos;
+
+  /** The address of the last controller that has invited this member; null for none. */
+  private String inviter;
+
+  QuorumTimeoutHandler(QuorumMember me, QuorumSettings settings, RoleTransitions roles) {
+    this.me = me;
+    this.settings = settings;
+    this.roles = roles;
+    this.stallReporter = new ElectionStallReporter(me);
+  }
+
+  /** This member is about to stop: it hands over the leadership and does not stand again. */
+  void retire(QuorumStep step) {
+    retiring = true;
+    if (roles.leading != null) {
+      roles.resign(step);
+    }
+  }
+
+  /** Waits long enough for every other voter to report an existing quorum. */
+  void createQuorum(QuorumStep step) {
+    if (roles.bootstrap != null && me.bootstrap() == Bootstrap.MANUAL && me.isAmongFirstVoters()) {
+      roles.bootstrap.formAloneAt(step.now() + 2 * settings.helloIntervalNanos());
+    }
+  }
+
+  void timePassed(QuorumStep step) {
+    if (roles.leaderId() != RoleTransitions.NO_NODE) {
+      stallReporter.ends();
+    }
+    switch (roles.state) {
+      case LEADER -> leaderTime(step);
+      case FOLLOWER -> followerTime(step);
+      case RECOVERING, FAILED, STOPPED -> {}
+      default -> {
+        if (step.now() >= roles.deadline) {
+          due(step);
+        }
+      }
+    }
+  }
+
+  private void due(QuorumStep step) {
+    switch (roles.state) {
+      case FORMING -> {
+        stallReporter.bootstrapStalled(roles.bootstrap, step);
+        sendHello(true, step);
+        roles.deadline = step.now() + settings.helloIntervalNanos();
+        roles.form(roles.bootstrap.ifAloneAndDue(step.now()), step);
+      }
+      case UNATTACHED -> {
+        if (mayBecomeCandidate()) {
+          roles.prospective(step);
+        } else {
+          if (!retiring) {
+            stallReporter.leaderSearchStalled(roles.voters, step);
+          }
+          sendHello(false, step);
+          roles.deadline = step.now() + settings.helloIntervalNanos();
+        }
+      }
+      case RESIGNED -> roles.afterResigning(step);
+      default -> {
+        // A candidate that lost has waited for its timeout. Before it stands again, it asks for
+        // the leader. A new voter may lead whose address only other members know.
+        sendHello(false, step);
+        if (mayBecomeCandidate()) {
+          stallReporter.electionStalled(roles.ballot, step);
+          roles.prospective(step);
+        } else {
+          roles.withdrawFromElection(step);
+        }
+      }
+    }
+  }
+
+  private void leaderTime(QuorumStep step) {
+    roles.leading.timePassed(step);
+    if (roles.leading.hasLostMajority(step.now())) {
+      roles.resign(step);
+    }
+  }
+
+  /**
+   * A member that cannot be elected looks for the new leader, and also keeps trying the known one.
+   */
+  private void followerTime(QuorumStep step) {
+    boolean doubts = roles.following.isFetchTimedOut(step.now());
+    if (doubts && mayBecomeCandidate()) {
+      roles.prospective(step);
+      return;
+    }
+    if (doubts) {
+      sendHello(false, step);
+      roles.following.resetFetchTimeout(step.now() + settings.helloIntervalNanos());
+    }
+    roles.following.timePassed(step);
+  }
+
+  private boolean mayBecomeCandidate() {
+    return roles.mayBeElected() && !retiring;
+  }
+
+  /** This member has lost its directory, so it must not form a second cluster. */
+  void claimedBy(String address) {
+    if (roles.bootstrap != null) {
+      roles.bootstrap.neverFormAlone();
+      invitedBy(address);
+    }
+  }
+
+  void invitedBy(String address) {
+    inviter = address;
+  }
+
+  /** Asks all members again each time, because their answers may have changed. */
+  void sendHello(boolean blank, QuorumStep step) {
+    HelloRequest hello = roles.hello(blank);
+    Set<String> addresses = new LinkedHashSet<>(me.voterAddresses());
+    roles.voters.list().stream().map(Voter::address).forEach(addresses::add);
+    if (inviter != null) {
+      addresses.add(inviter);
+    }
+    addresses.remove(me.address());
+    awaitedHellos = addresses.size();
+    addresses.forEach(address -> step.add(new QuorumEffect.SendHello(address, hello)));
+  }
+
+  /** Returns whether an answer to a Hello was still expected. */
+  boolean helloAnswered() {
+    boolean awaited = awaitedHellos > 0;
+    awaitedHellos -= awaited ? 1 : 0;
+    return awaited;
+  }
+
+  long nextDeadline(long now) {
+    if (roles.leading != null) {
+      return roles.leading.nextDeadline(now);
+    }
+    return roles.following != null ? roles.following.nextDeadline() : roles.deadline;
+  }
+}

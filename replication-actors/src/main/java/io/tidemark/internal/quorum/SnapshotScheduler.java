@@ -1,0 +1,76 @@
+package io.tidemark.internal.quorum;
+
+import io.tidemark.internal.log.LogEvent.SnapshotTaken;
+import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.quorum.model.QuorumStep;
+import io.tidemark.internal.replication.LogWriter;
+import java.util.List;
+
+/**
+ * Decides when this member needs a new snapshot of its log, and which records the snapshot replaces
+ * (KIP-630).
+ */
+final class SnapshotScheduler {
+  private final long intervalBytes;
+  private final RoleTransitions roles;
+
+  /**
+   * A snapshot is due when the log has received this many bytes; −1 before the log is recovered.
+   */
+  private long dueBytes = -1;
+
+  SnapshotScheduler(long intervalBytes, RoleTransitions roles) {
+    this.intervalBytes = intervalBytes;
+    this.roles = roles;
+  }
+
+  /** Call this after the log's recovery and after each change. */
+  void askWhenDue(QuorumStep step) {
+    LogWriter writer = roles.voteStore.writer();
+    LogState log = writer.log();
+    if (dueBytes < 0) {
+      dueBytes = log.deadBytes() + intervalBytes;
+    } else if (log.bytes() >= dueBytes && mayWrite()) {
+      dueBytes = log.bytes() + intervalBytes;
+      step.add(new QuorumEffect.TakeSnapshot());
+    }
+  }
+
+  /**
+   * Returns whether a snapshot can be written now. A leader's log only grows, so the snapshot can
+   * wait behind the write in flight; under load there is always one. A follower may be about to
+   * replace its log.
+   */
+  private boolean mayWrite() {
+    return roles.leading != null || !roles.voteStore.writer().isBusy();
+  }
+
+  /**
+   * Stores a snapshot of committed records. Keeps the records since the previous snapshot, so that
+   * members that are a little behind need no snapshot. If the snapshot cannot be stored now, it is
+   * dropped, and the next one replaces it.
+   */
+  void made(QuorumInput.SnapshotMade made, QuorumStep step) {
+    LogWriter writer = roles.voteStore.writer();
+    LogState log = writer.log();
+    long end = made.endOffset();
+    boolean isNews = end > log.snapshot().endOffset() && end > log.startOffset();
+    // Only the latest committed voter change is known, so an older snapshot gets no voters.
+    List<Voter> voters = log.quorum().voterSets().below(end);
+    if (!isNews
+        || end > roles.highWatermark()
+        || end > log.endOffset()
+        || voters.isEmpty()
+        || !mayWrite()) {
+      return;
+    }
+    LogSnapshot snapshot =
+        new LogSnapshot(end, log.epochs().epochAt(end - 1), voters, made.content());
+    long start = Math.max(log.startOffset(), log.snapshot().endOffset());
+    step.replicate(out -> writer.write(new SnapshotTaken(snapshot, start), out));
+  }
+}

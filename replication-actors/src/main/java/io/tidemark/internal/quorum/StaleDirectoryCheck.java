@@ -1,0 +1,159 @@
+package io.tidemark.internal.quorum;
+
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.controller.QuorumMessage.Expectation;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Keeps two kinds of directories out of the quorum: an old copy, and one from before a forced
+ * recovery. Both have forgotten promises, or made them to another quorum. Such a directory gets a
+ * new ID, so that it counts as empty.
+ *
+ * <p>Invariant: an old copy gets no metadata and gives no vote. So it stays behind, and is noticed
+ * again after each restart, until it has its new ID.
+ */
+public class StaleDirectoryCheck {
+
+  /** What becomes of a message. */
+  public sealed interface Verdict {}
+
+  /** The quorum gets it. */
+  public record Accept() implements Verdict {}
+
+  /** This member cannot judge it yet. The sender repeats it. */
+  public record Drop() implements Verdict {}
+
+  /** The quorum must not get it, and the sender must learn why. */
+  public record Reject(Expectation expected) implements Verdict {}
+
+  /** This directory is empty, so it only stores the generation. The sender repeats its message. */
+  public record Adopt(long generation) implements Verdict {}
+
+  /** This member must stop, and start again with a new directory ID in this generation. */
+  public record Renew(long generation, String reason) implements Verdict {}
+
+  private static final long GREET_AGAIN_NANOS = 1_000_000_000;
+
+  private final UUID directoryId;
+  private final LongSupplier generation;
+  private final Supplier<LogState> log;
+  private final Supplier<MetadataImage> image;
+
+  /** The metadata below this offset was committed before this member started; −1 until then. */
+  private long recovered = -1;
+
+  private long greetAt;
+
+  /**
+   * @param log returns the durable log; null until it is recovered
+   * @param image returns the committed metadata
+   */
+  public StaleDirectoryCheck(
+      UUID directoryId,
+      LongSupplier generation,
+      Supplier<LogState> log,
+      Supplier<MetadataImage> image) {
+    this.directoryId = directoryId;
+    this.generation = generation;
+    this.log = log;
+    this.image = image;
+  }
+
+  /** What a voter must have for its vote to count. Empty while this member reads its own log. */
+  public Optional<Expectation> expectationOf(UUID voter) {
+    if (recovered < 0 && log.get() != null) {
+      recovered = log.get().highWatermark();
+    }
+    return recovered < 0 || image.get().nextOffset() < recovered
+        ? Optional.empty()
+        : Optional.of(
+            new Expectation(generation.getAsLong(), voter, image.get().nodes().seenOffset(voter)));
+  }
+
+  /**
+   * The addresses to which the controller sends a hello now. Old voters that return do not ask a
+   * survivor that was no voter, so it must ask them. The first node of a grown cluster knows nobody
+   * to ask, if it has lost its disk.
+   *
+   * @param voterAddresses those in the settings. If no running broker has one of them, a node that
+   *     the survivor's metadata lacks would never find the controller
+   */
+  public List<String> toGreet(long now, List<String> voterAddresses) {
+    boolean wasRecovered = generation.getAsLong() > 0;
+    if ((!wasRecovered && voterAddresses.size() > 1) || now < greetAt) {
+      return List.of();
+    }
+    greetAt = now + GREET_AGAIN_NANOS;
+    Set<String> absent = new LinkedHashSet<>();
+    boolean isFound = !wasRecovered && image.get().brokers().isEmpty();
+    for (RegisteredBroker broker : image.get().brokers().values()) {
+      if (broker.fenced() && !broker.directoryId().equals(directoryId)) {
+        if (wasRecovered) {
+          absent.add(broker.address());
+        }
+      } else {
+        isFound |= voterAddresses.contains(broker.address());
+      }
+    }
+    if (!isFound) {
+      absent.addAll(voterAddresses);
+    }
+    return List.copyOf(absent);
+  }
+
+  /** Judges a request for the metadata log. */
+  public Verdict asked(long ofSender, ReplicaRequest<?> request) {
+    if (ofSender != generation.getAsLong() || !(request instanceof FetchRequest fetch)) {
+      return greeted(ofSender);
+    }
+    return expectationOf(fetch.directoryId())
+        .<Verdict>map(it -> fetch.fetchOffset() < it.endOffset() ? new Reject(it) : new Accept())
+        .orElseGet(Drop::new);
+  }
+
+  /** Judges a hello. */
+  public Verdict greeted(long ofSender) {
+    return expected(new Expectation(ofSender, null, 0));
+  }
+
+  /**
+   * Judges a request for a vote, or a refusal. This member compares the offset with its own log,
+   * because a refusal may be the answer to a late message.
+   */
+  public Verdict expected(Expectation expected) {
+    long own = generation.getAsLong();
+    if (expected.generation() < own) {
+      return new Reject(new Expectation(own, null, 0));
+    }
+    boolean namesOffset = directoryId.equals(expected.directoryId()) && expected.endOffset() > 0;
+    if (expected.generation() == own && !namesOffset) {
+      return new Accept();
+    }
+    LogState state = log.get();
+    if (state == null) {
+      return new Drop();
+    }
+    if (expected.generation() > own) {
+      return state.voters().isEmpty()
+          ? new Adopt(expected.generation())
+          : new Renew(
+              expected.generation(), "is from before a forced recovery of the controller quorum");
+    }
+    return state.endOffset() >= expected.endOffset()
+        ? new Accept()
+        : new Renew(
+            own,
+            "is an old copy: its metadata ends at offset %s, but it has had offset %s"
+                .formatted(state.endOffset(), expected.endOffset()));
+  }
+}

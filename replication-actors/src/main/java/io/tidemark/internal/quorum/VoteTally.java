@@ -1,0 +1,52 @@
+package io.tidemark.internal.quorum;
+
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.quorum.model.VoterSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The votes or pre-votes that a candidate has received.
+ *
+ * <p>Invariant: each voter is asked once, and only its first answer counts.
+ */
+final class VoteTally {
+  private final VoterSet voters;
+  private final Set<Integer> awaited = new HashSet<>();
+  private final Set<Integer> granted = new HashSet<>();
+
+  VoteTally(VoterSet voters) {
+    this.voters = voters;
+    voters.list().forEach(voter -> awaited.add(voter.id()));
+  }
+
+  /** Returns whether this answer is the first from a voter that was asked. */
+  boolean answered(int voter) {
+    return awaited.remove(voter);
+  }
+
+  /** Ignores votes from members that are not voters. */
+  void grant(int voter) {
+    if (voters.contains(voter)) {
+      granted.add(voter);
+    }
+  }
+
+  boolean isWon() {
+    return granted.size() >= needed();
+  }
+
+  int needed() {
+    return voters.majority();
+  }
+
+  /** Number of voters. */
+  int voters() {
+    return voters.list().size();
+  }
+
+  List<Voter> missing() {
+    return voters.list().stream().filter(voter -> !granted.contains(voter.id())).toList();
+  }
+}

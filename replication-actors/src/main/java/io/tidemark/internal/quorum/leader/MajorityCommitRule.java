@@ -1,0 +1,48 @@
+package io.tidemark.internal.quorum.leader;
+
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.quorum.model.VoterSet;
+import io.tidemark.internal.replication.leader.CommitRule;
+import io.tidemark.internal.replication.leader.FollowerProgress;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/**
+ * The commit rule of the quorum: a record is committed when a majority of the voters has flushed
+ * it. The leader's disk counts as one.
+ *
+ * <p>Invariant: records count as committed only together with a record of the leader's own epoch. A
+ * majority that has only records of older epochs can still be overruled (Raft §5.4.2, figure 8).
+ */
+public final class MajorityCommitRule implements CommitRule {
+  private final int self;
+  private final Supplier<VoterSet> voters;
+  private final long epochStart;
+
+  public MajorityCommitRule(int self, Supplier<VoterSet> voters, long epochStart) {
+    this.self = self;
+    this.voters = voters;
+    this.epochStart = epochStart;
+  }
+
+  @Override
+  public long committed(long endOffset, Map<Integer, FollowerProgress> followers, long nowNanos) {
+    long[] ends =
+        voters.get().list().stream()
+            .mapToLong(voter -> flushed(voter, endOffset, followers))
+            .sorted()
+            .toArray();
+    long committed = ends.length == 0 ? NONE : ends[ends.length - voters.get().majority()];
+    return committed > epochStart ? committed : NONE;
+  }
+
+  private long flushed(Voter voter, long endOffset, Map<Integer, FollowerProgress> followers) {
+    if (voter.id() == self) {
+      return endOffset;
+    }
+    FollowerProgress progress = followers.get(voter.id());
+    return progress != null && voter.directoryId().equals(progress.directoryId())
+        ? progress.endOffset()
+        : FollowerProgress.UNKNOWN;
+  }
+}

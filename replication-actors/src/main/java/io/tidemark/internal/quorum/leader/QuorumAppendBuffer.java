@@ -1,0 +1,48 @@
+package io.tidemark.internal.quorum.leader;
+
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.quorum.model.QuorumStep;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.replication.LogWriter;
+import io.tidemark.internal.replication.leader.PendingBatches;
+import java.nio.ByteBuffer;
+
+/**
+ * A leader's appends. They are collected while the disk is busy, then stamped with their offsets
+ * and written as one event.
+ */
+final class QuorumAppendBuffer {
+  private final LogWriter writer;
+  private final PendingBatches gathered;
+
+  /**
+   * @param endOffset offset of the first append, after everything that the writer already has
+   */
+  QuorumAppendBuffer(int epoch, LogWriter writer, long endOffset) {
+    this.writer = writer;
+    this.gathered = new PendingBatches(epoch, endOffset);
+  }
+
+  /** The log end offset including all appends, durable or not. */
+  long endOffset() {
+    return gathered.endOffset();
+  }
+
+  void append(ByteBuffer batches, long highWatermark, QuorumStep step) {
+    RecordBatches.list(batches).forEach(gathered::add);
+    flush(highWatermark, step);
+  }
+
+  /**
+   * Writes the collected appends if the disk is free. Otherwise they wait, together with further
+   * appends.
+   */
+  void flush(long highWatermark, QuorumStep step) {
+    if (writer.isBusy() || gathered.isEmpty()) {
+      return;
+    }
+    ParsedBatches event = gathered.take();
+    step.replicate(out -> writer.write(new BatchesAppended(event, highWatermark), out));
+  }
+}

@@ -1,0 +1,47 @@
+package io.tidemark.internal.quorum.leader;
+
+import io.tidemark.common.QuorumDescription;
+import io.tidemark.common.QuorumDescription.Replica;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.quorum.model.VoterSet;
+import io.tidemark.internal.replication.leader.LeaderCore;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Describes the quorum from its leader's state (KIP-836). */
+final class QuorumDescriber {
+  /** An observer is listed for five minutes after its last fetch. */
+  private static final long OBSERVER_NANOS = 300_000_000_000L;
+
+  private QuorumDescriber() {}
+
+  static QuorumDescription of(LeaderCore leader, VoterSet voters, long endOffset, long now) {
+    int self = leader.currentLeader().leaderId();
+    Map<Integer, Replica> voting = new TreeMap<>();
+    for (Voter voter : voters.list()) {
+      voting.put(
+          voter.id(),
+          voter.id() == self
+              ? new Replica(self, voter.directoryId(), endOffset, 0, 0)
+              : new Replica(voter.id(), voter.directoryId(), -1, -1, -1));
+    }
+    Map<Integer, Replica> observing = new TreeMap<>();
+    leader
+        .followers()
+        .forEach(
+            (id, progress) -> {
+              if (voters.contains(id, progress.directoryId())) {
+                voting.put(id, progress.describe(id, now));
+              } else if (progress.hasFetchedWithin(OBSERVER_NANOS, now)) {
+                observing.put(id, progress.describe(id, now));
+              }
+            });
+    return new QuorumDescription(
+        self,
+        leader.epoch(),
+        leader.highWatermark(),
+        List.copyOf(voting.values()),
+        List.copyOf(observing.values()));
+  }
+}

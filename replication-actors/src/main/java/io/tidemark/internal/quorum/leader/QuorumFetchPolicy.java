@@ -1,0 +1,23 @@
+package io.tidemark.internal.quorum.leader;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.replication.leader.FetchPolicy;
+
+/** Fetches of the metadata log are never throttled or sent to another replica. */
+final class QuorumFetchPolicy implements FetchPolicy {
+  /** Any node may follow the log, but only voters count for the majority. */
+  @Override
+  public ErrorCode admit(FetchRequest request) {
+    return request.partition().equals(PartitionId.METADATA)
+        ? ErrorCode.NONE
+        : ErrorCode.UNKNOWN_TOPIC_ID;
+  }
+
+  /** Sends a new high watermark immediately, because the controller's answers wait for it. */
+  @Override
+  public long highWatermarkIntervalNanos(FetchRequest request) {
+    return 0;
+  }
+}

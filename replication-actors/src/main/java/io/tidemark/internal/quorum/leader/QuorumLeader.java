@@ -1,0 +1,368 @@
+package io.tidemark.internal.quorum.leader;
+
+import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.QuorumDescription;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
+import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.log.VotersRecord;
+import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
+import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
+import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.FetchSnapshotRequest;
+import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.quorum.model.QuorumSettings;
+import io.tidemark.internal.quorum.model.QuorumStep;
+import io.tidemark.internal.quorum.model.VoteStore;
+import io.tidemark.internal.quorum.model.VoterChange;
+import io.tidemark.internal.quorum.model.VoterSet;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.replication.LogWriter;
+import io.tidemark.internal.replication.leader.CommitRule;
+import io.tidemark.internal.replication.leader.FollowerProgress;
+import io.tidemark.internal.replication.leader.LeaderCore;
+import io.tidemark.internal.replication.leader.SlowLeaderDiskDetector;
+import java.nio.ByteBuffer;
+import java.util.Comparator;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Leads the quorum during one epoch. It runs {@link LeaderCore} with the majority rule, and checks
+ * that a majority still follows.
+ */
+public final class QuorumLeader {
+  private static final int CONTROL_BATCH_BYTES = 128;
+
+  /** Kafka's type for a leader change control record (KIP-595). */
+  private static final short LEADER_CHANGE = 2;
+
+  private final int self;
+  private final QuorumSettings settings;
+  private final VoteStore store;
+  private final LogWriter writer;
+  private final SlowLeaderDiskDetector ownDisk;
+  private final LeaderCore core;
+  private final VoterChangeHandler changes;
+  private final QuorumAppendBuffer appends;
+  private final VoterLivenessTracker contact;
+  private final HelloRequest hello;
+  private final long slowVotersNanos;
+  private long beginAt = Long.MAX_VALUE;
+
+  public QuorumLeader(int self, int epoch, VoterSet voters, QuorumSettings settings, Start from) {
+    this.self = self;
+    this.settings = settings;
+    this.store = from.store();
+    this.writer = store.writer();
+    this.ownDisk = new SlowLeaderDiskDetector(writer, settings.fetchTimeoutNanos() / 2);
+    long end = writer.log().endOffset();
+    this.core =
+        new LeaderCore(
+            new CurrentLeader(self, epoch),
+            writer,
+            from.rule(),
+            new QuorumFetchPolicy(),
+            from.highWatermark());
+    long votersAt = writer.log().quorum().voterSets().latestOffset();
+    this.contact = from.contact();
+    this.hello = from.hello();
+    this.slowVotersNanos = from.slowVotersNanos();
+    this.changes = new VoterChangeHandler(core, settings, contact, voters, votersAt);
+    this.appends = new QuorumAppendBuffer(epoch, writer, end + 1);
+  }
+
+  /**
+   * @param hello contains this leader's address
+   * @param slowVotersNanos how much longer the voters may be silent, because their votes were slow
+   */
+  public record Start(
+      VoteStore store,
+      CommitRule rule,
+      long highWatermark,
+      VoterLivenessTracker contact,
+      HelloRequest hello,
+      long slowVotersNanos) {}
+
+  /**
+   * Appends the first record of the epoch. When it is committed, all records of older epochs are
+   * committed too (Raft §8).
+   */
+  public void start(QuorumStep step) {
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, CONTROL_BATCH_BYTES);
+    ByteBuffer key = ByteBuffer.allocate(4).putShort((short) 0).putShort(LEADER_CHANGE).flip();
+    ByteBuffer value = ByteBuffer.allocate(8).putInt(self).putInt(core.epoch()).flip();
+    builder.append(0, key, value, List.of());
+    ByteBuffer first = builder.buildControl(core.epochStart(), core.epoch());
+    step.replicate(
+        out -> {
+          core.start(out);
+          writer.write(new BatchesAppended(first, core.highWatermark()), out);
+        });
+  }
+
+  public int epoch() {
+    return core.epoch();
+  }
+
+  public long highWatermark() {
+    return core.highWatermark();
+  }
+
+  public long endOffset() {
+    return appends.endOffset();
+  }
+
+  /** Returns whether the first record of the epoch is committed. */
+  public boolean isUsable() {
+    return core.highWatermark() > core.epochStart();
+  }
+
+  /** Handles a request to this leader. Every request gets an answer, immediately or later. */
+  public void asked(long token, ReplicaRequest<?> request, QuorumStep step) {
+    if (request instanceof FetchRequest fetch) {
+      fetch(token, fetch, step);
+    } else if (request instanceof FetchSnapshotRequest piece) {
+      fetchSnapshot(token, piece, step);
+    } else if (request instanceof OffsetsForLeaderEpochRequest end) {
+      step.replicate(out -> core.offsetsForLeaderEpoch(token, end, out));
+    } else {
+      step.answer(
+          token,
+          request.refused(
+              ErrorCode.INVALID_REQUEST,
+              core.currentLeader(),
+              "clients cannot write to the metadata log; send requests to the controller instead"));
+    }
+  }
+
+  /**
+   * Handles a fetch. Any fetch with this epoch proves that the voter follows, whatever its log
+   * contains.
+   */
+  private void fetch(long token, FetchRequest request, QuorumStep step) {
+    if (request.leaderEpoch() == core.epoch()) {
+      recordContact(request.replicaId(), request.directoryId(), step);
+    }
+    if (needsSnapshot(request)) {
+      FetchResponse response = FetchResponse.failed(ErrorCode.SNAPSHOT_NEEDED, self, core.epoch());
+      step.answer(token, response);
+      return;
+    }
+    step.replicate(out -> core.fetch(token, request, out));
+  }
+
+  /**
+   * Returns whether the two logs cannot be compared, because the records before this log's start
+   * are deleted together with their epochs (KIP-630).
+   */
+  private boolean needsSnapshot(FetchRequest request) {
+    LogState log = writer.log();
+    long start = log.startOffset();
+    if (!request.isFromReplica()) {
+      return request.fetchOffset() < start && core.isStarted();
+    }
+    if (start == 0 || checkEpoch(request.leaderEpoch()) != ErrorCode.NONE) {
+      return false;
+    }
+    int before = log.quorum().startEpoch();
+    return request.fetchOffset() < start
+        || request.lastFetchedEpoch() < before
+        || (request.fetchOffset() == start && request.lastFetchedEpoch() != before);
+  }
+
+  private ErrorCode checkEpoch(int requestEpoch) {
+    if (requestEpoch < core.epoch()) {
+      return ErrorCode.FENCED_LEADER_EPOCH;
+    }
+    return requestEpoch > core.epoch() || !core.isStarted()
+        ? ErrorCode.UNKNOWN_LEADER_EPOCH
+        : ErrorCode.NONE;
+  }
+
+  /** Sends a part of the snapshot. The request counts as a sign of life, like a fetch. */
+  private void fetchSnapshot(long token, FetchSnapshotRequest request, QuorumStep step) {
+    LogSnapshot snapshot = writer.log().snapshot();
+    boolean isLatest =
+        request.snapshotEnd() == snapshot.endOffset()
+            && request.snapshotEpoch() == snapshot.epoch();
+    int size = snapshot.content().remaining();
+    ErrorCode error = checkEpoch(request.leaderEpoch());
+    if (error == ErrorCode.NONE) {
+      recordContact(request.replicaId(), request.directoryId(), step);
+      if (size == 0 || (request.snapshotEnd() != FetchSnapshotRequest.LATEST && !isLatest)) {
+        error = ErrorCode.SNAPSHOT_NOT_FOUND;
+      } else if (request.position() < 0 || request.position() >= size) {
+        error = ErrorCode.POSITION_OUT_OF_RANGE;
+      }
+    }
+    if (error != ErrorCode.NONE) {
+      step.answer(token, FetchSnapshotResponse.failed(error, self, core.epoch()));
+      return;
+    }
+    int position = (int) request.position();
+    int length = Math.min(size - position, Math.max(1, request.maxBytes()));
+    ByteBuffer content = snapshot.content();
+    step.answer(
+        token,
+        new FetchSnapshotResponse(
+            ErrorCode.NONE,
+            new CurrentLeader(self, core.epoch()),
+            snapshot.endOffset(),
+            snapshot.epoch(),
+            snapshot.voters(),
+            size,
+            position,
+            content.slice(content.position() + position, length)));
+  }
+
+  private void recordContact(int replica, UUID directory, QuorumStep step) {
+    if (voters().contains(replica, directory)) {
+      contact.fetched(replica, step.now());
+    }
+  }
+
+  public void suspected(int voter) {
+    contact.suspected(voter);
+  }
+
+  public void append(ByteBuffer batches, QuorumStep step) {
+    appends.append(batches, core.highWatermark(), step);
+  }
+
+  public QuorumDescription describe(long now) {
+    return QuorumDescriber.of(core, voters(), endOffset(), now);
+  }
+
+  public VoterSet voters() {
+    return changes.voters();
+  }
+
+  /** Changes the voters. The new set is valid immediately, before it is committed (KIP-853). */
+  public void changeVoters(long token, VoterChange change, QuorumStep step) {
+    VoterSet next = changes.next(token, change, step);
+    if (next != null) {
+      long offset = appends.endOffset();
+      changes.appended(next, offset, token);
+      if (change instanceof VoterChange.Add add) {
+        // It has just fetched, but as an observer. It must not count as silent for the whole epoch.
+        contact.fetched(add.voter().id(), step.now());
+      }
+      step.add(new QuorumEffect.VotersAppended(offset));
+      appends.append(VotersRecord.batch(next.list()), core.highWatermark(), step);
+    }
+  }
+
+  /**
+   * Completes the last voter change if it is committed.
+   *
+   * @return whether this leader was removed from the voters and has nothing left to do
+   */
+  public boolean isRemoved(QuorumStep step) {
+    changes.advanced(step);
+    return changes.isCommitted() && !voters().contains(self);
+  }
+
+  public void persisted(LogEvent event, QuorumStep step) {
+    ownDisk.persisted(event);
+    if (event instanceof LeaderEpochStarted) {
+      core.epochStarted();
+      begin(step);
+    }
+    appends.flush(core.highWatermark(), step);
+    step.replicate(out -> core.advance(out));
+  }
+
+  public void timePassed(QuorumStep step) {
+    if (step.now() >= beginAt) {
+      begin(step);
+    }
+    step.replicate(out -> core.answerDelayed(out));
+  }
+
+  /**
+   * Sends BeginQuorumEpoch to voters that do not fetch, because they may not know this leader or
+   * its address.
+   */
+  private void begin(QuorumStep step) {
+    beginAt = step.now() + settings.electionTimeoutNanos() / 2;
+    for (Voter voter : voters().without(self)) {
+      if (contact.isSilent(voter.id(), step.now())) {
+        step.add(new QuorumEffect.SendHello(voter.address(), hello));
+        step.add(
+            new QuorumEffect.SendBegin(
+                voter.id(), new BeginQuorumEpoch(core.epoch(), self, voter.directoryId())));
+      }
+    }
+  }
+
+  public boolean hasLostMajority(long now) {
+    return now >= majorityLapsesAt();
+  }
+
+  /** A follower does not fetch while it writes. */
+  private long majorityLapsesAt() {
+    long at = contact.majorityLapsesAt(voters());
+    return at == Long.MAX_VALUE ? at : at + store.slowDiskNanos() + slowVotersNanos;
+  }
+
+  /** Returns whether a majority without this leader has long had what its disk still writes. */
+  public boolean isHeldUpByDisk(long now) {
+    if (!writer.isBusy()) {
+      return false;
+    }
+    long[] others = voters().without(self).stream().mapToLong(this::flushed).sorted().toArray();
+    int majority = voters().majority();
+    return ownDisk.lags(others.length < majority ? -1 : others[others.length - majority], now);
+  }
+
+  /** Returns whether enough other voters are there to elect a leader without this one. */
+  public boolean canBeReplaced(long now) {
+    return voters().without(self).stream().filter(it -> !contact.isSilent(it.id(), now)).count()
+        >= voters().majority();
+  }
+
+  /**
+   * Resigns. The voter with the longest log should stand first, because it is most likely to win.
+   */
+  public void sendEnd(QuorumStep step) {
+    List<Voter> successors =
+        voters().without(self).stream()
+            .sorted(Comparator.comparingLong(this::flushed).reversed())
+            .toList();
+    List<Integer> order = successors.stream().map(Voter::id).toList();
+    for (Voter to : successors) {
+      EndQuorumEpoch message = new EndQuorumEpoch(core.epoch(), self, to.directoryId(), order);
+      step.add(new QuorumEffect.SendEnd(to.id(), message));
+    }
+  }
+
+  private long flushed(Voter voter) {
+    FollowerProgress progress = core.followers().get(voter.id());
+    return progress != null && voter.directoryId().equals(progress.directoryId())
+        ? progress.endOffset()
+        : FollowerProgress.UNKNOWN;
+  }
+
+  public void end(QuorumStep step) {
+    step.replicate(out -> core.end(ErrorCode.NOT_LEADER_OR_FOLLOWER, out));
+    changes.end(step);
+    step.add(new QuorumEffect.LostLeadership(core.epoch()));
+  }
+
+  public long nextDeadline(long now) {
+    return Math.min(
+        Math.min(beginAt, majorityLapsesAt()),
+        Math.min(ownDisk.nextDeadline(), core.nextDeadline(now)));
+  }
+}

@@ -1,0 +1,72 @@
+package io.tidemark.internal.quorum.leader;
+
+import io.tidemark.internal.quorum.model.QuorumSettings;
+import io.tidemark.internal.quorum.model.VoterSet;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Tracks which voters fetch from their leader. A leader without a majority may have been replaced
+ * without noticing (KIP-595).
+ */
+public class VoterLivenessTracker {
+  private final int self;
+  private final QuorumSettings settings;
+  private final long since;
+  private final Map<Integer, Long> fetchedAt = new HashMap<>();
+  private final Set<Integer> suspected = new HashSet<>();
+
+  public VoterLivenessTracker(int self, QuorumSettings settings, long since) {
+    this.self = self;
+    this.settings = settings;
+    this.since = since;
+  }
+
+  void fetched(int voter, long now) {
+    fetchedAt.put(voter, now);
+    suspected.remove(voter);
+  }
+
+  /**
+   * Another node reported that the voter's process ended. This can be wrong, so earlier fetches
+   * still count.
+   */
+  void suspected(int voter) {
+    suspected.add(voter);
+  }
+
+  /**
+   * Returns whether a voter is silent. A live voter fetches within a third of the fetch timeout,
+   * even when idle.
+   */
+  public boolean isSilent(int voter, long now) {
+    Long at = fetchedAt.get(voter);
+    return at == null || now - at > settings.fetchTimeoutNanos() / 2 || suspected.contains(voter);
+  }
+
+  /**
+   * Returns whether a voter has been silent for so long that it is probably down. A new leader also
+   * waits this long.
+   */
+  boolean isGone(int voter, long now) {
+    return now - fetchedAt.getOrDefault(voter, since) > settings.fetchTimeoutNanos();
+  }
+
+  /** When the leader must resign, unless another voter fetches before that. */
+  long majorityLapsesAt(VoterSet voters) {
+    int needed = voters.majority() - (voters.contains(self) ? 1 : 0);
+    if (needed == 0) {
+      return Long.MAX_VALUE;
+    }
+    List<Long> latestFirst =
+        voters.without(self).stream()
+            .map(voter -> fetchedAt.getOrDefault(voter.id(), since))
+            .sorted(Comparator.reverseOrder())
+            .toList();
+    return latestFirst.get(needed - 1) + settings.fetchTimeoutNanos() * 3 / 2;
+  }
+}

@@ -1,0 +1,97 @@
+package io.tidemark.internal.quorum.model;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
+import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
+import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
+import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;
+import io.tidemark.internal.protocol.controller.QuorumMessage.VoteRequest;
+import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
+import io.tidemark.internal.replication.ReplicaEffect;
+import java.nio.ByteBuffer;
+
+/**
+ * An action that the quorum's core requests; actions must be executed in order. The actor makes no
+ * decisions.
+ */
+public sealed interface QuorumEffect {
+
+  /** An action for the log, for requests and for their answers: Persist, Send, Answer or Report. */
+  record Replicate(ReplicaEffect effect) implements QuorumEffect {}
+
+  /** A message to another member. */
+  sealed interface Message extends QuorumEffect {}
+
+  record SendVote(int to, VoteRequest request) implements Message {}
+
+  record AnswerVote(long token, VoteResponse response) implements QuorumEffect {}
+
+  /**
+   * The log has grown. Create a snapshot and return it as {@code QuorumInput.SnapshotMade}, so that
+   * older records can be deleted.
+   */
+  record TakeSnapshot() implements QuorumEffect {}
+
+  /**
+   * A snapshot replaces all records before its end. Users of the log must load it and continue
+   * after it. Its content is committed.
+   */
+  record SnapshotLoaded(LogSnapshot snapshot) implements QuorumEffect {}
+
+  /**
+   * Committed records from the leader, which this member's log does not have. Users of the log
+   * apply those that are new to them.
+   *
+   * @param endOffset the offset after the last batch
+   */
+  record RecordsRead(ByteBuffer batches, long endOffset) implements QuorumEffect {}
+
+  /** The same for the leader's snapshot. */
+  record SnapshotRead(LogSnapshot snapshot) implements QuorumEffect {}
+
+  /** Recover the failed log. The result is {@code LogRecovered}, or {@code LogFailed} again. */
+  record RecoverLog() implements QuorumEffect {}
+
+  /** The leader appended its own record at this offset, after all records that it was given. */
+  record VotersAppended(long offset) implements QuorumEffect {}
+
+  /**
+   * @param message why the change failed and what to do; empty on success
+   */
+  record AnswerVoterChange(long token, ErrorCode error, String message) implements QuorumEffect {}
+
+  record SendBegin(int to, BeginQuorumEpoch message) implements Message {}
+
+  record SendEnd(int to, EndQuorumEpoch message) implements Message {}
+
+  record SendHello(String address, HelloRequest request) implements Message {}
+
+  record AnswerHello(long token, HelloResponse response) implements QuorumEffect {}
+
+  /**
+   * This member is the leader and can be used: the first record of its epoch is committed, and so
+   * are all older ones (Raft §8).
+   *
+   * @param firstOffset offset of the next append, after everything that was appended so far
+   */
+  record BecameLeader(int epoch, long firstOffset) implements QuorumEffect {}
+
+  /**
+   * The leadership of that epoch has ended, even if {@code BecameLeader} was never sent. The result
+   * of uncommitted appends is unknown.
+   */
+  record LostLeadership(int epoch) implements QuorumEffect {}
+
+  /** The leader or its address has changed; −1 when there is no known leader. */
+  record LeaderKnown(int leaderId, int epoch) implements QuorumEffect {}
+
+  /** All records below it are committed. Never decreases. */
+  record HighWatermarkMoved(long highWatermark) implements QuorumEffect {}
+
+  /**
+   * This member must stop, because continuing would break a promise. It answers no further
+   * requests.
+   */
+  record Fatal(String message) implements QuorumEffect {}
+}

@@ -1,0 +1,98 @@
+package io.tidemark.internal.quorum.model;
+
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
+import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
+import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
+import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;
+import io.tidemark.internal.protocol.controller.QuorumMessage.VoteRequest;
+import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import java.nio.ByteBuffer;
+import java.util.UUID;
+
+/** An input of a quorum member. */
+public sealed interface QuorumInput {
+
+  /** The log is recovered, at the start or after a failure. Earlier inputs wait for it. */
+  record LogRecovered(LogState log) implements QuorumInput {}
+
+  /** The event that was to be persisted is flushed to disk. */
+  record LogPersisted(LogState log) implements QuorumInput {}
+
+  /** The log or its recovery has failed. It is unknown whether it contains the event in flight. */
+  record LogFailed() implements QuorumInput {}
+
+  /** A request; its answer has the same token. */
+  record Asked(long token, ReplicaRequest<?> request) implements QuorumInput {}
+
+  /** An answer with the ID of its request. */
+  record Answered(long requestId, ReplicaResponse response) implements QuorumInput {}
+
+  /**
+   * The snapshot that {@link QuorumEffect.TakeSnapshot} requested.
+   *
+   * @param endOffset the content covers all committed records below this offset
+   * @param content record batches; must never be written to
+   */
+  record SnapshotMade(long endOffset, ByteBuffer content) implements QuorumInput {}
+
+  record VoteArrived(long token, VoteRequest request) implements QuorumInput {}
+
+  record VoteAnswered(VoteResponse response) implements QuorumInput {}
+
+  record BeginArrived(BeginQuorumEpoch message) implements QuorumInput {}
+
+  record EndArrived(EndQuorumEpoch message) implements QuorumInput {}
+
+  record HelloArrived(long token, HelloRequest request) implements QuorumInput {}
+
+  record HelloAnswered(HelloResponse response) implements QuorumInput {}
+
+  /**
+   * Records to append. They are dropped without an answer unless this member leads {@code epoch}.
+   * In that case {@link QuorumEffect.LostLeadership} was sent or will be.
+   *
+   * @param batches one or more v2 batches with base offset 0; must never be written to
+   */
+  record AppendRequested(int epoch, ByteBuffer batches) implements QuorumInput {}
+
+  /**
+   * A request to change the voters. The answer has the same token, and is sent after the change is
+   * committed.
+   */
+  record VoterChangeRequested(long token, VoterChange change) implements QuorumInput {}
+
+  /**
+   * An operator confirms that there never was a quorum, so this member forms it alone. Has no
+   * effect if the member knows voters or finds some meanwhile.
+   */
+  record CreateRequested() implements QuorumInput {}
+
+  /** The settings of a cluster's node at that address name this member as their only voter. */
+  record Claimed(String address) implements QuorumInput {}
+
+  /** A message of this member has come from another address than the known one. */
+  record Moved(int id, UUID directory, String address) implements QuorumInput {}
+
+  /**
+   * Another node saw the end of this member's process. This can be wrong, so the other voters are
+   * asked first.
+   */
+  record Suspected(int voterId) implements QuorumInput {}
+
+  /**
+   * That broker's disk hangs. If it is this member and leads, it lets the others elect a leader.
+   */
+  record DiskHangs(int brokerId) implements QuorumInput {}
+
+  /**
+   * This member is about to stop. It hands over the leadership and does not stand for election
+   * again.
+   */
+  record ResignRequested() implements QuorumInput {}
+
+  /** The time of {@code QuorumCore.nextDeadline} has come. */
+  record TimePassed() implements QuorumInput {}
+}

@@ -1,0 +1,47 @@
+package io.tidemark.internal.quorum.model;
+
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * The identity and settings of this member.
+ *
+ * @param self its broker ID
+ * @param directoryId ID of its data directory; a new directory has a new ID (KIP-853)
+ * @param address the address at which other members reach it; it must be the same as in their voter
+ *     addresses
+ * @param voterAddresses addresses of the voters that form the quorum; this member asks them for the
+ *     current voters and the leader
+ * @param bootstrap how the first voters form the quorum
+ */
+public record QuorumMember(
+    int self, UUID directoryId, String address, List<String> voterAddresses, Bootstrap bootstrap) {
+
+  /** How the first voters are chosen. All of them must have the same setting. */
+  public enum Bootstrap {
+    /** All voters form the quorum together, once all of them run and none has ever been in one. */
+    TOGETHER,
+    /**
+     * One voter forms the quorum on an operator's command, and the others are added when they
+     * start.
+     */
+    MANUAL
+  }
+
+  public QuorumMember {
+    voterAddresses = List.copyOf(voterAddresses);
+  }
+
+  /** The addresses of the nodes that become voters when they first run. */
+  public List<String> lateVoters() {
+    return bootstrap == Bootstrap.MANUAL ? voterAddresses : List.of();
+  }
+
+  public boolean namesOnlyItself() {
+    return voterAddresses.equals(List.of(address));
+  }
+
+  public boolean isAmongFirstVoters() {
+    return voterAddresses.contains(address);
+  }
+}

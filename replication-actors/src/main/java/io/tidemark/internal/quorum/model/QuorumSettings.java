@@ -1,0 +1,77 @@
+package io.tidemark.internal.quorum.model;
+
+import io.tidemark.internal.replication.ReplicaSettings;
+
+/**
+ * Settings for elections and replication in the quorum. A dead leader is replaced within about 1.5
+ * fetch timeouts. With shorter timeouts, an overloaded machine looks dead, and only the pre-votes
+ * prevent an election.
+ *
+ * @param electionTimeoutMs an election starts after a random time between this timeout and twice
+ *     its value, in ms
+ * @param fetchTimeoutMs a follower suspects a leader after this time without an answer to its
+ *     fetches; a leader resigns after 1.5 times this time without fetches from a majority, in ms
+ * @param requestTimeoutMs time for an answer in addition to the fetch's wait, in ms
+ * @param fetchMaxWaitMs how long a fetch without new records waits at the leader, in ms; must be
+ *     well below the fetch timeout
+ * @param retryBackoffMs pause after a failed fetch, in ms
+ * @param helloIntervalMs interval between repeated Hello requests, in ms
+ * @param fetchMaxBytes maximum size of a fetch, in bytes
+ * @param snapshotIntervalBytes size of the records between two snapshots, in bytes
+ * @param aloneAfterMs how long the only voter of the settings waits, with an empty directory, for a
+ *     cluster that has grown from it, in ms
+ */
+public record QuorumSettings(
+    int electionTimeoutMs,
+    int fetchTimeoutMs,
+    int requestTimeoutMs,
+    int fetchMaxWaitMs,
+    int retryBackoffMs,
+    int helloIntervalMs,
+    int fetchMaxBytes,
+    long snapshotIntervalBytes,
+    int aloneAfterMs) {
+
+  private static final long NANOS_PER_MS = 1_000_000;
+  private static final int PENDING_MAX_BYTES = 16 << 20;
+
+  public static final QuorumSettings DEFAULT =
+      new QuorumSettings(500, 1_000, 400, 250, 50, 200, 1 << 20, 4 << 20, 2_000);
+
+  public long electionTimeoutNanos() {
+    return electionTimeoutMs * NANOS_PER_MS;
+  }
+
+  public long fetchTimeoutNanos() {
+    return fetchTimeoutMs * NANOS_PER_MS;
+  }
+
+  public long requestTimeoutNanos() {
+    return requestTimeoutMs * NANOS_PER_MS;
+  }
+
+  public long retryBackoffNanos() {
+    return retryBackoffMs * NANOS_PER_MS;
+  }
+
+  public long aloneAfterNanos() {
+    return aloneAfterMs * NANOS_PER_MS;
+  }
+
+  public long helloIntervalNanos() {
+    return helloIntervalMs * NANOS_PER_MS;
+  }
+
+  /** Uses the fetch timeout as the lag time, so that an idle fetch waits at most a third of it. */
+  public ReplicaSettings replication() {
+    return new ReplicaSettings(
+        fetchMaxBytes,
+        fetchMaxWaitMs,
+        1,
+        fetchTimeoutMs,
+        requestTimeoutMs,
+        retryBackoffMs,
+        PENDING_MAX_BYTES,
+        ReplicaSettings.DEFAULT.retentionCheckMs());
+  }
+}

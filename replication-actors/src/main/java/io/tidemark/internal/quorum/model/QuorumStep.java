@@ -1,0 +1,53 @@
+package io.tidemark.internal.quorum.model;
+
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaStep;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** The processing of one input: its time, its random numbers and its effects. */
+public final class QuorumStep {
+  private final long now;
+  private final List<QuorumEffect> effects = new ArrayList<>();
+  private long entropy;
+
+  public QuorumStep(long now, long entropy) {
+    this.now = now;
+    this.entropy = entropy;
+  }
+
+  public long now() {
+    return now;
+  }
+
+  public void add(QuorumEffect effect) {
+    effects.add(effect);
+  }
+
+  public List<QuorumEffect> effects() {
+    return effects;
+  }
+
+  public void replicate(Consumer<ReplicaStep> work) {
+    ReplicaStep out = new ReplicaStep(now);
+    work.accept(out);
+    out.effects().forEach(effect -> add(new QuorumEffect.Replicate(effect)));
+  }
+
+  public void answer(long token, ReplicaResponse response) {
+    add(new QuorumEffect.Replicate(new ReplicaEffect.Answer(token, response)));
+  }
+
+  /**
+   * A number from 0 to {@code bound}, exclusive; each call in a step gives a different one
+   * (SplitMix64).
+   */
+  public long random(long bound) {
+    entropy += 0x9E3779B97F4A7C15L;
+    long mixed = (entropy ^ (entropy >>> 30)) * 0xBF58476D1CE4E5B9L;
+    mixed = (mixed ^ (mixed >>> 27)) * 0x94D049BB133111EBL;
+    return Math.floorMod(mixed ^ (mixed >>> 31), Math.max(1, bound));
+  }
+}

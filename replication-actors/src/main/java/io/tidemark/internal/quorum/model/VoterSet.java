@@ -1,0 +1,40 @@
+package io.tidemark.internal.quorum.model;
+
+import io.tidemark.internal.log.Voter;
+import java.util.List;
+import java.util.UUID;
+
+/** The voters of a quorum. The same ID with another directory is a different member (KIP-853). */
+public record VoterSet(List<Voter> list) {
+  public static final VoterSet UNKNOWN = new VoterSet(List.of());
+
+  public boolean contains(int id, UUID directoryId) {
+    return list.stream()
+        .anyMatch(voter -> voter.id() == id && voter.directoryId().equals(directoryId));
+  }
+
+  public boolean contains(int id) {
+    return list.stream().anyMatch(voter -> voter.id() == id);
+  }
+
+  public int majority() {
+    return list.size() / 2 + 1;
+  }
+
+  /**
+   * A time within {@code range} at which this member acts. It differs between members, because two
+   * simultaneous candidates would split the votes (Raft §9.3).
+   */
+  public long turnOf(int self, long range, QuorumStep step) {
+    long slot = range / Math.max(1, list.size());
+    int rank = 0;
+    while (rank < list.size() && list.get(rank).id() != self) {
+      rank++;
+    }
+    return rank * slot + step.random(slot);
+  }
+
+  public List<Voter> without(int id) {
+    return list.stream().filter(voter -> voter.id() != id).toList();
+  }
+}

@@ -1,0 +1,11 @@
+package io.tidemark.internal.replica;
+
+/**
+ * A replica's use of the object store, for monitoring.
+ *
+ * @param localStartOffset records below it are only in the store; 0 if all are on the disk
+ * @param failure why it cannot upload or read an object; null if it can
+ */
+public record ArchiveStatus(long localStartOffset, String failure) {
+  public static final ArchiveStatus NONE = new ArchiveStatus(0, null);
+}

@@ -1,0 +1,160 @@
+package io.tidemark.internal.replica;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.TransactionResponse;
+import io.tidemark.internal.replica.model.PartitionView;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replication.LogWriter;
+import io.tidemark.internal.replication.ReplicaStep;
+import io.tidemark.internal.replication.follower.FollowerCore;
+import io.tidemark.internal.replication.throttle.ReplicationThrottle;
+import java.nio.ByteBuffer;
+import java.util.function.Supplier;
+
+/**
+ * Follows a partition's leader during one epoch: {@link FollowerCore} with a throttle, and with
+ * readers of its own (KIP-392).
+ */
+final class PartitionFollowerCore implements ReplicaRole.Active {
+  private static final long FULL_DISK_PAUSE_NANOS = 1_000_000_000;
+
+  private final FollowerCore follower;
+  private final LogWriter writer;
+  private final ReplicationThrottle throttle;
+  private final DelayedFollowerReads readers = new DelayedFollowerReads();
+  private final Supplier<ReplicaInput.Disk> disk;
+  private boolean isInternal;
+
+  /**
+   * An answer without the records for which the disk had no room. It waits until the time below.
+   */
+  private ReplicaInput.Answered delayed;
+
+  private long delayedUntil = Long.MAX_VALUE;
+
+  PartitionFollowerCore(
+      FollowerCore follower,
+      LogWriter writer,
+      ReplicationThrottle throttle,
+      Supplier<ReplicaInput.Disk> disk) {
+    this.disk = disk;
+    this.follower = follower;
+    this.writer = writer;
+    this.throttle = throttle;
+  }
+
+  void start(PartitionView view, ReplicaStep step) {
+    viewChanged(view, step);
+    follower.start(step);
+  }
+
+  void read(long token, FetchRequest request, ReplicaStep step) {
+    follower.readerAsked(step.now());
+    readers.fetch(token, request, head(), writer.log(), step);
+  }
+
+  void wakeUp(ReplicaStep step) {
+    follower.wakeUp(step);
+  }
+
+  /** Answers the readers for whom the high watermark has advanced, or whose time is up. */
+  void answerReaders(ReplicaStep step) {
+    readers.answer(head(), writer.log(), step);
+  }
+
+  private FetchResponse head() {
+    FollowerCore.Identities who = follower.following();
+    return FetchResponse.of(
+        writer.log(), highWatermark(), new CurrentLeader(who.leader(), who.leaderEpoch()));
+  }
+
+  @Override
+  public void answered(long requestId, ReplicaResponse response, ReplicaStep step) {
+    if (response instanceof FetchResponse it && it.records().hasRemaining() && !hasRoom()) {
+      // The leader's log start offset still tells which records can be deleted here.
+      if (follower.awaits(requestId)) {
+        delayed = new ReplicaInput.Answered(requestId, it.withRecords(ByteBuffer.allocate(0)));
+        delayedUntil = Math.min(delayedUntil, step.now() + FULL_DISK_PAUSE_NANOS);
+      }
+    } else if (response instanceof FetchResponse fetched) {
+      follower.fetchAnswered(requestId, fetched, step);
+    } else if (response instanceof OffsetsForLeaderEpochResponse end) {
+      follower.offsetsForLeaderEpochAnswered(requestId, end, step);
+    } else if (!(response instanceof TransactionResponse)) {
+      throw new IllegalArgumentException("unexpected answer " + response);
+    }
+  }
+
+  /** Internal topics continue on a nearly full disk, but leave the reserve to deletions. */
+  private boolean hasRoom() {
+    ReplicaInput.Disk space = disk.get();
+    return !space.nearlyFull() || (isInternal && space.freeBytes() > 0);
+  }
+
+  @Override
+  public void persisted(LogEvent event, ReplicaStep step) {
+    follower.persisted(step);
+  }
+
+  @Override
+  public void viewChanged(PartitionView newer, ReplicaStep step) {
+    int self = follower.following().self();
+    ReplicationThrottle limits =
+        newer.state().adding().contains(self) ? throttle.ofMoves() : throttle;
+    follower.setInSync(newer.state().isr().contains(self), limits, step.now());
+    follower.keepCommittedSince(newer.state().uncleanEpoch());
+    isInternal = newer.topic().internal();
+    follower.setTakesPushes(isInternal);
+    follower.setCleans(newer.topic().compaction() != null);
+  }
+
+  @Override
+  public void timePassed(ReplicaStep step) {
+    if (step.now() >= delayedUntil) {
+      delayedUntil = Long.MAX_VALUE;
+      answered(delayed.requestId(), delayed.response(), step);
+    }
+    follower.timePassed(step);
+  }
+
+  @Override
+  public long nextDeadline(long now) {
+    return Math.min(delayedUntil, Math.min(follower.nextDeadline(), readers.nextDeadline()));
+  }
+
+  @Override
+  public long highWatermark() {
+    return follower.highWatermark();
+  }
+
+  FollowerCore follower() {
+    return follower;
+  }
+
+  boolean isAheadOfLeader() {
+    return follower.isAheadOfLeader();
+  }
+
+  long badBatches() {
+    return follower.badBatches();
+  }
+
+  /** Lets other replicas of the node catch up. */
+  void releaseTurn() {
+    follower.end();
+  }
+
+  @Override
+  public void end(CurrentLeader next, String reason, ReplicaStep step) {
+    releaseTurn();
+    readers.end(
+        FetchResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, next.leaderId(), next.leaderEpoch()),
+        step);
+  }
+}

@@ -1,0 +1,459 @@
+package io.tidemark.internal.replica;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.archive.ArchiveSettings;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
+import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
+import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
+import io.tidemark.internal.protocol.replica.DescribeProducersRequest;
+import io.tidemark.internal.protocol.replica.DescribeProducersResponse;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.ForwardedRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.TransactionResponse;
+import io.tidemark.internal.protocol.replica.WriteMarkerRequest;
+import io.tidemark.internal.replica.leader.HighWatermarkPause;
+import io.tidemark.internal.replica.leader.IdleFollowerNotifier;
+import io.tidemark.internal.replica.leader.InSyncReplicas;
+import io.tidemark.internal.replica.leader.LeadershipCheck;
+import io.tidemark.internal.replica.leader.LogStartOffsetTracker;
+import io.tidemark.internal.replica.leader.PartitionFetchPolicy;
+import io.tidemark.internal.replica.leader.PartitionTransactions;
+import io.tidemark.internal.replica.leader.PendingProduces;
+import io.tidemark.internal.replica.leader.SlowFollowerDetector;
+import io.tidemark.internal.replica.leader.UnknownProducerPolicy;
+import io.tidemark.internal.replica.leader.UploadScheduler;
+import io.tidemark.internal.replica.leader.ValidatedProduce;
+import io.tidemark.internal.replica.model.PartitionView;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replica.model.ReplicaMemoryAccount;
+import io.tidemark.internal.replication.LogWriter;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaStep;
+import io.tidemark.internal.replication.leader.FollowerProgress;
+import io.tidemark.internal.replication.leader.LeaderCore;
+import io.tidemark.internal.replication.leader.SlowLeaderDiskDetector;
+import io.tidemark.internal.replication.throttle.TokenBucket;
+import io.tidemark.internal.retry.RequestIdGenerator;
+import java.util.Objects;
+
+/**
+ * Leads a partition during one epoch: {@link LeaderCore} with in-sync replicas and produce
+ * requests.
+ */
+public final class PartitionLeaderCore implements ReplicaRole.Active {
+
+  private final ReplicaSettings settings;
+  private final LogWriter writer;
+  private final InSyncReplicas isr;
+  private final SlowFollowerDetector slow;
+  private final LeaderCore leader;
+  private final LogStartOffsetTracker logStart;
+  private final IdleFollowerNotifier parked;
+  private final LeadershipCheck leadership;
+  private final UnknownProducerPolicy firstBatches;
+  private final PendingProduces pendingProduces;
+  private final PartitionTransactions transactions;
+  private final SlowLeaderDiskDetector ownDisk;
+
+  /** Null without an object store. */
+  private final UploadScheduler uploads;
+
+  private final HighWatermarkPause hold;
+  private long nextLagCheck;
+
+  /** When to report that this disk is slow; never while it keeps up, or after the report. */
+  private long reportDiskAt = Long.MAX_VALUE;
+
+  private boolean diskReported;
+
+  PartitionLeaderCore(
+      InSyncReplicas isr,
+      SlowFollowerDetector slow,
+      ReplicaSettings settings,
+      LogWriter writer,
+      LeaderStart from) {
+
+    this.settings = settings;
+    this.writer = writer;
+    this.isr = isr;
+    this.slow = slow;
+    isr.keepOut(slow::keepsOut);
+    PartitionView view = isr.view();
+    int self = view.state().leader();
+    int epoch = view.state().leaderEpoch();
+    this.leader =
+        new LeaderCore(
+            new CurrentLeader(self, epoch),
+            writer,
+            isr,
+            new PartitionFetchPolicy(isr, from.throttle()),
+            from.highWatermark());
+    this.parked = new IdleFollowerNotifier(leader, isr, writer, settings);
+    this.firstBatches = from.firstBatches();
+    this.pendingProduces =
+        new PendingProduces(leader, isr, settings, writer, firstBatches, from.memory());
+    this.transactions = new PartitionTransactions(pendingProduces, settings, from.ids());
+    this.uploads =
+        from.archive() == null ? null : new UploadScheduler(from.archive(), leader, writer);
+    this.logStart = new LogStartOffsetTracker(leader, isr, writer, uploads);
+    this.ownDisk = new SlowLeaderDiskDetector(writer, settings.slowWriteNanos());
+    this.hold = new HighWatermarkPause(leader, writer);
+    this.leadership = new LeadershipCheck(leader, isr, slow, settings, from.ids());
+    for (int replica : view.state().replicas()) {
+      if (replica != self) {
+        leader.followers().put(replica, FollowerProgress.at(from.now(), isr.contains(replica)));
+      }
+    }
+    this.nextLagCheck = from.now() + lagCheckNanos();
+  }
+
+  /**
+   * @param highWatermark the high watermark that this replica knew as a follower
+   * @param archive null without an object store
+   */
+  record LeaderStart(
+      long highWatermark,
+      UnknownProducerPolicy firstBatches,
+      ReplicaMemoryAccount memory,
+      TokenBucket throttle,
+      ArchiveSettings archive,
+      RequestIdGenerator ids,
+      long now) {}
+
+  void start(ReplicaStep step) {
+    leader.start(step);
+  }
+
+  LeaderCore leader() {
+    return leader;
+  }
+
+  public InSyncReplicas inSyncReplicas() {
+    return isr;
+  }
+
+  /** Handles a request for this partition. Every request gets an answer, immediately or later. */
+  void asked(ReplicaInput.Asked ask, ReplicaStep step) {
+    ReplicaRequest<?> request = ask.request();
+    if (request instanceof FetchRequest fetch) {
+      fetch(ask, fetch, step);
+    } else if (request instanceof ProduceRequest produce) {
+      produce(ask, produce, step);
+    } else if (request instanceof OffsetsForLeaderEpochRequest end) {
+      leader.offsetsForLeaderEpoch(ask.token(), end, step);
+    } else if (request instanceof ListOffsetsRequest list) {
+      listOffsets(ask, list, step);
+    } else if (request instanceof DeleteRecordsRequest delete) {
+      deleteRecords(ask, delete, step);
+    } else if (request instanceof WriteMarkerRequest marker && !isr.view().topic().internal()) {
+      if (requireStarted(ask, step)) {
+        transactions.writeMarker(ask, marker, step);
+        leader.answerDelayed(step);
+        compareDisks(step);
+      }
+    } else if (request instanceof WriteMarkerRequest || request instanceof ForwardedRequest) {
+      step.add(new ReplicaEffect.Forward(ask.token(), request));
+    } else if (request instanceof BackupRequest backup) {
+      backup(ask, backup, step);
+    } else if (request instanceof DescribeProducersRequest) {
+      step.answer(ask.token(), DescribeProducersResponse.of(writer.log().producers()));
+    } else {
+      throw new IllegalArgumentException("unexpected request to a partition's leader: " + request);
+    }
+  }
+
+  private void backup(ReplicaInput.Asked ask, BackupRequest request, ReplicaStep step) {
+    if (!requireStarted(ask, step)) {
+      return;
+    }
+    String failure = "";
+    long end = pendingProduces.endOffset();
+    if (request.kind() == BackupRequest.Kind.UPLOAD) {
+      if (uploads != null) {
+        uploads.isMissedUpTo(request.value(), step.now());
+      }
+      uploadUpTo(request.value(), step);
+      end = uploads == null ? 0 : uploads.archivedOffset();
+      failure =
+          uploads == null
+              ? "broker %s has no store; set tidemark.backup.url on all nodes"
+                  .formatted(leader.self())
+              : Objects.requireNonNullElse(uploads.failure(), "");
+    }
+    boolean sealed = isr.view().restore().sealed();
+    step.answer(ask.token(), hold.answer(request, end, sealed, failure, step.now()));
+    advance(step);
+  }
+
+  private void produce(ReplicaInput.Asked ask, ProduceRequest request, ReplicaStep step) {
+    ValidatedProduce write =
+        requireStarted(ask, step) ? pendingProduces.validate(ask, request, step) : null;
+    if (write != null) {
+      transactions.produce(write, step);
+      leader.answerDelayed(step);
+      compareDisks(step);
+    }
+  }
+
+  private boolean requireStarted(ReplicaInput.Asked ask, ReplicaStep step) {
+    ReplicaRequest<?> request = ask.request();
+    ErrorCode error =
+        leader.isStarted()
+            ? leader.checkEpoch(request.leaderEpoch())
+            : ErrorCode.LEADER_NOT_AVAILABLE;
+    if (error != ErrorCode.NONE) {
+      firstBatches.refused(request, writer.log(), step.now());
+      String reason = "the leader is still starting, or its epoch has changed; nothing was written";
+      step.answer(ask.token(), request.refused(error, leader.currentLeader(), reason));
+    }
+    return error == ErrorCode.NONE;
+  }
+
+  private void fetch(ReplicaInput.Asked ask, FetchRequest request, ReplicaStep step) {
+    if (!request.isFromReplica() && isCurrent(request) && leader.endsBefore(request)) {
+      leadership.confirm(ask, later -> leader.fetch(ask.token(), request, later), step);
+    } else if (leader.fetch(ask.token(), request, step)) {
+      compareDisks(step);
+      isr.maybeExpand(request.replicaId(), leader, step);
+      logStart.confirm(step);
+      pendingProduces.advanced(step);
+    }
+  }
+
+  /**
+   * Returns the log start offset without a confirmation, because an outdated answer only causes
+   * another request.
+   */
+  private void listOffsets(ReplicaInput.Asked ask, ListOffsetsRequest request, ReplicaStep step) {
+    if (!ask.internal()) {
+      // A follower's standby may wait for it. It applies the records during the check.
+      leader.pushHighWatermark(step);
+    }
+    if (request.position() == Position.EARLIEST
+        || request.position() == Position.EARLIEST_LOCAL
+        || !isCurrent(request)
+        || !leader.knowsLatest()) {
+      leader.listOffsets(ask.token(), request, step);
+    } else if (ask.internal()) {
+      leadership.confirm(ask, later -> leader.listOffsets(ask.token(), request, later), step);
+    } else {
+      leadership.confirm(
+          ask,
+          later -> {
+            leader.pushHighWatermark(later);
+            leader.listOffsets(ask.token(), request, later);
+          },
+          step);
+    }
+  }
+
+  private boolean isCurrent(ReplicaRequest<?> request) {
+    return leader.checkEpoch(request.leaderEpoch()) == ErrorCode.NONE;
+  }
+
+  @Override
+  public void answered(long requestId, ReplicaResponse response, ReplicaStep step) {
+    if (response instanceof OffsetsForLeaderEpochResponse confirmation) {
+      leadership.answered(requestId, confirmation, step);
+    } else if (response instanceof TransactionResponse verification) {
+      transactions.answered(requestId, verification, step);
+      leader.answerDelayed(step);
+      compareDisks(step);
+    } else if (!(response instanceof FetchResponse)) {
+      // A FetchResponse is a late answer to this replica's time as a follower.
+      throw new IllegalArgumentException("unexpected answer " + response);
+    }
+  }
+
+  @Override
+  public long highWatermark() {
+    return leader.highWatermark();
+  }
+
+  @Override
+  public void persisted(LogEvent event, ReplicaStep step) {
+    if (event instanceof LeaderEpochStarted started && started.epoch() == leader.epoch()) {
+      leader.epochStarted();
+    }
+    ownDisk.persisted(event);
+    diskReported = false;
+    pendingProduces.persisted(event);
+    parked.persisted(step);
+    pendingProduces.flush(step);
+    // After the append, which a stream of deletions would otherwise starve.
+    logStart.persisted(step);
+    advance(step);
+  }
+
+  void checkRetention(ReplicaInput.CheckRetention check, ReplicaStep step) {
+    if (leader.isStarted()) {
+      logStart.checkRetention(isr.view().topic(), check, step);
+    }
+  }
+
+  /** Null without an object store. */
+  UploadScheduler uploads() {
+    return uploads;
+  }
+
+  /** Uploads the records below this offset without the usual delay, and whatever else is due. */
+  void uploadUpTo(long offset, ReplicaStep step) {
+    if (uploads != null) {
+      uploads.request(offset);
+      uploads.advance(isr.view().topic(), step);
+    }
+  }
+
+  void archiveUsed(ReplicaInput.ArchiveUsed result, ReplicaStep step) {
+    if (uploads.ended(result, step)) {
+      logStart.uploaded(isr.view().topic(), step);
+      leader.answerDelayed(step);
+    }
+  }
+
+  private void deleteRecords(
+      ReplicaInput.Asked ask, DeleteRecordsRequest request, ReplicaStep step) {
+    if (isr.view().topic().internal() && !ask.internal()) {
+      step.answer(
+          ask.token(),
+          DeleteRecordsResponse.failed(ErrorCode.INVALID_TOPIC_EXCEPTION, leader.currentLeader()));
+      return;
+    }
+    boolean needsLatest = request.offset() == -1 || request.offset() > leader.highWatermark();
+    if (!needsLatest || !isCurrent(request)) {
+      logStart.delete(ask.token(), request, step);
+    } else if (leader.knowsLatest()) {
+      leadership.confirm(ask, later -> logStart.delete(ask.token(), request, later), step);
+    } else {
+      step.answer(
+          ask.token(),
+          DeleteRecordsResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE, leader.currentLeader()));
+    }
+  }
+
+  private void advance(ReplicaStep step) {
+    isr.maybeRecover(leader, step);
+    leader.advance(step);
+    compareDisks(step);
+    pendingProduces.advanced(step);
+  }
+
+  /** Acts when one replica, a follower or this leader, holds up what the others already have. */
+  private void compareDisks(ReplicaStep step) {
+    if (slow.maybeRemoveLate(leader, writer, step)) {
+      leader.advance(step);
+      expand(step);
+      pendingProduces.advanced(step);
+    }
+    reportDiskAt = Long.MAX_VALUE;
+    if (ownDisk.lags(slow.slowestEnd(leader), step.now()) && !diskReported) {
+      long due = ownDisk.slowSince() + settings.flushTimeMaxMs() * ReplicaSettings.NANOS_PER_MS;
+      if (step.now() >= due) {
+        diskReported = true;
+        step.add(new ReplicaEffect.DiskIsSlow());
+      } else {
+        reportDiskAt = due;
+      }
+    }
+  }
+
+  /** Applies metadata with the same leader epoch, and keeps what is known about the followers. */
+  @Override
+  public void viewChanged(PartitionView newer, ReplicaStep step) {
+    if (newer.state().partitionEpoch() > isr.view().state().partitionEpoch()) {
+      isr.adopt(newer);
+    } else if (newer.state().partitionEpoch() == isr.view().state().partitionEpoch()) {
+      isr.peersChanged(newer);
+    } else {
+      return;
+    }
+    leadership.membersChanged(step);
+    logStart.confirm(step);
+    expand(step);
+    advance(step);
+  }
+
+  /**
+   * Checks waiting followers again after a proposal is decided. One may be eligible now, and its
+   * next fetch may come only seconds later.
+   */
+  private void expand(ReplicaStep step) {
+    long endOffset = writer.log().endOffset();
+    for (int replica : isr.view().state().replicas()) {
+      FollowerProgress progress = leader.followers().get(replica);
+      if (progress != null && isr.isFollowing(progress, endOffset, step.now())) {
+        isr.maybeExpand(replica, leader, step);
+      }
+    }
+  }
+
+  void isrAnswered(long requestId, ErrorCode error, PartitionState state, ReplicaStep step) {
+    PartitionState accepted = isr.answered(requestId, error, state, step.now());
+    if (accepted != null && accepted.leaderEpoch() == leader.epoch()) {
+      viewChanged(isr.view().with(accepted), step);
+    } else {
+      advance(step);
+    }
+  }
+
+  @Override
+  public void timePassed(ReplicaStep step) {
+    if (step.now() >= nextLagCheck) {
+      nextLagCheck = step.now() + lagCheckNanos();
+      isr.maybeShrink(leader, writer.log().endOffset(), step);
+    }
+    hold.timePassed(step.now());
+    isr.timePassed(leader, step);
+    pendingProduces.timePassed(step);
+    transactions.timePassed(step);
+    leadership.timePassed(step);
+    parked.timePassed(step);
+    logStart.confirm(step);
+    advance(step);
+  }
+
+  private long lagCheckNanos() {
+    return settings.lagTimeMaxMs() * ReplicaSettings.NANOS_PER_MS / 2;
+  }
+
+  @Override
+  public long nextDeadline(long now) {
+    long silence = isr.nextSilence(leader.followers(), writer.log().endOffset(), now);
+    long lag =
+        Math.min(parked.allAreAtTheEnd() ? Long.MAX_VALUE : nextLagCheck, parked.nextDeadline());
+    lag = Math.min(lag, slow.nextDeadline());
+    lag = uploads == null ? lag : Math.min(lag, uploads.nextDeadline());
+    return Math.min(
+        Math.min(
+            Math.min(
+                Math.min(Math.min(lag, hold.nextDeadline()), silence),
+                Math.min(ownDisk.nextDeadline(), reportDiskAt)),
+            Math.min(isr.nextDeadline(), transactions.nextDeadline())),
+        Math.min(
+            Math.min(pendingProduces.nextDeadline(), leadership.nextDeadline()),
+            Math.min(logStart.nextDeadline(), leader.nextDeadline(now))));
+  }
+
+  @Override
+  public void end(CurrentLeader next, String message, ReplicaStep step) {
+    ErrorCode error = ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    leader.end(error, step);
+    logStart.end(error, step);
+    leadership.end(error, step);
+    transactions.end(error, message, step);
+    pendingProduces.end(error, message, step);
+  }
+}

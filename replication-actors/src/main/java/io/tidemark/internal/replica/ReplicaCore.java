@@ -1,0 +1,581 @@
+package io.tidemark.internal.replica;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.archive.ArchiveSettings;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.HighWatermarkCheckpointed;
+import io.tidemark.internal.log.LogEvent.LogTruncated;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.CompactRequest;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ReadStreamRequest;
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.replica.PartitionLeaderCore.LeaderStart;
+import io.tidemark.internal.replica.ReplicaRole.Active;
+import io.tidemark.internal.replica.ReplicaRole.Idle;
+import io.tidemark.internal.replica.compaction.CompactionStatus;
+import io.tidemark.internal.replica.compaction.ReplicaCompactor;
+import io.tidemark.internal.replica.compaction.UploadCompactionLimit;
+import io.tidemark.internal.replica.leader.InSyncReplicas;
+import io.tidemark.internal.replica.leader.SlowFollowerDetector;
+import io.tidemark.internal.replica.leader.UnknownProducerPolicy;
+import io.tidemark.internal.replica.model.PartitionView;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replica.model.ReplicaMemoryAccount;
+import io.tidemark.internal.replica.model.ReplicaNotice;
+import io.tidemark.internal.replication.LogWriter;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaStep;
+import io.tidemark.internal.replication.follower.FollowerCore;
+import io.tidemark.internal.replication.follower.FollowerCore.Identities;
+import io.tidemark.internal.replication.throttle.ReplicationThrottle;
+import io.tidemark.internal.retry.RequestIdGenerator;
+import io.tidemark.internal.stream.StreamWalk;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/**
+ * One replica of a partition. It leads or follows according to the metadata, always with the same
+ * log.
+ *
+ * <p>Roles: none → leader | follower | none, with each newer leader epoch. Any role ends
+ * permanently when the log fails or the replica is removed. After a restart, the replica recovers
+ * the state that is on disk.
+ *
+ * <p>Invariant: a role begins only when no write of the previous role is in progress.
+ */
+public class ReplicaCore {
+  private static final long CHECKPOINT_INTERVAL_NANOS = 1_000 * ReplicaSettings.NANOS_PER_MS;
+
+  private final int self;
+  private final PartitionId partition;
+  private final ReplicaSettings settings;
+  private final ReplicationThrottle throttle;
+
+  /** Null without an object store. */
+  private final ArchiveSettings archive;
+
+  private Supplier<ReplicaInput.Disk> disk = () -> ReplicaInput.Disk.EMPTY;
+  private ReplicaMemoryAccount memory = new ReplicaMemoryAccount(MemoryBudget.unlimited(), "");
+  private LogWriter writer;
+
+  /** Null until the log is recovered. */
+  private ReplicaCompactor compaction;
+
+  /** See {@link ReplicaInput.LimitCompaction}; −1 before the first one. */
+  private ReplicaInput.LimitCompaction compactionLimit = new ReplicaInput.LimitCompaction(-1, 0);
+
+  private PartitionView view;
+  private ReplicaRole role = Idle.UNATTACHED;
+  private long highWatermark;
+  private final RequestIdGenerator ids = new RequestIdGenerator(1);
+  private final UnknownProducerPolicy firstBatches = new UnknownProducerPolicy();
+  private long nextCheckpoint;
+  private long truncatedRecords;
+  private long refusedBatches;
+
+  /** A replica on a node without an object store. */
+  public ReplicaCore(
+      int self, PartitionId partition, ReplicaSettings settings, ReplicationThrottle throttle) {
+    this(self, partition, settings, throttle, null);
+  }
+
+  /**
+   * @param throttle shared by all replicas of the node
+   */
+  public ReplicaCore(
+      int self,
+      PartitionId partition,
+      ReplicaSettings settings,
+      ReplicationThrottle throttle,
+      ArchiveSettings archive) {
+    this.archive = archive;
+    this.self = self;
+    this.throttle = throttle;
+    this.partition = partition;
+    this.settings = settings;
+  }
+
+  /**
+   * @param now monotonic time in nanoseconds, not negative
+   */
+  public List<ReplicaEffect> on(ReplicaInput input, long now) {
+    ReplicaStep step = new ReplicaStep(now);
+    if (input instanceof ReplicaInput.Asked ask) {
+      asked(ask, step);
+    } else if (input instanceof ReplicaInput.LogPersisted persisted) {
+      persisted(persisted.log(), step);
+    } else if (input instanceof ReplicaInput.Answered answer) {
+      if (role instanceof Active active) {
+        active.answered(answer.requestId(), answer.response(), step);
+      }
+    } else if (input instanceof ReplicaInput.RecordsSent sent) {
+      throttle.toFollowers().take(sent.bytes(), now);
+    } else if (input instanceof ReplicaInput.CheckRetention check) {
+      if (role instanceof PartitionLeaderCore leading) {
+        leading.checkRetention(check, step);
+      }
+    } else if (input instanceof ReplicaInput.ArchiveUsed used) {
+      if (role instanceof PartitionLeaderCore leading) {
+        leading.archiveUsed(used, step);
+      }
+    } else if (input instanceof ReplicaInput.TrailerRead read) {
+      if (role instanceof PartitionFollowerCore following) {
+        following.follower().trailerRead(read.requestId(), read.event(), read.failure(), step);
+      }
+    } else if (input instanceof ReplicaInput.CheckCompaction check) {
+      if (mayCompact()) {
+        compaction.check(
+            check, leading() == null ? Map.of() : leading().leader().followers(), step);
+      }
+    } else if (input instanceof ReplicaInput.Cleaned cleaned) {
+      compaction.cleaned(cleaned, step);
+    } else if (input instanceof ReplicaInput.BackupRead read) {
+      if (role instanceof RestoringCore restoring) {
+        restoring.read(read, step);
+      }
+    } else if (input instanceof ReplicaInput.LimitCompaction limit) {
+      compactionLimit = limit;
+    } else if (input instanceof ReplicaInput.IsrAnswered answer) {
+      if (role instanceof PartitionLeaderCore leading) {
+        leading.isrAnswered(answer.requestId(), answer.error(), answer.state(), step);
+      }
+    } else if (input instanceof ReplicaInput.ViewChanged changed) {
+      viewChanged(changed.view(), step);
+    } else if (input instanceof ReplicaInput.LogRecovered recovered) {
+      recovered(recovered.log(), step);
+    } else if (input instanceof ReplicaInput.LogFailed) {
+      end("the leader's disk failed; it is unknown whether the record was written", step);
+    } else if (input instanceof ReplicaInput.Removed) {
+      end("the partition has moved; it is unknown whether the record was written", step);
+    } else if (input instanceof ReplicaInput.TimePassed) {
+      timePassed(step);
+    } else {
+      throw new IllegalArgumentException("unknown input " + input);
+    }
+    afterwards(step);
+    return step.effects();
+  }
+
+  /** Answers waiting readers of a follower when its high watermark has advanced. */
+  private void afterwards(ReplicaStep step) {
+    if (writer != null) {
+      memory.count(writer.log().producers(), step.now());
+    }
+    if (role instanceof Active active) {
+      highWatermark = active.highWatermark();
+    }
+    if (role instanceof PartitionFollowerCore following) {
+      following.answerReaders(step);
+    }
+    if (mayCompact()) {
+      if (archive != null) {
+        compaction.limitBy(uploadLimit());
+      }
+      compaction.advance(view, highWatermark, compactionLimit, step);
+    }
+    if (archive != null && role instanceof PartitionLeaderCore leading) {
+      leading.uploadUpTo(compaction.awaitedUpload(), step);
+    }
+  }
+
+  private UploadCompactionLimit uploadLimit() {
+    if (role instanceof PartitionLeaderCore leading) {
+      return new UploadCompactionLimit(
+          leading.leader().archived(),
+          archive.uploadIntervalMs(),
+          leading.uploads().isUploadingBase());
+    }
+    return new UploadCompactionLimit(
+        role instanceof PartitionFollowerCore following
+            ? following.follower().archived()
+            : FetchResponse.Archived.UNKNOWN,
+        0,
+        false);
+  }
+
+  private boolean mayCompact() {
+    return compaction != null && view != null && role != Idle.ENDED;
+  }
+
+  private void recovered(LogState log, ReplicaStep step) {
+    writer = new LogWriter(log);
+    compaction = new ReplicaCompactor(writer, throttle.cleaning(), settings.retentionCheckMs());
+    highWatermark = log.highWatermark();
+    nextCheckpoint = step.now() + CHECKPOINT_INTERVAL_NANOS;
+    if (view != null && role != Idle.ENDED) {
+      takeRole(step);
+    }
+  }
+
+  private void persisted(LogState log, ReplicaStep step) {
+    LogState before = writer.log();
+    LogEvent event = writer.persisted(log, step);
+    if (event instanceof LogTruncated) {
+      truncatedRecords += before.endOffset() - log.endOffset();
+    }
+    highWatermark = Math.max(log.localStartOffset(), Math.min(highWatermark, log.endOffset()));
+    compaction.persisted(event, before, step);
+    if (role instanceof Active active) {
+      active.persisted(event, step);
+    } else if (role == Idle.AWAITING_WRITE) {
+      takeRole(step);
+    }
+    nextCheckpoint = step.now() + CHECKPOINT_INTERVAL_NANOS;
+  }
+
+  private void end(String message, ReplicaStep step) {
+    endRole(message, step);
+    role = Idle.ENDED;
+    if (writer != null) {
+      writer.close();
+      compaction.releaseTurn();
+      compaction.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, "the replica has stopped", step);
+    }
+  }
+
+  /**
+   * Ignores metadata with an older partition epoch. Metadata with the same leader epoch keeps the
+   * role.
+   */
+  private void viewChanged(PartitionView newer, ReplicaStep step) {
+    PartitionView older = view;
+    if (role == Idle.ENDED
+        || (older != null && newer.state().partitionEpoch() < older.state().partitionEpoch())) {
+      return;
+    }
+    view = newer;
+    if (writer == null) {
+      return;
+    }
+    boolean sameRole =
+        older != null
+            && newer.state().leaderEpoch() == older.state().leaderEpoch()
+            && newer.brokerEpoch() == older.brokerEpoch();
+    if (!sameRole) {
+      endRole("the leadership has moved; it is unknown whether the record was written", step);
+      writer.dropQueued();
+      takeRole(step);
+    } else if (role instanceof Active active) {
+      active.viewChanged(newer, step);
+    }
+  }
+
+  /**
+   * Releases the replica's turns to catch up and to clean, because its actor may end without
+   * further inputs.
+   */
+  public void close() {
+    memory.close();
+    if (role instanceof PartitionFollowerCore following) {
+      following.releaseTurn();
+    } else if (role instanceof RestoringCore restoring) {
+      restoring.releaseTurn();
+    }
+    if (compaction != null) {
+      compaction.releaseTurn();
+    }
+  }
+
+  private void endRole(String message, ReplicaStep step) {
+    refusedBatches = refusedBatches();
+    if (role instanceof Active active) {
+      active.end(currentLeader(), message, step);
+    }
+    role = Idle.UNATTACHED;
+  }
+
+  private void takeRole(ReplicaStep step) {
+    if (!writer.isBusy() && isDroppedBeforeRole(writer.log())) {
+      writer.write(new LogEvent.LogRestarted(writer.log().startOffset()), step);
+    }
+    if (writer.isBusy()) {
+      role = Idle.AWAITING_WRITE;
+      return;
+    }
+    LogState log = writer.log();
+    highWatermark = Math.max(highWatermark, log.cleaning().highWatermark());
+    highWatermark = Math.max(log.startOffset(), Math.min(highWatermark, log.endOffset()));
+    PartitionState state = view.state();
+    if (state.leader() == self) {
+      InSyncReplicas isr = inSyncReplicas(view, ids);
+      PartitionLeaderCore leading =
+          new PartitionLeaderCore(
+              isr,
+              slowFollowers(isr),
+              settings,
+              writer,
+              new LeaderStart(
+                  highWatermark,
+                  firstBatches,
+                  memory,
+                  throttle.toFollowers(),
+                  archive,
+                  ids,
+                  step.now()));
+      role = leading;
+      leading.start(step);
+      report("leading from offset " + log.endOffset(), step);
+    } else if (state.leader() != PartitionState.NO_LEADER) {
+      Identities who =
+          new Identities(
+              partition, self, view.brokerEpoch(), null, state.leader(), state.leaderEpoch());
+      PartitionFollowerCore following =
+          new PartitionFollowerCore(
+              new FollowerCore(who, settings, writer, highWatermark, ids), writer, throttle, disk);
+      role = following;
+      following.start(view, step);
+      report("following broker " + state.leader() + " from offset " + log.endOffset(), step);
+    } else if (view.restore().source() != null) {
+      RestoringCore restoring =
+          new RestoringCore(view.restore().source(), writer, throttle.restores(), disk, ids);
+      role = restoring;
+      restoring.timePassed(step);
+    } else {
+      role = Idle.UNATTACHED;
+    }
+  }
+
+  /** A half copy must not lead, and only the leader that began the copy could complete it. */
+  public boolean isDroppedBeforeRole(LogState log) {
+    return log.isHalfCopied();
+  }
+
+  /** The commit rule that this replica uses as a leader. */
+  public InSyncReplicas inSyncReplicas(PartitionView led, RequestIdGenerator requestIds) {
+    return new InSyncReplicas(self, led, settings, requestIds);
+  }
+
+  public SlowFollowerDetector slowFollowers(InSyncReplicas isr) {
+    return new SlowFollowerDetector(isr, settings);
+  }
+
+  private static void report(String message, ReplicaStep step) {
+    step.add(new ReplicaEffect.Report(false, message));
+  }
+
+  private void asked(ReplicaInput.Asked ask, ReplicaStep step) {
+    ReplicaRequest<?> request = ask.request();
+    String full =
+        request instanceof ProduceRequest && !ask.internal() && isLeader()
+            ? disk.get().refusal()
+            : null;
+    if (full != null) {
+      firstBatches.refused(request, log(), step.now());
+      step.answer(ask.token(), request.refused(ErrorCode.DISK_FULL, currentLeader(), full));
+      return;
+    }
+    if (request instanceof CompactRequest
+        && request.partition().equals(partition)
+        && mayCompact()) {
+      compaction.request(ask.token(), step);
+      return;
+    }
+    if (request instanceof ReadStreamRequest read && request.partition().equals(partition)) {
+      walk(ask.token(), read.walk(), step);
+      return;
+    }
+    // The broker may still replace the log of a replica that it sees as offline.
+    if (role instanceof RestoringCore restoring
+        && !view.state().offline().contains(self)
+        && request.equals(
+            new BackupRequest(partition, leaderEpoch(), BackupRequest.Kind.RESTORED, 0))) {
+      step.answer(ask.token(), restoring.progress());
+      return;
+    }
+    // The topic's ID counts too, because a topic that was created again is a different one.
+    if (role instanceof PartitionLeaderCore leading && request.partition().equals(partition)) {
+      leading.asked(ask, step);
+      return;
+    }
+    ErrorCode error = checkAsNonLeader(request.partition(), request.leaderEpoch());
+    if (error == ErrorCode.NOT_LEADER_OR_FOLLOWER
+        && role instanceof PartitionFollowerCore following
+        && request instanceof FetchRequest fetch
+        && !fetch.isFromReplica()) {
+      following.read(ask.token(), fetch, step);
+      return;
+    }
+    if (role instanceof PartitionFollowerCore following
+        && request.equals(OffsetsForLeaderEpochRequest.wakeUp(partition, leaderEpoch()))) {
+      following.wakeUp(step);
+    }
+    firstBatches.refused(request, log(), step.now());
+    String reason = "broker " + self + " is not the leader of this partition; nothing was written";
+    step.answer(ask.token(), request.refused(error, currentLeader(), reason));
+  }
+
+  private void walk(long token, StreamWalk walk, ReplicaStep step) {
+    LogState log = role == Idle.ENDED ? null : log();
+    long committed =
+        log == null || log.isHalfCopied() ? 0 : Math.min(highWatermark, log.endOffset());
+    if (log == null || walk.offset() >= committed) {
+      step.answer(token, ReadStreamResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE));
+    } else {
+      step.add(new ReplicaEffect.WalkAndAnswer(token, walk, committed, log));
+    }
+  }
+
+  /**
+   * The answer of a broker that runs no replica for the request. It is that of a replica without
+   * metadata. So a leader does not take it for a confirmation of its epoch.
+   */
+  public static <A extends ReplicaResponse> A refusedWithoutReplica(ReplicaRequest<A> request) {
+    return request.refused(
+        request.leaderEpoch() >= 0
+            ? ErrorCode.UNKNOWN_LEADER_EPOCH
+            : ErrorCode.NOT_LEADER_OR_FOLLOWER,
+        "this broker runs no replica of the partition; nothing was written");
+  }
+
+  private CurrentLeader currentLeader() {
+    return new CurrentLeader(leaderId(), leaderEpoch());
+  }
+
+  /**
+   * Checks the epoch before the role: if the request has a newer epoch than this replica, the
+   * sender must wait for it.
+   */
+  private ErrorCode checkAsNonLeader(PartitionId asked, int requestEpoch) {
+    if (!asked.equals(partition)) {
+      return ErrorCode.UNKNOWN_TOPIC_ID;
+    }
+    if (requestEpoch >= 0 && requestEpoch < leaderEpoch()) {
+      return ErrorCode.FENCED_LEADER_EPOCH;
+    }
+    return requestEpoch > leaderEpoch()
+        ? ErrorCode.UNKNOWN_LEADER_EPOCH
+        : ErrorCode.NOT_LEADER_OR_FOLLOWER;
+  }
+
+  private void timePassed(ReplicaStep step) {
+    if (role instanceof Active active) {
+      active.timePassed(step);
+    }
+    if (isCheckpointDue() && step.now() >= nextCheckpoint && !writer.isBusy()) {
+      writer.write(new HighWatermarkCheckpointed(highWatermark), step);
+    }
+    if (role instanceof Active && step.now() >= memory.agesAt()) {
+      writer.write(memory.age(highWatermark, step.now()), step);
+    }
+  }
+
+  private boolean isCheckpointDue() {
+    return role instanceof Active && highWatermark != writer.log().highWatermark();
+  }
+
+  /** When {@link ReplicaInput.TimePassed} is due, on the clock of {@code now}. */
+  public long nextDeadline(long now) {
+    long next =
+        role instanceof Active active
+            ? Math.min(active.nextDeadline(now), memory.agesAt())
+            : Long.MAX_VALUE;
+    next = mayCompact() ? Math.min(next, compaction.nextDeadline()) : next;
+    return isCheckpointDue() && !writer.isBusy() ? Math.min(next, nextCheckpoint) : next;
+  }
+
+  /** Returns whether {@link ReplicaInput.CheckRetention} is needed at intervals. */
+  public boolean checksRetention() {
+    return leaderId() == self && view.topic().hasRetention();
+  }
+
+  /**
+   * Call it before the first input.
+   *
+   * @param space returns the node's last measurement, and does no I/O
+   */
+  public void watchDisk(Supplier<ReplicaInput.Disk> space) {
+    disk = space;
+  }
+
+  /** Call it once, before the first view. */
+  public void countIn(ReplicaMemoryAccount ofNode) {
+    memory = ofNode;
+  }
+
+  /** The notice for the broker when this replica has failed. */
+  public ReplicaNotice failure(String reason, boolean damaged) {
+    int ledEpoch = leaderId() == self ? leaderEpoch() : -1;
+    return new ReplicaNotice.ReplicaFailed(partition, ledEpoch, reason, damaged);
+  }
+
+  public boolean isLeader() {
+    return role instanceof PartitionLeaderCore leading && leading.leader().isStarted();
+  }
+
+  /** Null while this replica is not the leader. */
+  public PartitionLeaderCore leading() {
+    return role instanceof PartitionLeaderCore leading ? leading : null;
+  }
+
+  /** The durable log; null until it is recovered. */
+  public LogState log() {
+    return writer == null ? null : writer.log();
+  }
+
+  public long highWatermark() {
+    return highWatermark;
+  }
+
+  public CompactionStatus compactionStatus() {
+    return compaction == null ? CompactionStatus.NONE : compaction.status();
+  }
+
+  /** Why this replica cannot use the object store; null if it can, or need not. */
+  public String archiveFailure() {
+    if (role instanceof PartitionFollowerCore following) {
+      return following.follower().trailerFailure();
+    }
+    if (role instanceof PartitionLeaderCore leading && archive != null) {
+      return leading.uploads().failure();
+    }
+    return leading() == null || view.topic().tiering() == null && !log().hasRemotePart()
+        ? null
+        : "the topic is tiered, but tidemark.backup.url is not set on this node";
+  }
+
+  /** The epoch by which an unclean election ranks this log. A half copy counts as an empty log. */
+  public int lastEpoch() {
+    return isDroppedBeforeRole(log()) ? -1 : log().lastEpoch();
+  }
+
+  /** Number of records that were truncated since the start, to follow leaders. */
+  public long truncatedRecords() {
+    return truncatedRecords;
+  }
+
+  /**
+   * Number of fetched batches that were rejected since the start, because they were damaged or
+   * misplaced.
+   */
+  public long refusedBatches() {
+    return refusedBatches
+        + (role instanceof PartitionFollowerCore following ? following.badBatches() : 0);
+  }
+
+  /** Returns whether this replica keeps committed records that its leader lacks. */
+  public boolean isAheadOfLeader() {
+    return role instanceof PartitionFollowerCore following && following.isAheadOfLeader();
+  }
+
+  /** −1 until the first metadata has arrived. */
+  public int leaderEpoch() {
+    return view == null ? -1 : view.state().leaderEpoch();
+  }
+
+  public int leaderId() {
+    return view == null ? PartitionState.NO_LEADER : view.state().leader();
+  }
+}

@@ -1,0 +1,41 @@
+package io.tidemark.internal.replica;
+
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.replica.model.PartitionView;
+import io.tidemark.internal.replication.ReplicaStep;
+
+/** What a partition's replica does during one leader epoch. */
+sealed interface ReplicaRole {
+  /** The replica neither leads nor follows. */
+  enum Idle implements ReplicaRole {
+    /** The log is not recovered yet, or the metadata names no leader. */
+    UNATTACHED,
+    /** The next role begins when the previous role's write is durable. */
+    AWAITING_WRITE,
+    /** The log has failed, or the replica was removed. No other role follows. */
+    ENDED
+  }
+
+  /** The replica leads, follows, or reads a backup. */
+  sealed interface Active extends ReplicaRole
+      permits PartitionLeaderCore, PartitionFollowerCore, RestoringCore {
+    /** Handles another replica's answer. Ignores answers to requests of an earlier role. */
+    void answered(long requestId, ReplicaResponse response, ReplicaStep step);
+
+    void persisted(LogEvent event, ReplicaStep step);
+
+    /** Applies metadata with the same leader epoch. */
+    void viewChanged(PartitionView newer, ReplicaStep step);
+
+    void timePassed(ReplicaStep step);
+
+    long nextDeadline(long now);
+
+    long highWatermark();
+
+    /** Fails all waiting requests, so that their senders find the next leader. */
+    void end(CurrentLeader next, String reason, ReplicaStep step);
+  }
+}

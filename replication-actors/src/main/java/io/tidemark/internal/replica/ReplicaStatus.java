@@ -1,0 +1,45 @@
+package io.tidemark.internal.replica;
+
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.compaction.CompactionStatus;
+
+/**
+ * The state of a replica, for monitoring. Its offsets are −1 while it does not run.
+ *
+ * @param bytes size of the records on its disk
+ * @param failure why the replica is offline; null when its log works
+ * @param damaged whether its log has unreadable records
+ * @param aheadOfLeader whether it keeps committed records that its leader lacks
+ */
+public record ReplicaStatus(
+    PartitionId partition,
+    long startOffset,
+    long endOffset,
+    long highWatermark,
+    long bytes,
+    String failure,
+    boolean damaged,
+    CompactionStatus compaction,
+    boolean aheadOfLeader,
+    ArchiveStatus archive) {
+  /** A replica that is neither compacted nor tiered. */
+  public ReplicaStatus(
+      PartitionId partition,
+      long startOffset,
+      long endOffset,
+      long highWatermark,
+      String failure,
+      boolean damaged) {
+    this(
+        partition,
+        startOffset,
+        endOffset,
+        highWatermark,
+        0,
+        failure,
+        damaged,
+        CompactionStatus.NONE,
+        false,
+        ArchiveStatus.NONE);
+  }
+}

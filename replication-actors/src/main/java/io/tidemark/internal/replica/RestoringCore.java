@@ -1,0 +1,145 @@
+package io.tidemark.internal.replica;
+
+import static io.tidemark.internal.retry.RetryState.NEVER;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.replica.model.PartitionView;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replication.LogWriter;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaStep;
+import io.tidemark.internal.replication.throttle.CatchUpScheduler;
+import io.tidemark.internal.retry.Backoff;
+import io.tidemark.internal.retry.RequestIdGenerator;
+import io.tidemark.internal.retry.RetryState;
+import java.util.function.Supplier;
+
+/**
+ * Fills a replica's log from a backup while its partition has no leader. It reads the next event
+ * while the disk writes the last one, and retries each failure. A node's replicas take turns.
+ */
+final class RestoringCore implements ReplicaRole.Active {
+
+  private final LogWriter writer;
+  private final CatchUpScheduler turns;
+  private final Supplier<ReplicaInput.Disk> disk;
+  private final RetryState reading;
+
+  /** Null after the first read, which opens it. */
+  private RestoreState source;
+
+  private final Backoff pauseMs = new Backoff(50, 2_000);
+
+  /** The event that waits for the disk; null for none. */
+  private LogEvent unwritten;
+
+  private boolean complete;
+
+  /** The last read, if it has failed. */
+  private ReplicaInput.BackupRead failed;
+
+  RestoringCore(
+      RestoreState source,
+      LogWriter writer,
+      CatchUpScheduler turns,
+      Supplier<ReplicaInput.Disk> disk,
+      RequestIdGenerator ids) {
+    this.source = source;
+    this.writer = writer;
+    this.turns = turns;
+    this.disk = disk;
+    this.reading = new RetryState(ids);
+  }
+
+  void read(ReplicaInput.BackupRead read, ReplicaStep step) {
+    if (!reading.awaits(read.requestId())) {
+      return;
+    }
+    reading.end(step.now());
+    if (read.failure() != null && failed == null) {
+      step.add(
+          new ReplicaEffect.Report(true, "cannot read the backup, and retries: " + read.failure()));
+      pauseMs.reset();
+    }
+    failed = read.failure() == null ? null : read;
+    unwritten = read.event();
+    complete = failed == null && unwritten == null;
+    if (unwritten == null) {
+      releaseTurn();
+      reading.retryAt(step.now() + pauseMs.next() * ReplicaSettings.NANOS_PER_MS);
+    }
+    timePassed(step);
+  }
+
+  BackupResponse progress() {
+    long end = writer.log().endOffset();
+    if (failed != null && failed.lost()) {
+      return BackupResponse.of(ErrorCode.KAFKA_STORAGE_ERROR, failed.failure(), end);
+    }
+    return BackupResponse.of(
+        complete && !writer.isBusy() ? ErrorCode.NONE : ErrorCode.OFFSET_NOT_AVAILABLE,
+        failed == null ? "" : failed.failure(),
+        end);
+  }
+
+  @Override
+  public void timePassed(ReplicaStep step) {
+    if (unwritten != null && !writer.isBusy()) {
+      writer.write(unwritten, step);
+      unwritten = null;
+    }
+    if (mayRead() && reading.isDue(step.now())) {
+      reading.retryAt(turns.opensAt(this, step.now()));
+      String full = disk.get().refusal();
+      if (reading.isDue(step.now()) && full != null) {
+        read(new ReplicaInput.BackupRead(reading.send(NEVER), null, full, false), step);
+      } else if (reading.isDue(step.now())) {
+        step.add(new ReplicaEffect.ReadBackup(reading.send(NEVER), source, writer.withInFlight()));
+        source = null;
+      }
+    }
+  }
+
+  /** Only the result of an append is known before it is written. */
+  private boolean mayRead() {
+    return !complete
+        && unwritten == null
+        && (!writer.isBusy() || writer.withInFlight().endOffset() > writer.log().endOffset());
+  }
+
+  @Override
+  public long nextDeadline(long now) {
+    return mayRead() ? reading.dueAt() : NEVER;
+  }
+
+  @Override
+  public void persisted(LogEvent event, ReplicaStep step) {
+    timePassed(step);
+  }
+
+  @Override
+  public void answered(long requestId, ReplicaResponse response, ReplicaStep step) {}
+
+  @Override
+  public void viewChanged(PartitionView newer, ReplicaStep step) {}
+
+  @Override
+  public long highWatermark() {
+    return writer.log().highWatermark();
+  }
+
+  void releaseTurn() {
+    turns.leave(this);
+  }
+
+  @Override
+  public void end(CurrentLeader next, String reason, ReplicaStep step) {
+    releaseTurn();
+  }
+}

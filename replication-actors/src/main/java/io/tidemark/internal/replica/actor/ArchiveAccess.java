@@ -1,0 +1,154 @@
+package io.tidemark.internal.replica.actor;
+
+import akka.actor.DeadLetterSuppression;
+import akka.actor.typed.javadsl.ActorContext;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.archive.ArchiveTask;
+import io.tidemark.internal.archive.RemoteLogReader;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.clock.actor.ClusterClock;
+import io.tidemark.internal.log.compaction.BatchSource;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+
+/** Carries out a replica's effects that need the object store, on the node's threads for it. */
+final class ArchiveAccess {
+
+  /**
+   * @param failure null unless a read of the disk or the store has failed
+   */
+  record Ended(ReplicaInput input, Throwable failure)
+      implements ReplicaMessage.Local, DeadLetterSuppression {}
+
+  /**
+   * @param failure null unless the store has failed
+   */
+  record ReadEnded(long token, ReplicaResponse response, String failure)
+      implements ReplicaMessage.Local, DeadLetterSuppression {}
+
+  /**
+   * The other partitions of a Kafka client's fetch wait, too. So the answer is empty after this.
+   */
+  private static final long FETCH_WAIT_MS = 500;
+
+  private static final long SEARCH_WAIT_MS = 20_000;
+
+  private final ActorContext<ReplicaMessage> context;
+  private final NodeObjectStore archive;
+  private final PartitionId partition;
+  private final LogAccess log;
+  private volatile boolean closed;
+
+  /**
+   * @param archive null on a node without a store
+   */
+  ArchiveAccess(
+      ActorContext<ReplicaMessage> context,
+      NodeObjectStore archive,
+      PartitionId partition,
+      LogAccess log) {
+    this.context = context;
+    this.archive = archive;
+    this.partition = partition;
+    this.log = log;
+  }
+
+  void run(ArchiveTask task) {
+    ClusterClock clock = ClusterClock.get(context.getSystem());
+    BatchSource disk = log.sourceOf(task.log());
+    BatchSource source =
+        (from, limit, maxBytes) -> {
+          var batches = disk.read(from, limit, maxBytes);
+          if (closed) {
+            // Another replica of the partition may have its files now.
+            throw new IllegalStateException("the replica has stopped");
+          }
+          return batches;
+        };
+    context.pipeToSelf(
+        archive.upload(() -> task.run(source, archive.folderOf(partition), clock.stampMs())),
+        (progress, failure) ->
+            new Ended(new ReplicaInput.ArchiveUsed(task, progress, reasonOf(failure)), failure));
+  }
+
+  void run(ReplicaEffect.ReadTrailer read) {
+    context.pipeToSelf(
+        remote(it -> it.install(read.startOffset(), read.localStartOffset(), read.epoch())),
+        (event, failure) ->
+            new Ended(
+                new ReplicaInput.TrailerRead(read.requestId(), event, reasonOf(failure)), null));
+  }
+
+  void answer(ReplicaEffect.ReadAndAnswer read) {
+    context.pipeToSelf(
+        remote(it -> it.read(read.log(), read.from(), read.limit(), read.maxBytes()))
+            .thenApply(it -> read.answerWith(it.batches(), it.aborted()))
+            .completeOnTimeout(read.head(), FETCH_WAIT_MS, TimeUnit.MILLISECONDS),
+        (response, failure) ->
+            new ReadEnded(
+                read.token(),
+                failure == null ? response : read.failed(errorOf(failure)),
+                reasonOf(failure)));
+  }
+
+  /** Searches the disk if the store has no such record. */
+  void answer(ReplicaEffect.FindAndAnswer find) {
+    context.pipeToSelf(
+        remote(it -> it.find(find.log(), find.timestamp(), find.limit()))
+            .orTimeout(SEARCH_WAIT_MS, TimeUnit.MILLISECONDS),
+        (found, failure) -> {
+          if (failure == null && found == null) {
+            return new FetchResponder.SearchDisk(find);
+          }
+          ListOffsetsResponse response =
+              failure == null
+                  ? find.answerWith(found)
+                  : ListOffsetsResponse.failed(errorOf(failure), find.notFound().currentLeader());
+          return new ReadEnded(find.token(), response, reasonOf(failure));
+        });
+  }
+
+  private <T> CompletableFuture<T> remote(Function<RemoteLogReader, CompletableFuture<T>> read) {
+    return archive == null
+        ? CompletableFuture.failedFuture(
+            new IllegalStateException(
+                "old records are in an object store, but tidemark.backup.url is not set on this node"))
+        : archive.read(partition, read);
+  }
+
+  /** Readers wait for a store that is away, but not for an object that is lost. */
+  private static ErrorCode errorOf(Throwable failure) {
+    Throwable cause = causeOf(failure);
+    return cause instanceof TimeoutException
+            || cause instanceof ObjectStoreException it && !it.isLost()
+        ? ErrorCode.OFFSET_NOT_AVAILABLE
+        : ErrorCode.KAFKA_STORAGE_ERROR;
+  }
+
+  private static Throwable causeOf(Throwable failure) {
+    return failure instanceof CompletionException ? failure.getCause() : failure;
+  }
+
+  /** The store's own message names the object, which that of its cause may not. */
+  private static String reasonOf(Throwable failure) {
+    if (failure == null) {
+      return null;
+    }
+    return causeOf(failure) instanceof ObjectStoreException it
+        ? it.getMessage()
+        : LogAccess.reasonOf(failure);
+  }
+
+  void close() {
+    closed = true;
+  }
+}

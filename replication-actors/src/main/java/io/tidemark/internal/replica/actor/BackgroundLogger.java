@@ -1,0 +1,62 @@
+package io.tidemark.internal.replica.actor;
+
+import akka.actor.typed.javadsl.ActorContext;
+import java.util.Map;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.MDC;
+
+/**
+ * Logs for the actors that send and answer heartbeats, on another thread. The application's log
+ * file may be on a disk that hangs. Lines are dropped while 10,000 others wait.
+ */
+public final class BackgroundLogger {
+  private static final Executor THREAD =
+      new ThreadPoolExecutor(
+          0,
+          1,
+          10,
+          TimeUnit.SECONDS,
+          new ArrayBlockingQueue<>(10_000),
+          BackgroundLogger::daemon,
+          new ThreadPoolExecutor.DiscardPolicy());
+
+  private final ActorContext<?> context;
+
+  /** Use it only inside of that actor. */
+  public BackgroundLogger(ActorContext<?> context) {
+    this.context = context;
+  }
+
+  private static Thread daemon(Runnable work) {
+    Thread thread = new Thread(work, "tidemark-logging");
+    thread.setDaemon(true);
+    return thread;
+  }
+
+  public void info(String format, Object... arguments) {
+    write(log -> log.info(format, arguments));
+  }
+
+  public void warn(String format, Object... arguments) {
+    write(log -> log.warn(format, arguments));
+  }
+
+  public void error(String format, Object... arguments) {
+    write(log -> log.error(format, arguments));
+  }
+
+  private void write(Consumer<Logger> line) {
+    Logger log = context.getLog();
+    Map<String, String> source = MDC.getCopyOfContextMap();
+    THREAD.execute(
+        () -> {
+          MDC.setContextMap(source == null ? Map.of() : source);
+          line.accept(log);
+        });
+  }
+}

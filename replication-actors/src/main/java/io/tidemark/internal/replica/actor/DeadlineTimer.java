@@ -1,0 +1,61 @@
+package io.tidemark.internal.replica.actor;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.internal.dispatch.PreciseTimer;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.time.Duration;
+
+/**
+ * A single timer for all deadlines of a core. It can fire early. It can also fire up to two
+ * scheduler ticks late, except for delays shorter than that.
+ */
+public final class DeadlineTimer {
+  private static final long NANOS_PER_MS = 1_000_000;
+
+  /** Two ticks of Akka's scheduler with its default setting. */
+  private static final long SHORT_NANOS = 20 * NANOS_PER_MS;
+
+  /** The common origin of all timers, so that their times can be compared. */
+  private static final long ORIGIN = System.nanoTime();
+
+  private final TimerScheduler<ReplicaMessage> timers;
+  private final ReplicaMessage tick;
+  private final PreciseTimer<ReplicaMessage> soon;
+  private long firesAt = Long.MAX_VALUE;
+
+  /**
+   * @param tick the message to send; it is dropped if the actor has stopped
+   */
+  public DeadlineTimer(
+      TimerScheduler<ReplicaMessage> timers, ActorRef<ReplicaMessage> actor, ReplicaMessage tick) {
+    this.timers = timers;
+    this.tick = tick;
+    this.soon = new PreciseTimer<>(actor, tick);
+  }
+
+  /** Monotonic time in nanoseconds, starting at zero. */
+  public long now() {
+    return System.nanoTime() - ORIGIN;
+  }
+
+  public void fired() {
+    firesAt = Long.MAX_VALUE;
+  }
+
+  /** Keeps an earlier timer, because the core then returns its next deadline. */
+  public void schedule(long deadline, long now) {
+    if (deadline >= firesAt) {
+      return;
+    }
+    firesAt = deadline;
+    long wait = deadline - now;
+    if (wait > 0 && wait < SHORT_NANOS) {
+      timers.cancel(tick);
+      soon.scheduleIn(wait);
+    } else {
+      soon.cancel();
+      timers.startSingleTimer(tick, Duration.ofMillis(Math.max(1, wait / NANOS_PER_MS)));
+    }
+  }
+}

@@ -1,0 +1,152 @@
+package io.tidemark.internal.replica.actor;
+
+import akka.actor.typed.javadsl.ActorContext;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.replica.PendingRequests;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.nio.ByteBuffer;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Answers fetches with records, immediately from memory or later from disk. */
+public final class FetchResponder {
+
+  /**
+   * The result of a read from disk; pass it to {@link #wasRead}.
+   *
+   * @param failure null when the read succeeded
+   */
+  public record ReadCompleted(ReplicaEffect.Answer answer, boolean throttled, Throwable failure)
+      implements ReplicaMessage.Local {}
+
+  /** The object store does not have the record of this search. */
+  record SearchDisk(ReplicaEffect.FindAndAnswer find) implements ReplicaMessage.Local {}
+
+  /** Number of bytes that were sent to a throttled follower. */
+  record Sent(int bytes) implements ReplicaMessage.Local {}
+
+  private static final Logger LOG = LoggerFactory.getLogger(FetchResponder.class);
+
+  /**
+   * Minimum interval between two error reports, because readers repeat failed fetches at their
+   * offsets.
+   */
+  private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private final ActorContext<ReplicaMessage> context;
+  private final Supplier<String> name;
+  private final int broker;
+  private final LogAccess log;
+  private final PendingRequests pendingRequests;
+
+  private long loggedAt = System.nanoTime() - QUIET_NANOS;
+
+  /**
+   * @param name readable name of the partition
+   */
+  public FetchResponder(
+      ActorContext<ReplicaMessage> context,
+      Supplier<String> name,
+      int broker,
+      LogAccess log,
+      PendingRequests pendingRequests) {
+    this.context = context;
+    this.name = name;
+    this.broker = broker;
+    this.log = log;
+    this.pendingRequests = pendingRequests;
+  }
+
+  public void answer(ReplicaEffect.ReadAndAnswer read) {
+    ByteBuffer cached = log.cached(read.from(), read.limit(), read.maxBytes());
+    if (cached != null) {
+      answer(new ReplicaEffect.Answer(read.token(), read.answerWith(cached)), read.throttled());
+      return;
+    }
+    context.pipeToSelf(
+        log.read(read),
+        (response, failure) ->
+            new ReadCompleted(
+                new ReplicaEffect.Answer(
+                    read.token(),
+                    failure == null ? read.checked(response, log.state()) : lost(read, failure)),
+                read.throttled(),
+                failure));
+  }
+
+  /** Searches the disk for the first record with a timestamp. */
+  public void answer(ReplicaEffect.FindAndAnswer find) {
+    context.pipeToSelf(
+        log.find(find.log(), find.timestamp(), find.limit()),
+        (found, failure) ->
+            new ReadCompleted(
+                new ReplicaEffect.Answer(
+                    find.token(),
+                    failure == null
+                        ? find.checked(find.answerWith(found), log.state())
+                        : lost(find, failure)),
+                false,
+                failure));
+  }
+
+  /** Reads a page of a stream from disk. */
+  void answer(ReplicaEffect.WalkAndAnswer walk) {
+    context.pipeToSelf(
+        log.read(walk),
+        (page, failure) ->
+            new ReadCompleted(
+                new ReplicaEffect.Answer(
+                    walk.token(),
+                    failure == null
+                        ? page
+                        : ReadStreamResponse.failed(lost(walk.walk().offset(), failure))),
+                false,
+                failure));
+  }
+
+  public void wasRead(ReadCompleted read) {
+    answer(read.answer(), read.throttled());
+  }
+
+  private void answer(ReplicaEffect.Answer answer, boolean throttled) {
+    pendingRequests.answer(answer.token(), answer.response());
+    if (throttled && answer.response() instanceof FetchResponse fetch) {
+      context.getSelf().tell(new Sent(fetch.records().remaining()));
+    }
+  }
+
+  private FetchResponse lost(ReplicaEffect.ReadAndAnswer read, Throwable failure) {
+    return read.failed(lost(read.from(), failure));
+  }
+
+  private ErrorCode lost(long offset, Throwable failure) {
+    long now = System.nanoTime();
+    if (now - loggedAt >= QUIET_NANOS) {
+      loggedAt = now;
+      LOG.error(
+          "cannot read {} on broker {} at offset {}; readers retry",
+          name.get(),
+          broker,
+          offset,
+          failure);
+    }
+    return ErrorCode.KAFKA_STORAGE_ERROR;
+  }
+
+  private ListOffsetsResponse lost(ReplicaEffect.FindAndAnswer find, Throwable failure) {
+    LOG.error(
+        "cannot search {} on broker {} for time {}; readers retry",
+        name.get(),
+        broker,
+        find.timestamp(),
+        failure);
+    return ListOffsetsResponse.failed(
+        ErrorCode.KAFKA_STORAGE_ERROR, find.notFound().currentLeader());
+  }
+}

@@ -1,0 +1,243 @@
+package io.tidemark.internal.replica.actor;
+
+import akka.actor.typed.ActorRef;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.replica.ReplicaStatus;
+import io.tidemark.internal.replica.leader.ProduceValidation;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replica.model.ReplicaTopicConfig;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * The replicas that run in this process. Each replica adds and removes itself. Others in the
+ * process find it here without sending a message. Thread-safe.
+ */
+public final class LocalReplicas {
+  /**
+   * A request from this process that has already passed the {@code RequestGate}.
+   *
+   * @param internal whether it comes from a coordinator on this broker. Only such requests can
+   *     write to an internal topic. The flag is not part of the wire format, so clients cannot set
+   *     it
+   * @param answer receives the answer on the replica's thread; receives nothing when the replica
+   *     stops
+   */
+  public record Request(
+      ReplicaRequest<?> request, boolean internal, Consumer<ReplicaResponse> answer)
+      implements ReplicaMessage.Local {
+
+    @SuppressWarnings("unchecked")
+    static <A extends ReplicaResponse> Request of(
+        ReplicaRequest<A> request, boolean internal, Consumer<A> answer) {
+      return new Request(request, internal, response -> answer.accept((A) response));
+    }
+  }
+
+  /** See {@link ReplicaInput.LimitCompaction}. A replica that restarts needs it again. */
+  record LimitCompaction(ReplicaInput.LimitCompaction limit) implements ReplicaMessage.Local {}
+
+  private static final String STOPPED =
+      "the replica has stopped; it is unknown whether the record was written";
+
+  /** A running replica and its unanswered requests. */
+  private record Running(
+      ActorRef<ReplicaMessage> ref,
+      Set<Pending<?>> pending,
+      ReplicaOffsets offsets,
+      AtomicReference<ReplicaTopicConfig> rules) {}
+
+  /**
+   * A request and its answer. The thread that removes it from the replica's set sends the answer,
+   * so there is exactly one.
+   */
+  private static final class Pending<A extends ReplicaResponse> {
+    private final ReplicaRequest<A> request;
+    private final Consumer<A> answer;
+
+    Pending(ReplicaRequest<A> request, Consumer<A> answer) {
+      this.request = request;
+      this.answer = answer;
+    }
+
+    void refuse(String reason) {
+      answer.accept(
+          request.refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, CurrentLeader.UNKNOWN, reason));
+    }
+  }
+
+  private final Map<PartitionId, Running> running = new ConcurrentHashMap<>();
+
+  private final Map<PartitionId, BiConsumer<SessionRequest, Consumer<Response>>> standbys =
+      new ConcurrentHashMap<>();
+
+  private volatile Supplier<List<PartitionId>> loaded = List::of;
+
+  /** From now on, the partition's replica passes session requests to this standby. */
+  public void attach(
+      PartitionId partition, BiConsumer<SessionRequest, Consumer<Response>> standby) {
+    standbys.put(partition, standby);
+  }
+
+  public void detach(PartitionId partition) {
+    standbys.remove(partition);
+  }
+
+  public void setLoaded(Supplier<List<PartitionId>> source) {
+    loaded = source;
+  }
+
+  /** The partitions with loaded standbys. */
+  public List<PartitionId> loaded() {
+    return loaded.get();
+  }
+
+  void askStandby(SessionRequest request, Consumer<Response> answer) {
+    BiConsumer<SessionRequest, Consumer<Response>> standby = standbys.get(request.partition());
+    if (standby == null) {
+      String reason = "the node of this replica has not started this type; call init on each node";
+      answer.accept(request.refused(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, reason));
+    } else {
+      standby.accept(request, answer);
+    }
+  }
+
+  /** Has no effect unless the replica runs. */
+  public void limitCompaction(PartitionId partition, ReplicaInput.LimitCompaction limit) {
+    ActorRef<ReplicaMessage> replica = find(partition);
+    if (replica != null) {
+      replica.tell(new LimitCompaction(limit));
+    }
+  }
+
+  /** Returns where the replica publishes its offsets. */
+  ReplicaOffsets enter(PartitionId partition, ActorRef<ReplicaMessage> replica) {
+    ReplicaOffsets offsets = new ReplicaOffsets();
+    running.put(
+        partition,
+        new Running(replica, ConcurrentHashMap.newKeySet(), offsets, new AtomicReference<>()));
+    return offsets;
+  }
+
+  /** Publishes the rules by which a replica accepts batches. */
+  void applies(PartitionId partition, ReplicaTopicConfig rules) {
+    Running found = running.get(partition);
+    if (found != null) {
+      found.rules().set(rules);
+    }
+  }
+
+  /** Removes a replica, unless a new one of the same partition has already been added. */
+  void leave(PartitionId partition, ActorRef<ReplicaMessage> replica) {
+    Running left = running.get(partition);
+    if (left != null && left.ref().equals(replica)) {
+      running.remove(partition, left);
+      left.pending().forEach(each -> refuse(left, each));
+    }
+  }
+
+  private static void refuse(Running left, Pending<?> pending) {
+    if (left.pending().remove(pending)) {
+      pending.refuse(STOPPED);
+    }
+  }
+
+  /** The last epoch in which the running replica has served as the leader; −1 for none. */
+  public int ledEpoch(PartitionId partition) {
+    Running found = running.get(partition);
+    return found == null ? -1 : found.offsets().ledEpoch();
+  }
+
+  /** Returns null when no replica of the partition runs here. */
+  public ActorRef<ReplicaMessage> find(PartitionId partition) {
+    Running found = running.get(partition);
+    return found == null ? null : found.ref();
+  }
+
+  /**
+   * Sends a request to the local replica.
+   *
+   * @param answer receives exactly one answer, even if the replica stops
+   * @param <A> type of the response
+   */
+  public <A extends ReplicaResponse> void ask(ReplicaRequest<A> request, Consumer<A> answer) {
+    ask(request, false, answer);
+  }
+
+  /**
+   * Like {@link #ask}, but checks a compressed batch on the caller's thread. A few bytes of it can
+   * take long, and the replica's thread also serves the followers.
+   *
+   * @return how many bytes it has decompressed
+   */
+  public int produce(ProduceRequest request, Consumer<ProduceResponse> answer) {
+    Running found = running.get(request.partition());
+    ReplicaTopicConfig rules = found == null ? null : found.rules().get();
+    if (rules == null || !RecordBatch.isCompressedIn(request.batches())) {
+      ask(request, answer);
+      return 0;
+    }
+    ProduceValidation check = ProduceValidation.of(request.batches(), rules);
+    if (check.batch() == null) {
+      answer.accept(request.refused(check.error(), CurrentLeader.UNKNOWN, check.reason()));
+    } else {
+      ask(request.withChecked(check.batch().buffer()), answer);
+    }
+    return check.decompressedBytes();
+  }
+
+  /**
+   * @param internal whether the request comes from a coordinator of this broker
+   */
+  public <A extends ReplicaResponse> void ask(
+      ReplicaRequest<A> request, boolean internal, Consumer<A> answer) {
+    Running found = running.get(request.partition());
+    Pending<A> pending = new Pending<>(request, answer);
+    if (found == null) {
+      pending.refuse("this broker runs no replica of the partition; nothing was written");
+      return;
+    }
+    found.pending().add(pending);
+    Request once =
+        Request.of(
+            request,
+            internal,
+            response -> {
+              if (found.pending().remove(pending)) {
+                answer.accept(response);
+              }
+            });
+    if (request instanceof SessionRequest call) {
+      askStandby(call, response -> once.answer().accept((ReplicaResponse) response));
+    } else {
+      found.ref().tell(once);
+    }
+    if (running.get(request.partition()) != found) {
+      // The replica may have stopped before this request was added, and would not answer it.
+      refuse(found, pending);
+    }
+  }
+
+  /** A replica's offsets, with what its broker knows about its log. */
+  public ReplicaStatus status(PartitionId partition, String failure, boolean damaged) {
+    Running found = running.get(partition);
+    return (found == null ? new ReplicaOffsets() : found.offsets())
+        .status(partition, failure, damaged);
+  }
+}

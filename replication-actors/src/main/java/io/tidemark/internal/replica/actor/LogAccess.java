@@ -1,0 +1,263 @@
+package io.tidemark.internal.replica.actor;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ChildFailed;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.Terminated;
+import akka.actor.typed.javadsl.ActorContext;
+import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.clock.actor.ClusterClock;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.actor.PartitionLog;
+import io.tidemark.internal.log.compaction.BatchSource;
+import io.tidemark.internal.log.compaction.CleanerProgress;
+import io.tidemark.internal.log.compaction.LogCleaner;
+import io.tidemark.internal.log.read.BatchReader;
+import io.tidemark.internal.log.read.JournalEntrySource;
+import io.tidemark.internal.log.read.SingleBatchReader;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.record.FileRegion;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.stream.StreamWalk;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Gives a replica's actor access to its log: the event-sourced child that writes it, the cache of
+ * its end, and the disk.
+ */
+public final class LogAccess {
+
+  /**
+   * Where logs are stored.
+   *
+   * @param journal path of the journal plugin's settings
+   * @param snapshotStore path of the snapshot store's settings
+   * @param source reads events back from the journal
+   * @param cacheBudget memory limit for all caches of the node
+   * @param diskFull returns why records are rejected; null while there is enough disk space
+   * @param freeBytes returns the free disk space that a cleaning pass may use
+   */
+  public record StorageContext(
+      String journal,
+      String snapshotStore,
+      JournalEntrySource source,
+      LogTailCache.Budget cacheBudget,
+      Supplier<String> diskFull,
+      LongSupplier freeBytes) {}
+
+  public static final String CLIENT_DISPATCHER = "tidemark.client-dispatcher";
+  private static final String DISK_DISPATCHER = "tidemark.disk-dispatcher";
+
+  private final Supplier<ActorRef<PartitionLog.Command>> starter;
+  private final BatchReader reader;
+  private final SingleBatchReader finder;
+  private final LogTailCache cache;
+  private final FetchBufferRecycler fetched;
+  private final Executor blocking;
+  private final Executor forClients;
+  private final Supplier<String> diskFull;
+  private final LongSupplier freeBytes;
+  private final ClusterClock clock;
+  private ActorRef<PartitionLog.Command> writer;
+  private LogEvent writing;
+  private LogState state = LogState.EMPTY;
+
+  /**
+   * Starts the log's actor as a watched child.
+   *
+   * @param owner receives its notices
+   */
+  public LogAccess(
+      ActorContext<ReplicaMessage> context,
+      StorageContext place,
+      String persistenceId,
+      ActorRef<PartitionLog.Notice> owner) {
+    this.reader = new BatchReader(place.source(), persistenceId);
+    this.finder = new SingleBatchReader(place.source(), persistenceId);
+    this.cache = new LogTailCache(place.cacheBudget());
+    this.fetched = new FetchBufferRecycler(DataChannels.get(context.getSystem())::release);
+    this.diskFull = place.diskFull();
+    this.clock = ClusterClock.get(context.getSystem());
+    this.freeBytes = place.freeBytes();
+    this.blocking =
+        context.getSystem().dispatchers().lookup(DispatcherSelector.fromConfig(DISK_DISPATCHER));
+    this.forClients =
+        context.getSystem().dispatchers().lookup(DispatcherSelector.fromConfig(CLIENT_DISPATCHER));
+    this.starter =
+        () -> {
+          ActorRef<PartitionLog.Command> child =
+              context.spawn(
+                  ActorFailurePolicy.OWNER_DECIDES.supervise(
+                      PartitionLog.create(
+                          persistenceId, place.journal(), place.snapshotStore(), owner)),
+                  "log",
+                  DispatcherSelector.sameAsParent());
+          context.watch(child);
+          return child;
+        };
+    this.writer = starter.get();
+  }
+
+  /** Starts the log's actor again after it has failed. The recovered log may have more records. */
+  public void recover() {
+    cache.clear();
+    writing = null;
+    writer = starter.get();
+  }
+
+  ReplicaInput.Disk disk() {
+    return new ReplicaInput.Disk(freeBytes.getAsLong(), diskFull.get());
+  }
+
+  FetchBufferRecycler fetched() {
+    return fetched;
+  }
+
+  void recovered(LogState recovered) {
+    state = recovered;
+  }
+
+  /** The log after its last durable event. */
+  LogState state() {
+    return state;
+  }
+
+  public void persist(LogEvent event) {
+    writing = event;
+    writer.tell(new PartitionLog.Persist(event));
+  }
+
+  /** Stops the log's actor after the write and the snapshot that may be in flight. */
+  public void stop() {
+    writer.tell(new PartitionLog.Stop());
+  }
+
+  /** The event in flight is durable, so its records can be read. */
+  public void persisted(LogState after) {
+    state = after;
+    if (writing instanceof LogEvent.BatchesAppended appended && fetched.release(appended)) {
+      cache.clear();
+    } else if (writing instanceof LogEvent.BatchesAppended appended) {
+      cache.append(appended.content().list(), System.nanoTime());
+    } else if (writing instanceof LogEvent.LogTruncated) {
+      cache.truncate(state.endOffset());
+    } else if (writing instanceof LogEvent.LogRestarted
+        || writing instanceof LogEvent.RemotePartInstalled
+        || writing instanceof LogEvent.SnapshotInstalled) {
+      cache.clear();
+    }
+    writing = null;
+  }
+
+  /** Returns whether the cache still has batches. */
+  public boolean expireCache() {
+    return cache.expire(System.nanoTime());
+  }
+
+  /** Returns the batches if they are in memory; otherwise null. */
+  public ByteBuffer cached(long from, long limit, int maxBytes) {
+    fetched.read(System.nanoTime());
+    // The cache may still have batches that a pass has replaced.
+    return from < state.cleaning().highWatermark() ? null : cache.read(from, limit, maxBytes);
+  }
+
+  /** Reads the log in this state, and blocks on the disk. */
+  BatchSource sourceOf(LogState log) {
+    return (from, limit, maxBytes) -> unchecked(() -> reader.read(log, from, limit, maxBytes));
+  }
+
+  /** Runs one step of a pass, on another thread than the actor's. */
+  CompletionStage<CleanerProgress> clean(LogCleaner cleaner) {
+    BatchSource source = sourceOf(cleaner.plan().log());
+    return offThread(() -> cleaner.step(source, clock.now().latestMs()));
+  }
+
+  /** Reads the batches from disk, on another thread than the actor's. */
+  public CompletionStage<ByteBuffer> read(LogState log, long from, long limit, int maxBytes) {
+    return offThread(() -> reader.read(log, from, limit, maxBytes));
+  }
+
+  /** Reads the answer to a fetch from disk, on another thread than the actor's. */
+  CompletionStage<FetchResponse> read(ReplicaEffect.ReadAndAnswer read) {
+    // Only the ports for clients ask for regions of files.
+    return offThread(
+        read.zeroCopy() ? forClients : blocking,
+        () -> {
+          List<FileRegion> regions =
+              reader.locate(read.log(), read.from(), read.regionLimit(), read.maxBytes());
+          return regions.isEmpty()
+              ? read.answerUpToGap(
+                  reader.read(read.log(), read.from(), read.limit(), read.maxBytes()))
+              : read.head().withRegions(regions);
+        });
+  }
+
+  /**
+   * Finds the first record with this timestamp or a later one; null when there is none. Runs on
+   * another thread than the actor's.
+   */
+  public CompletionStage<BatchReader.OffsetAndTimestamp> find(
+      LogState log, long timestamp, long limit) {
+    return offThread(forClients, () -> reader.find(log, timestamp, limit));
+  }
+
+  /** Reads a page of a stream from disk, on another thread than the actor's. */
+  CompletionStage<ReadStreamResponse> read(ReplicaEffect.WalkAndAnswer read) {
+    StreamWalk.Batches batches = offset -> finder.find(read.log(), offset, read.committed());
+    return offThread(() -> ReadStreamResponse.of(read.walk().read(batches)));
+  }
+
+  private interface DiskRead<T> {
+    T run() throws IOException;
+  }
+
+  private <T> CompletionStage<T> offThread(DiskRead<T> read) {
+    return offThread(blocking, read);
+  }
+
+  private static <T> CompletionStage<T> offThread(Executor threads, DiskRead<T> read) {
+    return CompletableFuture.supplyAsync(() -> unchecked(read), threads);
+  }
+
+  private static <T> T unchecked(DiskRead<T> read) {
+    try {
+      return read.run();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Why the log's actor has ended; its owner watches it. */
+  public static Throwable failureOf(Terminated terminated) {
+    return terminated instanceof ChildFailed failed
+        ? failed.getCause()
+        : new IllegalStateException("the log's actor has stopped");
+  }
+
+  /** The message of the original cause, because the outer exceptions only repeat it. */
+  public static String reasonOf(Throwable failure) {
+    Throwable cause = failure;
+    while (cause.getCause() != null) {
+      cause = cause.getCause();
+    }
+    return cause.getMessage() == null ? cause.toString() : cause.getMessage();
+  }
+
+  /** Returns the cache's memory to the node's budget. */
+  public void close() {
+    cache.clear();
+  }
+}

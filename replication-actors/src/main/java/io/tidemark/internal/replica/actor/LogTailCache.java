@@ -1,0 +1,176 @@
+package io.tidemark.internal.replica.actor;
+
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Keeps the newest batches of one log in memory, so that followers and readers that keep up need no
+ * disk reads.
+ *
+ * <p>Invariant: it contains consecutive batches up to the log's durable end.
+ */
+public final class LogTailCache {
+
+  /**
+   * Maximum memory for all caches of a node, in bytes. An eighth is reserved for small caches. A
+   * cache evicts only its own batches, so a few large ones would otherwise send the readers of all
+   * other logs to the disk.
+   */
+  public static final class Budget {
+    private final MemoryAccount used;
+    private final AtomicLong usedBySmall = new AtomicLong();
+
+    public Budget(MemoryBudget memory) {
+      this.used = memory.open(MemoryCategory.TAIL_CACHE, "logs");
+    }
+
+    private boolean isExceeded(long cacheBytes) {
+      long maxBytes = used.limit();
+      long reserved = maxBytes / 8;
+      return cacheBytes > SMALL_BYTES
+          ? used.bytes() > maxBytes - reserved
+          : used.bytes() > maxBytes && usedBySmall.get() > reserved;
+    }
+
+    private void resized(long from, long to) {
+      used.add(to - from);
+      usedBySmall.addAndGet((to > SMALL_BYTES ? 0 : to) - (from > SMALL_BYTES ? 0 : from));
+    }
+  }
+
+  private static final int SMALL_BYTES = 64 << 10;
+  private static final int LAST_BYTES = 1 << 10;
+
+  /** Maximum memory for one log. */
+  private static final int MAX_BYTES = 4 << 20;
+
+  /**
+   * How long batches are kept. Readers that keep up have read them long before that. Keeping them
+   * longer causes pauses, because the garbage collector copies all live objects.
+   */
+  private static final long ENOUGH_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /**
+   * An answer of at least this size is sent without copying. Batches that lie elsewhere in memory
+   * are not added to it.
+   */
+  private static final int ENOUGH_BYTES = 128 << 10;
+
+  private final Budget budget;
+
+  /** The batches by base offset; a log with small batches can have thousands. */
+  private final NavigableMap<Long, RecordBatch> batches = new TreeMap<>();
+
+  private long bytes;
+
+  /** Batches before this offset are older than {@code turned}, a time in nanoseconds. */
+  private long older;
+
+  private long turned;
+  private long appendedAt;
+
+  public LogTailCache(Budget budget) {
+    this.budget = budget;
+  }
+
+  /**
+   * Adds batches that were appended to the log.
+   *
+   * @param now nanoseconds from any origin
+   */
+  public void append(List<RecordBatch> appended, long now) {
+    appendedAt = now;
+    if (batches.isEmpty()) {
+      turn(now);
+    } else if (now - turned >= ENOUGH_NANOS) {
+      while (!batches.isEmpty() && batches.firstKey() < older) {
+        removeFirst();
+      }
+      turn(now);
+    }
+    for (RecordBatch batch : appended) {
+      batches.put(batch.baseOffset(), batch);
+      count(batch.sizeInBytes());
+    }
+    // A large last batch must go, too: a node can have thousands of logs.
+    while (batches.size() > 1 && bytes > MAX_BYTES
+        || (batches.size() > 1 || bytes > LAST_BYTES) && budget.isExceeded(bytes)) {
+      removeFirst();
+    }
+  }
+
+  /**
+   * Gives the memory of an idle log to the others.
+   *
+   * @return whether batches are left
+   */
+  public boolean expire(long now) {
+    if (now - appendedAt >= ENOUGH_NANOS) {
+      clear();
+    }
+    return !batches.isEmpty();
+  }
+
+  private void turn(long now) {
+    older = batches.isEmpty() ? 0 : batches.lastEntry().getValue().nextOffset();
+    turned = now;
+  }
+
+  private void removeFirst() {
+    count(-batches.pollFirstEntry().getValue().sizeInBytes());
+  }
+
+  public void truncate(long endOffset) {
+    while (!batches.isEmpty() && batches.lastEntry().getValue().lastOffset() >= endOffset) {
+      count(-batches.pollLastEntry().getValue().sizeInBytes());
+    }
+  }
+
+  public void clear() {
+    count(-bytes);
+    batches.clear();
+  }
+
+  private void count(long change) {
+    budget.resized(bytes, bytes + change);
+    bytes += change;
+  }
+
+  /**
+   * Returns batches of the range [{@code from}, {@code limit}), at most {@code maxBytes} but at
+   * least one batch. Returns null when {@code from} is before the cached batches.
+   */
+  public ByteBuffer read(long from, long limit, int maxBytes) {
+    Long first = batches.floorKey(from);
+    if (first == null) {
+      return null;
+    }
+    List<RecordBatch> found = new ArrayList<>();
+    RecordBatch last = null;
+    int size = 0;
+    for (RecordBatch batch : batches.tailMap(first, true).values()) {
+      if (batch.baseOffset() >= limit || (size > 0 && size + batch.sizeInBytes() > maxBytes)) {
+        break;
+      }
+      if (size >= ENOUGH_BYTES && !batch.isBehind(last)) {
+        break;
+      }
+      if (batch.nextOffset() > from) {
+        found.add(batch);
+        size += batch.sizeInBytes();
+        last = batch;
+      }
+    }
+    return RecordBatches.join(found);
+  }
+}

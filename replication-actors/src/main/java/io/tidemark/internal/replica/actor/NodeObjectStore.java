@@ -1,0 +1,163 @@
+package io.tidemark.internal.replica.actor;
+
+import io.tidemark.internal.archive.ArchiveSettings;
+import io.tidemark.internal.archive.RemoteLogReader;
+import io.tidemark.internal.archive.RemoteReadCache;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.archive.store.ObjectStore;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.catalog.FencedObjectStore;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.PartitionId;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * A node's object store, and the only threads that its replicas let wait for it. Uploads and reads
+ * have their own, so that neither starves the other. They are daemons, so a store that hangs does
+ * not keep the process alive.
+ */
+public final class NodeObjectStore implements AutoCloseable {
+
+  private static final Duration READ_TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration UPLOAD_TIMEOUT = Duration.ofMinutes(15);
+
+  private final FencedObjectStore store;
+  private final ArchiveSettings settings;
+  private final Supplier<UUID> clusterId;
+  private final ThreadPoolExecutor uploads = pool("tidemark-upload", 4, 100_000);
+  private final ThreadPoolExecutor reads = pool("tidemark-remote-read", 8, 1_000);
+  private final RemoteReadCache cache;
+  private final MemoryAccount uploading;
+  private volatile CompletableFuture<?> announcing = CompletableFuture.completedFuture(null);
+
+  /**
+   * @param clusterId returns null until this node has metadata
+   */
+  public NodeObjectStore(
+      FencedObjectStore store,
+      ArchiveSettings settings,
+      Supplier<UUID> clusterId,
+      MemoryBudget memory) {
+    this.store = store;
+    this.settings = settings;
+    this.clusterId = clusterId;
+    this.cache =
+        new RemoteReadCache(
+            it -> run(reads, READ_TIMEOUT, it), memory.open(MemoryCategory.ARCHIVE, "cache"));
+    this.uploading = memory.open(MemoryCategory.ARCHIVE, "uploads");
+  }
+
+  private static ThreadPoolExecutor pool(String name, int threads, int waiting) {
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            threads,
+            threads,
+            1,
+            TimeUnit.MINUTES,
+            new LinkedBlockingQueue<>(waiting),
+            work -> {
+              Thread thread = new Thread(work, name);
+              thread.setDaemon(true);
+              return thread;
+            });
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
+  }
+
+  public ObjectStore store() {
+    return store;
+  }
+
+  /**
+   * Shows the other nodes that this one uses the store. Call it regularly, from one thread: a node
+   * that leads nothing makes no other call. Uploads report the store's failures.
+   */
+  public void announce(Runnable call) {
+    if (announcing.isDone()) {
+      // The threads for uploads may all wait for the controller, which needs this call.
+      announcing =
+          run(
+              reads,
+              READ_TIMEOUT,
+              () -> {
+                call.run();
+                return call;
+              });
+    }
+  }
+
+  ArchiveSettings settings() {
+    return settings;
+  }
+
+  PartitionFolder folderOf(PartitionId id) {
+    UUID cluster = clusterId.get();
+    if (cluster == null) {
+      throw new ObjectStoreException("this node does not know its cluster's id yet", null);
+    }
+    return PartitionFolder.of(store, cluster, id.topicId(), id.partition());
+  }
+
+  <T> CompletableFuture<T> read(
+      PartitionId id, Function<RemoteLogReader, CompletableFuture<T>> read) {
+    return CompletableFuture.completedFuture(id)
+        .thenCompose(it -> read.apply(new RemoteLogReader(folderOf(it), cache)));
+  }
+
+  <T> CompletableFuture<T> upload(Supplier<T> task) {
+    return run(
+        uploads,
+        UPLOAD_TIMEOUT,
+        () -> {
+          uploading.add(settings.objectBytes());
+          try {
+            return store.asWriter(task);
+          } finally {
+            uploading.add(-settings.objectBytes());
+          }
+        });
+  }
+
+  /** A call that has timed out in the queue is skipped. */
+  private <T> CompletableFuture<T> run(ThreadPoolExecutor pool, Duration limit, Supplier<T> call) {
+    CompletableFuture<T> result;
+    try {
+      result = CompletableFuture.supplyAsync(call, pool);
+    } catch (RejectedExecutionException e) {
+      return CompletableFuture.failedFuture(silent("has too many calls that wait"));
+    }
+    return result
+        .orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedFuture(
+                    failure instanceof TimeoutException
+                        ? silent("has not answered for " + limit.toMinutes() + " minutes")
+                        : failure));
+  }
+
+  private ObjectStoreException silent(String what) {
+    return new ObjectStoreException("the store " + store.urlOf("") + " " + what, null);
+  }
+
+  @Override
+  public void close() {
+    // No interrupts, because they would close the files of a log.
+    uploads.getQueue().clear();
+    reads.getQueue().clear();
+    uploads.shutdown();
+    reads.shutdown();
+    store.close();
+  }
+}

@@ -1,0 +1,43 @@
+package io.tidemark.internal.replica.actor;
+
+import akka.actor.DeadLetterSuppression;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.javadsl.ActorContext;
+import io.tidemark.internal.catalog.BackupCatalogProvider;
+import io.tidemark.internal.catalog.BackupLogReader;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.wire.ReplicaMessage;
+
+/** Reads a backup for one replica, on threads that may wait for a store. */
+public final class ReplicaBackupReader {
+
+  private static final String DISPATCHER = "tidemark.restore-dispatcher";
+
+  record Read(ReplicaInput.BackupRead input)
+      implements ReplicaMessage.Local, DeadLetterSuppression {}
+
+  private final BackupCatalogProvider catalogs;
+  private final PartitionId partition;
+  private BackupLogReader source;
+
+  ReplicaBackupReader(BackupCatalogProvider catalogs, PartitionId partition) {
+    this.catalogs = catalogs;
+    this.partition = partition;
+  }
+
+  void read(ReplicaEffect.ReadBackup read, ActorContext<ReplicaMessage> context) {
+    if (read.begins() != null) {
+      source = new BackupLogReader(catalogs, read.begins(), partition);
+    }
+    BackupLogReader log = source;
+    ActorRef<ReplicaMessage> self = context.getSelf();
+    context
+        .getSystem()
+        .dispatchers()
+        .lookup(DispatcherSelector.fromConfig(DISPATCHER))
+        .execute(() -> self.tell(new Read(ReplicaInput.BackupRead.of(read, log))));
+  }
+}

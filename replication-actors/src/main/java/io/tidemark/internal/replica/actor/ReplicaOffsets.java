@@ -1,0 +1,83 @@
+package io.tidemark.internal.replica.actor;
+
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.ArchiveStatus;
+import io.tidemark.internal.replica.ReplicaCore;
+import io.tidemark.internal.replica.ReplicaStatus;
+import io.tidemark.internal.replica.compaction.CompactionStatus;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+
+/** A replica's offsets for other threads. Its actor sets them without locks or allocation. */
+final class ReplicaOffsets {
+  private final AtomicLong start = new AtomicLong(-1);
+  private final AtomicLong end = new AtomicLong(-1);
+  private final AtomicLong highWatermark = new AtomicLong(-1);
+  private final AtomicLong bytes = new AtomicLong();
+
+  private final AtomicBoolean aheadOfLeader = new AtomicBoolean();
+  private final AtomicReference<CompactionStatus> compaction =
+      new AtomicReference<>(CompactionStatus.NONE);
+
+  private final AtomicLong localStart = new AtomicLong();
+  private final AtomicReference<String> archiveFailure = new AtomicReference<>();
+  private final AtomicInteger ledEpoch = new AtomicInteger(-1);
+  private volatile String readFailure;
+  private volatile long readFailedAt;
+
+  /** Returns whether the failure is news. It stays in the status for a minute. */
+  boolean remoteReadFailed(String reason) {
+    boolean isNews = recentReadFailure() == null;
+    if (isNews) {
+      readFailedAt = System.nanoTime();
+      readFailure = reason;
+    }
+    return isNews;
+  }
+
+  private String recentReadFailure() {
+    String reason = readFailure;
+    return System.nanoTime() - readFailedAt < TimeUnit.MINUTES.toNanos(1) ? reason : null;
+  }
+
+  int ledEpoch() {
+    return ledEpoch.get();
+  }
+
+  void update(ReplicaCore core) {
+    if (core.isLeader()) {
+      ledEpoch.setRelease(core.leaderEpoch());
+    }
+    if (core.log() != null) {
+      start.setRelease(core.log().startOffset());
+      // Before the end, which shows that the log is recovered.
+      localStart.setRelease(core.log().hasRemotePart() ? core.log().localStartOffset() : 0);
+      end.setRelease(core.log().endOffset());
+      bytes.setRelease(core.log().liveBytes());
+      highWatermark.setRelease(core.highWatermark());
+      compaction.setRelease(core.compactionStatus());
+      aheadOfLeader.setRelease(core.isAheadOfLeader());
+      archiveFailure.setRelease(core.archiveFailure());
+    }
+  }
+
+  ReplicaStatus status(PartitionId partition, String failure, boolean damaged) {
+    // First, so that it is not beyond the end.
+    long committed = highWatermark.get();
+    String upload = archiveFailure.get();
+    return new ReplicaStatus(
+        partition,
+        start.get(),
+        end.get(),
+        committed,
+        bytes.get(),
+        failure,
+        damaged,
+        compaction.get(),
+        aheadOfLeader.get(),
+        new ArchiveStatus(localStart.get(), upload != null ? upload : recentReadFailure()));
+  }
+}

@@ -1,0 +1,263 @@
+package io.tidemark.internal.replica.compaction;
+
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.compaction.CleanerProgress;
+import io.tidemark.internal.log.compaction.CleanerProgress.Marked;
+import io.tidemark.internal.log.compaction.CleanerSizes;
+import io.tidemark.internal.log.compaction.CompactionPassPlan;
+import io.tidemark.internal.log.compaction.LogCleaner;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.replica.compaction.CompactionSchedule.LogObservation;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replication.LogWriter;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaStep;
+import java.util.UUID;
+
+/**
+ * Drives one pass of the {@link LogCleaner}. It begins the pass in the log, asks for one step at a
+ * time, and writes the resulting events between the replica's own.
+ *
+ * <p>Invariant: at most one step or one event is outstanding.
+ */
+final class CleaningPass {
+  /** How long the pass waits for its last records to be committed and their transactions to end. */
+  private static final long SETTLE_NANOS = 1_000 * ReplicaSettings.NANOS_PER_MS;
+
+  private static final long PAUSE_MAX_NANOS = 1_000 * ReplicaSettings.NANOS_PER_MS;
+
+  /** A read that hangs must not keep the node's other partitions from being cleaned. */
+  private static final long STEP_MAX_SECONDS = 120;
+
+  private enum Phase {
+    STARTING,
+    SETTLING,
+    /** A step is outstanding. */
+    WORKING,
+    WRITING,
+    PAUSING
+  }
+
+  /** How a pass has ended. */
+  sealed interface Outcome {
+    /**
+     * @param freedBytes 0 if the pass did not sweep
+     * @param seenTo the log's end when the pass began; −1 if another pass must continue its work
+     * @param deadBytes what a sweep would have freed; 0 after one
+     */
+    record Done(long freedBytes, long seenTo, long deadBytes) implements Outcome {}
+
+    record Failed(String reason) implements Outcome {}
+
+    /** The log has changed so that the pass no longer fits. */
+    record Obsolete() implements Outcome {}
+  }
+
+  private final LogWriter writer;
+  private final CompactionSchedule schedule;
+  private final CleanerSizes sizes;
+  private final UUID salt;
+  private final boolean erases;
+
+  /** Whether it cleans records that are not uploaded after a short wait. */
+  private final boolean urgent;
+
+  private Phase phase = Phase.STARTING;
+  private long deadline = Long.MAX_VALUE;
+  private long stepBegan;
+  private long settlingSince;
+
+  /** The log's end at the first event of the pass. */
+  private long end;
+
+  private LogObservation began;
+  private LogCleaner cleaner;
+  private Marked marked;
+
+  /** The estimated size of the survivors that are not written yet. */
+  private long unwritten;
+
+  /** Null while the pass runs. */
+  private Outcome outcome;
+
+  /**
+   * @param erases whether every dead record must leave the disk
+   */
+  CleaningPass(
+      LogWriter writer,
+      CompactionSchedule schedule,
+      CleanerSizes sizes,
+      UUID salt,
+      boolean erases,
+      boolean urgent) {
+    this.urgent = urgent;
+    this.writer = writer;
+    this.schedule = schedule;
+    this.sizes = sizes;
+    this.salt = salt;
+    this.erases = erases;
+  }
+
+  void start(ReplicaStep step) {
+    writer.write(new LogEvent.CleaningStarted(erases), step);
+  }
+
+  Outcome outcome() {
+    return outcome;
+  }
+
+  long nextDeadline() {
+    return deadline;
+  }
+
+  /**
+   * @param before the log without this event
+   */
+  void persisted(LogEvent event, LogState before, ReplicaStep step) {
+    LogState log = writer.log();
+    if (event instanceof LogEvent.CleaningStarted) {
+      end = log.endOffset();
+      phase = Phase.SETTLING;
+      settlingSince = step.now();
+      deadline = step.now() + SETTLE_NANOS;
+    } else if (event instanceof LogEvent.BatchesCleaned
+        && log.cleaning().pass() == log.sequenceNr()) {
+      schedule.passEnded(began, marked, true);
+      outcome =
+          new Outcome.Done(
+              Math.max(0, before.liveBytes() - log.liveBytes()), marked.partial() ? -1 : end, 0);
+    } else if (phase != Phase.STARTING && log.cleaning().running() == null) {
+      outcome = new Outcome.Obsolete();
+    } else if (event instanceof LogEvent.BatchesCleaned) {
+      pause(step);
+    }
+  }
+
+  /**
+   * Continues if the pass has waited long enough.
+   *
+   * @param limit see {@link ReplicaInput.LimitCompaction}
+   */
+  void advance(
+      LogObservation at,
+      long highWatermark,
+      long limit,
+      UploadCompactionLimit uploads,
+      ReplicaStep step) {
+    LogState log = at.log();
+    long settled = Math.min(end, log.lastStableOffset(highWatermark));
+    boolean lacksUpload = urgent && !uploads.allows(log, settled);
+    if (phase == Phase.SETTLING) {
+      deadline = settlingSince + Math.max(SETTLE_NANOS, lacksUpload ? uploads.waitNanos() : 0);
+    }
+    if (phase == Phase.SETTLING && (settled == end && !lacksUpload || step.now() >= deadline)) {
+      FetchResponse.Archived archived =
+          (lacksUpload ? UploadCompactionLimit.NONE : uploads).archived();
+      long stable = Math.min(settled, archived.stableOffset());
+      long reliedOn = Math.min(highWatermark, archived.offset());
+      if (reliedOn < log.cleaning().highWatermark()
+          || stable < Math.max(log.startOffset(), log.cleaning().end())) {
+        outcome = new Outcome.Obsolete();
+        return;
+      }
+      began = at;
+      cleaner =
+          new LogCleaner(
+              new CompactionPassPlan(
+                  log,
+                  stable,
+                  reliedOn,
+                  schedule.retained(at, limit),
+                  salt,
+                  reliedOn < highWatermark),
+              sizes);
+      work(step);
+    } else if (cleaner != null && highWatermark < cleaner.plan().highWatermark()) {
+      // This replica could become a leader whose high watermark is below its cleaned one.
+      outcome = new Outcome.Obsolete();
+    } else if (phase == Phase.PAUSING && step.now() >= deadline) {
+      work(step);
+    } else if (phase == Phase.WORKING && step.now() >= deadline) {
+      outcome =
+          new Outcome.Failed("a read of the log has not ended after " + STEP_MAX_SECONDS + " s");
+    }
+  }
+
+  private void work(ReplicaStep step) {
+    phase = Phase.WORKING;
+    deadline = step.now() + STEP_MAX_SECONDS * 1_000 * ReplicaSettings.NANOS_PER_MS;
+    stepBegan = step.now();
+    step.add(new ReplicaEffect.Clean(cleaner));
+  }
+
+  /** The offset up to which the pass waits for an upload; 0 for none. */
+  long awaitedUpload() {
+    return urgent && phase == Phase.SETTLING ? end : 0;
+  }
+
+  /** Returns whether a step is outstanding. */
+  boolean isWorking() {
+    return phase == Phase.WORKING;
+  }
+
+  void cleaned(ReplicaInput.Cleaned result, ReplicaStep step) {
+    phase = Phase.PAUSING;
+    deadline = Long.MAX_VALUE;
+    if (result.failure() != null) {
+      outcome = new Outcome.Failed("%.500s".formatted(result.failure()));
+    } else if (result.progress() instanceof Marked found) {
+      marked(found, result.disk(), step);
+    } else if (result.progress() instanceof CleanerProgress.Swept swept) {
+      int bytes = swept.event().content().buffer().remaining();
+      // The bytes of an unfinished sweep stay until another one completes, so it gives up early.
+      if (hasRoomFor(Math.max(bytes, unwritten), result.disk())) {
+        unwritten -= bytes;
+        phase = Phase.WRITING;
+        writer.write(swept.event(), step);
+      }
+    } else if (result.progress() instanceof CleanerProgress.Reading) {
+      pause(step);
+    } else {
+      throw new IllegalArgumentException("unknown progress " + result.progress());
+    }
+  }
+
+  private void marked(Marked found, ReplicaInput.Disk disk, ReplicaStep step) {
+    marked = found;
+    long surviving = found.bytes().all() - found.bytes().dead();
+    unwritten = CompactionSchedule.share(began.log().liveBytes(), surviving, found);
+    if (!schedule.isWorthSweeping(began, found, erases)) {
+      schedule.passEnded(began, found, false);
+      outcome = new Outcome.Done(0, end, began.log().liveBytes() - unwritten);
+    } else if (hasRoomFor(unwritten + unwritten / 4, disk)) {
+      // The extra quarter is for the writes of producers meanwhile.
+      pause(step);
+    }
+  }
+
+  /**
+   * Ends the pass if the bytes do not fit, because a failed write would take the replica offline.
+   */
+  private boolean hasRoomFor(long bytes, ReplicaInput.Disk disk) {
+    if (bytes > Math.max(0, disk.freeBytes())) {
+      outcome =
+          new Outcome.Failed(
+              "the surviving records need %s more bytes, but the disk has only %s; add space or delete records"
+                  .formatted(bytes, Math.max(0, disk.freeBytes())));
+    }
+    return outcome == null;
+  }
+
+  /**
+   * Pauses for as long as the last step took, so the pass uses at most half of a processor and of
+   * the disk. It does not pause once the log has grown by a quarter, or the log would outgrow the
+   * cleaner.
+   */
+  private void pause(ReplicaStep step) {
+    boolean behind = writer.log().bytes() - began.log().bytes() > began.log().liveBytes() / 4;
+    phase = Phase.PAUSING;
+    deadline = step.now() + (behind ? 0 : Math.min(step.now() - stepBegan, PAUSE_MAX_NANOS));
+  }
+}

@@ -1,0 +1,37 @@
+package io.tidemark.internal.replica.compaction;
+
+import io.tidemark.internal.replication.leader.FollowerProgress;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Notices followers that are out of sync and advancing. Each sweep of their leader would make them
+ * begin again, so with a short maximum lag they would never be in sync.
+ */
+final class FollowerCatchUpDetector {
+  /** A follower that has not advanced for this long no longer counts, in ms. */
+  private static final long STALLED_MS = 1_000;
+
+  private final Map<Integer, Long> ends = new HashMap<>();
+  private long advancingUntil;
+
+  /**
+   * @param followers empty unless this replica leads
+   * @param now monotonic time in ms
+   */
+  void look(Map<Integer, FollowerProgress> followers, List<Integer> isr, long now) {
+    ends.keySet().retainAll(followers.keySet());
+    followers.forEach(
+        (id, progress) -> {
+          Long before = ends.put(id, progress.endOffset());
+          if (before != null && before != progress.endOffset() && !isr.contains(id)) {
+            advancingUntil = now + STALLED_MS;
+          }
+        });
+  }
+
+  boolean isAnyAdvancing(long now) {
+    return now < advancingUntil;
+  }
+}

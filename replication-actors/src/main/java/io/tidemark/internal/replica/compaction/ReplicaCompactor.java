@@ -1,0 +1,411 @@
+package io.tidemark.internal.replica.compaction;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.compaction.CompactionSettings;
+import io.tidemark.internal.protocol.replica.CompactResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.replica.compaction.CleaningPass.Outcome;
+import io.tidemark.internal.replica.compaction.CompactionSchedule.LogObservation;
+import io.tidemark.internal.replica.model.PartitionView;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replication.LogWriter;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaStep;
+import io.tidemark.internal.replication.leader.FollowerProgress;
+import io.tidemark.internal.replication.throttle.CleanerPermit;
+import io.tidemark.internal.retry.Backoff;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+
+/**
+ * The compaction of one replica, whatever its role. It starts a {@link CleaningPass} when the
+ * {@link CompactionSchedule} or a request wants one and nothing holds it back. A failed pass is
+ * retried.
+ */
+public final class ReplicaCompactor {
+  private static final long MS = ReplicaSettings.NANOS_PER_MS;
+
+  /** A replica that misses a pass must copy the whole log. So passes wait this long for it. */
+  private static final long OUT_OF_SYNC_WAIT_MS = 3_600_000;
+
+  private static final int MAX_WAITING = 100;
+  private static final long NOT_DUE = Long.MAX_VALUE;
+
+  /**
+   * @param endOffset the log's end when it came. A pass that began earlier may miss a tombstone
+   */
+  private record Request(long token, long endOffset) {}
+
+  private final LogWriter writer;
+  private final CleanerPermit turn;
+  private final long checkIntervalMs;
+
+  /** The requests that wait for a pass, oldest first. */
+  private final Deque<Request> waiting = new ArrayDeque<>();
+
+  private final FollowerCatchUpDetector catchUps = new FollowerCatchUpDetector();
+
+  private PartitionView view;
+  private long highWatermark;
+
+  /** See {@link ReplicaInput.LimitCompaction}; −1 before the first one. */
+  private long limit = -1;
+
+  private long noLagBytes;
+
+  /** Null while the topic is not compacted. */
+  private CompactionSchedule schedule;
+
+  private UploadCompactionLimit uploads = UploadCompactionLimit.NONE;
+
+  /** Whether the disk had little room at the last check. Passes then do not wait for long. */
+  private boolean needsSpace;
+
+  private CleaningPass pass;
+  private boolean passIsRequested;
+
+  /** No pass starts while a step of a dropped one is outstanding, so only one thread can hang. */
+  private boolean awaitsStep;
+
+  private long nextCheckNanos;
+  private long checkedBytes;
+
+  /**
+   * The wall clock minus the monotonic clock at the last check. This and the next times are in ms.
+   */
+  private long clockDifference;
+
+  private long dueSince = NOT_DUE;
+  private long retryAt;
+  private final Backoff backoffMs = new Backoff(1_000, 600_000);
+
+  /** An end offset that is not stable yet, and since when it is not. */
+  private long unstableOffset;
+
+  private long unstableSince;
+  private CompactionStatus status = CompactionStatus.NONE;
+
+  public ReplicaCompactor(LogWriter writer, CleanerPermit turn, long checkIntervalMs) {
+    this.writer = writer;
+    this.turn = turn;
+    this.checkIntervalMs = checkIntervalMs;
+  }
+
+  public CompactionStatus status() {
+    return status;
+  }
+
+  private long limit() {
+    return limit < 0 ? Long.MAX_VALUE : limit;
+  }
+
+  public void limitBy(UploadCompactionLimit newer) {
+    uploads = newer;
+  }
+
+  /** The offset up to which a pass waits for an upload; 0 for none. */
+  public long awaitedUpload() {
+    return pass == null
+        ? 0
+        : Math.min(pass.awaitedUpload(), writer.log().lastStableOffset(highWatermark));
+  }
+
+  /** Follows each input of the replica. */
+  public void advance(
+      PartitionView newView,
+      long newHighWatermark,
+      ReplicaInput.LimitCompaction newLimit,
+      ReplicaStep step) {
+    limit = newLimit.offset();
+    noLagBytes = newLimit.noLagBytes();
+    view = newView;
+    highWatermark = newHighWatermark;
+    CompactionSettings settings =
+        view.restore().kept() || view.topic().internal() && limit < 0
+            ? null
+            : view.topic().compaction();
+    if (!Objects.equals(settings, schedule == null ? null : schedule.settings())) {
+      configure(settings, step);
+    }
+    if (pass != null && pass.outcome() == null) {
+      pass.advance(moment(step), highWatermark, limit(), uploads, step);
+    }
+    if (pass != null && pass.outcome() != null) {
+      ended(pass.outcome(), step);
+    }
+    LogState log = writer.log();
+    if (pass == null && log.cleaning().running() != null && !writer.hasCleanerEvent()) {
+      writer.write(new LogEvent.CleaningStopped(), step);
+    }
+    if (schedule == null) {
+      fail(
+          ErrorCode.INVALID_CONFIG,
+          view.restore().kept()
+              ? "the topic was restored; finish the restore first"
+              : "the topic is not compacted; set its cleanup policy to compact",
+          step);
+    } else if (step.now() >= nextCheckNanos
+        || log.bytes() - checkedBytes >= CompactionSchedule.SMALL_PASS_BYTES) {
+      nextCheckNanos = step.now() + intervalNanos();
+      checkedBytes = log.bytes();
+      step.add(new ReplicaEffect.CheckCompaction());
+    }
+  }
+
+  private long intervalNanos() {
+    return Math.min(checkIntervalMs, schedule.periodMs() / 2) * MS;
+  }
+
+  private void configure(CompactionSettings settings, ReplicaStep step) {
+    schedule =
+        settings == null
+            ? null
+            : new CompactionSchedule(
+                settings, view.topic().internal(), writer.log(), step.now() / MS);
+    releaseTurn();
+    dueSince = NOT_DUE;
+    retryAt = 0;
+    nextCheckNanos = step.now();
+    report(null, 0, 0, 0);
+  }
+
+  public long nextDeadline() {
+    return schedule == null
+        ? Long.MAX_VALUE
+        : Math.min(nextCheckNanos, pass == null ? Long.MAX_VALUE : pass.nextDeadline());
+  }
+
+  public void request(long token, ReplicaStep step) {
+    if (waiting.size() == MAX_WAITING) {
+      answer(waiting.poll(), ErrorCode.REQUEST_TIMED_OUT, "the pass has not ended yet", 0, step);
+    }
+    waiting.add(new Request(token, writer.log().endOffset()));
+    nextCheckNanos = step.now();
+  }
+
+  /**
+   * @param followers empty unless this replica leads
+   */
+  public void check(
+      ReplicaInput.CheckCompaction check,
+      Map<Integer, FollowerProgress> followers,
+      ReplicaStep step) {
+    if (schedule == null) {
+      return;
+    }
+    clockDifference = check.wallClockMs() - step.now() / MS;
+    needsSpace =
+        check.disk().nearlyFull() || check.disk().freeBytes() < 2 * writer.log().liveBytes();
+    LogObservation at = moment(step);
+    if (at.now() < schedule.restEndsAt()) {
+      nextCheckNanos = Math.min(nextCheckNanos, schedule.restEndsAt() * MS);
+    }
+    catchUps.look(followers, view.state().isr(), at.now());
+    boolean due =
+        pass != null
+            || !waiting.isEmpty()
+            || status.failure() != null
+            || schedule.isDue(at, check.disk());
+    dueSince = due ? Math.min(dueSince, at.now()) : NOT_DUE;
+    String obstacle =
+        pass != null ? "the pass is still running" : due ? obstacle(at, check.disk(), step) : null;
+    if (pass == null && (!due || obstacle != null)) {
+      turn.leave(this);
+    } else if (pass == null) {
+      obstacle = startInTurn(check.salt(), step);
+    }
+    reportOverdue(at, obstacle);
+  }
+
+  private LogObservation moment(ReplicaStep step) {
+    LogState log = writer.log();
+    long now = step.now() / MS;
+    return new LogObservation(
+        log, Math.min(limit(), stableOffset()), noLagBytes, now, now + clockDifference);
+  }
+
+  private boolean isUrgent() {
+    return needsSpace || !waiting.isEmpty();
+  }
+
+  /** The records below this offset are stable, and need not wait for their upload. */
+  private long stableOffset() {
+    long stable = writer.log().lastStableOffset(highWatermark);
+    return isUrgent()
+        ? stable
+        : Math.min(stable, Math.max(writer.log().startOffset(), uploads.archived().stableOffset()));
+  }
+
+  /** Why a due pass cannot start; null if it can. */
+  private String obstacle(LogObservation at, ReplicaInput.Disk disk, ReplicaStep step) {
+    if (highWatermark < at.log().cleaning().highWatermark()) {
+      String reason = "the replica is still catching up with its leader";
+      fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, reason, step);
+      return reason;
+    }
+    if (awaitsStep) {
+      return "a read of the last pass has not ended";
+    }
+    if (at.log().hasRemotePart()) {
+      String reason = "the topic was tiered, and has records that are only in the object store";
+      fail(ErrorCode.INVALID_REQUEST, reason, step);
+      return reason;
+    }
+    if (!waiting.isEmpty()) {
+      return null;
+    }
+    if (uploads.isUploadingBase() && !disk.nearlyFull()
+        || !needsSpace && !uploads.allows(at.log(), 0)) {
+      return "the cleaned log is being uploaded";
+    }
+    if (at.now() < retryAt) {
+      nextCheckNanos = Math.min(nextCheckNanos, retryAt * MS);
+      return "the last pass failed: " + status.failure();
+    }
+    boolean inSync = view.state().isr().containsAll(view.state().replicas());
+
+    boolean waitsForDown = schedule.mayWait(at) && at.now() - dueSince < OUT_OF_SYNC_WAIT_MS;
+    boolean mayWait = !needsSpace && (waitsForDown || catchUps.isAnyAdvancing(at.now()));
+    return !inSync && mayWait ? "a replica is out of sync" : null;
+  }
+
+  private String startInTurn(UUID salt, ReplicaStep step) {
+    long wait = turn.await(this);
+    if (wait > 0 || writer.hasCleanerEvent()) {
+      nextCheckNanos = Math.min(nextCheckNanos, step.now() + Math.max(wait, 5 * MS));
+      return "the node is cleaning other partitions";
+    }
+    passIsRequested = !waiting.isEmpty();
+    boolean erases = passIsRequested || schedule.settings().hasMaxLag();
+    pass = new CleaningPass(writer, schedule, turn.sizes(), salt, erases, isUrgent());
+    pass.start(step);
+    return "the pass is still running";
+  }
+
+  public void cleaned(ReplicaInput.Cleaned result, ReplicaStep step) {
+    awaitsStep = false;
+    if (pass != null && pass.outcome() == null) {
+      pass.cleaned(result, step);
+    }
+  }
+
+  /**
+   * @param before the log without this event
+   */
+  public void persisted(LogEvent event, LogState before, ReplicaStep step) {
+    if (pass != null && pass.outcome() == null) {
+      pass.persisted(event, before, step);
+    }
+    if (schedule != null
+        && (writer.log().endOffset() < before.endOffset()
+            || event instanceof LogEvent.LogRestarted)) {
+      // Other records will get the offsets that the last mark has seen.
+      schedule.forget(writer.log());
+      unstableOffset = 0;
+      fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, "the replica has truncated its log", step);
+    }
+  }
+
+  private void ended(Outcome outcome, ReplicaStep step) {
+    releaseTurn();
+    nextCheckNanos = step.now() + intervalNanos();
+    if (outcome instanceof Outcome.Done done) {
+      dueSince = NOT_DUE;
+      backoffMs.reset();
+      retryAt = 0;
+      nextCheckNanos = step.now();
+      report(null, 1, done.freedBytes(), done.deadBytes());
+      step.add(
+          new ReplicaEffect.Report(
+              false, "a cleaning pass freed %s bytes".formatted(done.freedBytes())));
+      while (passIsRequested && !waiting.isEmpty() && waiting.peek().endOffset() <= done.seenTo()) {
+        answer(waiting.poll(), ErrorCode.NONE, "", done.freedBytes(), step);
+      }
+    } else if (outcome instanceof Outcome.Failed failed) {
+      retryAt = step.now() / MS + backoffMs.next();
+      nextCheckNanos = step.now();
+      report(failed.reason(), 0, 0, status.deadBytes());
+      step.add(
+          new ReplicaEffect.Report(
+              true,
+              "compaction failed, and is retried in %s s; no record is lost: %s"
+                  .formatted(backoffMs.last() / 1_000, failed.reason())));
+      fail(ErrorCode.KAFKA_STORAGE_ERROR, failed.reason(), step);
+    } else if (!(outcome instanceof Outcome.Obsolete)) {
+      throw new IllegalArgumentException("unknown outcome " + outcome);
+    }
+  }
+
+  private void report(String failure, int passes, long freedBytes, long deadBytes) {
+    status =
+        new CompactionStatus(
+            failure,
+            0,
+            null,
+            status.passes() + passes,
+            status.freedBytes() + freedBytes,
+            writer.log().cleaning().bytes(),
+            writer.log().liveBytes(),
+            deadBytes);
+  }
+
+  private void reportOverdue(LogObservation at, String obstacle) {
+    long stable = stableOffset();
+    if (stable >= unstableOffset) {
+      unstableOffset = at.log().endOffset();
+      unstableSince = at.now();
+    }
+    CompactionSettings settings = schedule.settings();
+    long since = dueSince;
+    String reason = obstacle;
+    if (settings.hasMaxLag() && unstableSince < since) {
+      since = unstableSince;
+      reason =
+          (stable < at.log().lastStableOffset(highWatermark)
+                  ? "the record at offset %s is not uploaded"
+                  : "the record at offset %s is not committed, or its transaction is open")
+              .formatted(stable);
+    }
+    long allowed =
+        settings.hasMaxLag() ? Math.max(1_000, settings.maxLagMs() / 2) : 2 * OUT_OF_SYNC_WAIT_MS;
+    long overdue = Math.max(0, at.now() - Math.min(since, at.now()) - allowed);
+    status =
+        new CompactionStatus(
+            status.failure(),
+            overdue,
+            overdue > 0 ? reason : null,
+            status.passes(),
+            status.freedBytes(),
+            at.log().cleaning().bytes(),
+            at.log().liveBytes(),
+            status.deadBytes());
+  }
+
+  /** Drops the running pass, and lets other replicas of the node clean. */
+  public void releaseTurn() {
+    awaitsStep |= pass != null && pass.isWorking();
+    pass = null;
+    turn.leave(this);
+  }
+
+  /** Answers all waiting requests with an error. */
+  public void fail(ErrorCode error, String reason, ReplicaStep step) {
+    while (!waiting.isEmpty()) {
+      answer(waiting.poll(), error, reason, 0, step);
+    }
+  }
+
+  private void answer(
+      Request request, ErrorCode error, String reason, long freedBytes, ReplicaStep step) {
+    CurrentLeader leader = new CurrentLeader(view.state().leader(), view.state().leaderEpoch());
+    step.answer(
+        request.token(),
+        new CompactResponse(error, reason, freedBytes, writer.log().liveBytes(), leader));
+  }
+}

@@ -1,0 +1,28 @@
+package io.tidemark.internal.replica.compaction;
+
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.protocol.replica.FetchResponse.Archived;
+import io.tidemark.internal.replication.ReplicaSettings;
+
+/**
+ * How uploads hold back the cleaner. A backup needs records as they were written, so a pass relies
+ * only on uploaded ones. Followers do the same, because they may have to continue the uploads.
+ *
+ * @param uploadIntervalMs 0 on a follower, which cannot begin an upload
+ */
+public record UploadCompactionLimit(
+    Archived archived, long uploadIntervalMs, boolean isUploadingBase) {
+  static final UploadCompactionLimit NONE = new UploadCompactionLimit(Archived.NONE, 0, false);
+
+  private static final long MAX_WAIT_MS = 10_000;
+
+  /** Returns whether a pass up to this offset needs no further upload. */
+  boolean allows(LogState log, long offset) {
+    return archived.offset() >= Math.max(offset, log.cleaning().highWatermark());
+  }
+
+  /** How long an urgent pass waits for an upload. Erasing must also work without the store. */
+  long waitNanos() {
+    return Math.min(MAX_WAIT_MS, uploadIntervalMs) * ReplicaSettings.NANOS_PER_MS;
+  }
+}

@@ -1,0 +1,98 @@
+package io.tidemark.internal.replica.leader;
+
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.replication.LogWriter;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaStep;
+import io.tidemark.internal.replication.leader.FollowerProgress;
+import io.tidemark.internal.replication.leader.LeaderCore;
+
+/**
+ * A leader's duties to in-sync followers whose fetches wait here for minutes. Such a follower does
+ * not notice that its fetch or the answer was lost. So the leader wakes a follower that lacks
+ * something and does not fetch.
+ *
+ * <p>Invariants: an idle leader has no deadline here. Only fetches acknowledge records, so a lost
+ * wake-up costs time, and never a record.
+ */
+public final class IdleFollowerNotifier {
+  /** The answer to a wake-up is not needed, and no other request has this ID. */
+  private static final long NO_REQUEST = -1;
+
+  private final LeaderCore leader;
+  private final InSyncReplicas isr;
+  private final LogWriter writer;
+  private final long silenceNanos;
+
+  private long endOffset;
+
+  public IdleFollowerNotifier(
+      LeaderCore leader, InSyncReplicas isr, LogWriter writer, ReplicaSettings settings) {
+    this.leader = leader;
+    this.isr = isr;
+    this.writer = writer;
+    this.silenceNanos = settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
+
+    this.endOffset = writer.log().endOffset();
+  }
+
+  /** A follower's lag begins with the first record that it lacks, and not with its last fetch. */
+  public void persisted(ReplicaStep step) {
+    if (writer.log().endOffset() > endOffset) {
+      for (int replica : isr.view().state().replicas()) {
+        FollowerProgress progress = inSync(replica);
+        if (progress != null && progress.endOffset() == endOffset) {
+          progress.caughtUpAt(step.now());
+        }
+      }
+      endOffset = writer.log().endOffset();
+    }
+  }
+
+  /** Null for this leader, and for a follower that is out of sync. */
+  private FollowerProgress inSync(int replica) {
+    return isr.isInMaximalIsr(replica) ? leader.followers().get(replica) : null;
+  }
+
+  /** Returns whether no in-sync follower lags, however long ago it has fetched. */
+  public boolean allAreAtTheEnd() {
+    for (int replica : isr.view().state().replicas()) {
+      FollowerProgress progress = leader.followers().get(replica);
+      if (replica != leader.self()
+          && isr.contains(replica)
+          && (progress == null || progress.endOffset() != endOffset)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private long wakeUpAt(int replica) {
+    FollowerProgress progress = inSync(replica);
+    boolean isMissed =
+        progress != null
+            && progress.hasFetched()
+            && (progress.endOffset() < endOffset || progress.startOffset() < leader.startOffset())
+            && !leader.holdsFetchOf(replica);
+    return isMissed ? progress.wakeUpAt(silenceNanos) : Long.MAX_VALUE;
+  }
+
+  public void timePassed(ReplicaStep step) {
+    for (int replica : isr.view().state().replicas()) {
+      if (step.now() >= wakeUpAt(replica)) {
+        leader.followers().get(replica).woken(step.now());
+        var wakeUp = OffsetsForLeaderEpochRequest.wakeUp(isr.view().partition(), leader.epoch());
+        step.add(new ReplicaEffect.Send(NO_REQUEST, replica, wakeUp));
+      }
+    }
+  }
+
+  public long nextDeadline() {
+    long next = Long.MAX_VALUE;
+    for (int replica : isr.view().state().replicas()) {
+      next = Math.min(next, wakeUpAt(replica));
+    }
+    return next;
+  }
+}

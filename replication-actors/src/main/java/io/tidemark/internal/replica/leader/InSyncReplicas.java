@@ -1,0 +1,375 @@
+package io.tidemark.internal.replica.leader;
+
+import static io.tidemark.internal.retry.RetryState.NEVER;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
+import io.tidemark.internal.protocol.controller.ControllerRequest.IsrMember;
+import io.tidemark.internal.replica.model.PartitionView;
+import io.tidemark.internal.replica.model.PartitionView.Peer;
+import io.tidemark.internal.replication.ReplicaEffect.ProposeIsr;
+import io.tidemark.internal.replication.ReplicaEffect.Report;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaStep;
+import io.tidemark.internal.replication.leader.CommitRule;
+import io.tidemark.internal.replication.leader.FollowerProgress;
+import io.tidemark.internal.replication.leader.LeaderCore;
+import io.tidemark.internal.retry.RequestIdGenerator;
+import io.tidemark.internal.retry.RetryState;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntPredicate;
+
+/**
+ * The commit rule of a partition: a record is committed when all in-sync replicas have it (KIP-497,
+ * KIP-903).
+ *
+ * <p>Invariant: the high watermark waits for the maximal ISR. It contains every replica that the
+ * controller may consider in sync, whatever the result of the current proposal is.
+ */
+public class InSyncReplicas implements CommitRule {
+  private final int self;
+  private final int leaderEpoch;
+  private final ReplicaSettings settings;
+
+  private IntPredicate keptOut = replica -> false;
+  private PartitionView view;
+  private Set<Integer> committed;
+
+  /** The committed ISR and all members of proposals since. */
+  private final Set<Integer> maximal = new HashSet<>();
+
+  private Set<Integer> proposed;
+
+  /**
+   * The proposal's members, with the incarnations that were complete; null before it is sent. A
+   * repeated proposal must not name newer incarnations, which may have lost their logs.
+   */
+  private List<IsrMember> members;
+
+  private final RetryState proposal;
+
+  public InSyncReplicas(
+      int self, PartitionView view, ReplicaSettings settings, RequestIdGenerator ids) {
+    this.self = self;
+    this.leaderEpoch = view.state().leaderEpoch();
+    this.settings = settings;
+    this.proposal = new RetryState(ids);
+    adopt(view);
+  }
+
+  /**
+   * Applies newer metadata. It settles all proposals, because the controller rejects older ones.
+   */
+  public void adopt(PartitionView newer) {
+    view = newer;
+    committed = new LinkedHashSet<>(newer.state().isr());
+    maximal.clear();
+    maximal.addAll(committed);
+    proposed = null;
+    proposal.end(NEVER);
+  }
+
+  /**
+   * The state of brokers has changed but not the partition's, so other replicas may be eligible
+   * now.
+   */
+  public void peersChanged(PartitionView newer) {
+    view = newer;
+  }
+
+  /** These followers do not join, and the high watermark waits for them only as members. */
+  public void keepOut(IntPredicate followers) {
+    keptOut = followers;
+  }
+
+  public PartitionView view() {
+    return view;
+  }
+
+  boolean hasMinInsync() {
+    return committed.size() >= view.effectiveMinInsync();
+  }
+
+  int size() {
+    return committed.size();
+  }
+
+  public boolean contains(int replica) {
+    return committed.contains(replica);
+  }
+
+  @Override
+  public long committed(long endOffset, Map<Integer, FollowerProgress> followers, long now) {
+    if (!hasMinInsync()) {
+      return NONE;
+    }
+    long lowest = endOffset;
+    for (int replica : view.state().replicas()) {
+      if (replica == self) {
+        continue;
+      }
+      FollowerProgress progress = followers.get(replica);
+      if (isInMaximalIsr(replica)) {
+        if (progress == null || !progress.hasFetched()) {
+          return NONE;
+        }
+        lowest = Math.min(lowest, progress.endOffset());
+      } else if (progress != null && isAboutToJoin(replica, progress, endOffset, now)) {
+        lowest = Math.min(lowest, progress.endOffset());
+      }
+    }
+    return lowest;
+  }
+
+  boolean isInMaximalIsr(int replica) {
+    return maximal.contains(replica);
+  }
+
+  /** The lowest log start offset of the in-sync followers; −1 while one of them is unknown. */
+  long lowestStart(Map<Integer, FollowerProgress> followers) {
+    long lowest = Long.MAX_VALUE;
+    for (int replica : maximal) {
+      FollowerProgress progress = followers.get(replica);
+      if (replica != self) {
+        boolean isKnown = progress != null && progress.hasFetched();
+        lowest = Math.min(lowest, isKnown ? progress.startOffset() : -1);
+      }
+    }
+    return lowest;
+  }
+
+  /** The other replicas that the controller may have elected as leader by now. */
+  Set<Integer> electable() {
+    Set<Integer> others = new HashSet<>(maximal);
+    others.addAll(view.state().elr());
+    others.remove(self);
+    return others;
+  }
+
+  /**
+   * Members of ISR and ELR have all committed records, wherever their logs start. Further members
+   * can join only by a proposal of this leader.
+   */
+  boolean isComplete(int replica) {
+    return isInMaximalIsr(replica) || view.state().elr().contains(replica);
+  }
+
+  /** Returns whether a proposal is in progress, answered or not. */
+  boolean isPending() {
+    return proposed != null;
+  }
+
+  /**
+   * The high watermark also waits for followers that are about to join, so that they can reach it.
+   */
+  boolean isAboutToJoin(int replica, FollowerProgress progress, long endOffset, long now) {
+    return keepsFetching(replica, progress, endOffset, now) && !keptOut.test(replica);
+  }
+
+  /** Returns whether the follower is eligible, has caught up, and has not stopped fetching. */
+  boolean keepsFetching(int replica, FollowerProgress progress, long endOffset, long now) {
+    return progress.hasFetched()
+        && isEligible(replica, progress)
+        && progress.isCaughtUp(endOffset, now, lagNanos())
+        && progress.hasFetchedWithin(silenceNanos(), now);
+  }
+
+  /** Returns whether the follower keeps up. Its last fetch may still be waiting here. */
+  public boolean isFollowing(FollowerProgress progress, long endOffset, long now) {
+    long longestWait = settings.idleWaitMaxMs() * ReplicaSettings.NANOS_PER_MS;
+    return progress.isCaughtUp(endOffset, now, lagNanos())
+        && progress.hasFetchedWithin(longestWait + silenceNanos(), now);
+  }
+
+  /** When the first of the followers that are about to join counts as silent. */
+  public long nextSilence(Map<Integer, FollowerProgress> followers, long endOffset, long now) {
+    long next = Long.MAX_VALUE;
+    for (int replica : view.state().replicas()) {
+      FollowerProgress progress = followers.get(replica);
+      boolean holdsUp =
+          progress != null
+              && !isInMaximalIsr(replica)
+              && progress.endOffset() < endOffset
+              && isAboutToJoin(replica, progress, endOffset, now);
+      if (holdsUp) {
+        next = Math.min(next, progress.lastFetchNanos() + silenceNanos() + 1);
+      }
+    }
+    return next;
+  }
+
+  private long silenceNanos() {
+    return settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
+  }
+
+  boolean isEligible(int replica, FollowerProgress progress) {
+    Peer peer = view.peers().get(replica);
+    return peer != null && peer.eligible() && peer.brokerEpoch() == progress.brokerEpoch();
+  }
+
+  /**
+   * Proposes a follower for the ISR when it has all committed records and all records of earlier
+   * epochs. Its log must not start before the leader's. Nobody can compare those older records, and
+   * they would reappear if this follower was elected.
+   */
+  public void maybeExpand(int replica, LeaderCore leader, ReplicaStep step) {
+    FollowerProgress progress = leader.followers().get(replica);
+    boolean joins =
+        !isPending()
+            && progress != null
+            && !committed.contains(replica)
+            && !keptOut.test(replica)
+            && progress.hasFetched()
+            && progress.endOffset() >= leader.highWatermark()
+            && progress.endOffset() >= joinsFrom(leader)
+            && progress.startOffset() >= leader.startOffset()
+            && isEligible(replica, progress);
+    if (joins) {
+      Set<Integer> larger = new LinkedHashSet<>(committed);
+      larger.add(replica);
+      propose(larger, leader, step);
+    }
+  }
+
+  /**
+   * The offset that a follower must reach to join. An older leader may have committed everything up
+   * to the start of this epoch.
+   */
+  long joinsFrom(LeaderCore leader) {
+    return leader.epochStart();
+  }
+
+  /** Removes followers that have not kept up, so that writes can continue without them. */
+  public void maybeShrink(LeaderCore leader, long endOffset, ReplicaStep step) {
+    Set<Integer> lagging = new LinkedHashSet<>(committed);
+    lagging.removeIf(
+        replica -> {
+          FollowerProgress progress = leader.followers().get(replica);
+          return replica == self
+              || (progress != null && progress.isCaughtUp(endOffset, step.now(), lagNanos()));
+        });
+    if (!lagging.isEmpty() && !isPending()) {
+      String reason = "they are offline, have restarted or have not kept up for %s ms";
+      remove(lagging, reason.formatted(settings.lagTimeMaxMs()), leader, step);
+    }
+  }
+
+  /** Proposes the ISR without these members; only if no proposal is pending. */
+  void remove(Collection<Integer> followers, String reason, LeaderCore leader, ReplicaStep step) {
+    Set<Integer> kept = new LinkedHashSet<>(committed);
+    kept.removeAll(followers);
+    step.add(
+        new Report(
+            true,
+            "removing brokers %s from the in-sync replicas: %s".formatted(followers, reason)));
+    propose(kept, leader, step);
+  }
+
+  /**
+   * Ends the recovery after an unclean election, when the epoch's entry is in the leader's log.
+   * From then on, followers can detect which of their records are no longer part of the partition
+   * (KIP-704).
+   */
+  public void maybeRecover(LeaderCore leader, ReplicaStep step) {
+    if (view.state().recovering() && leader.isStarted() && !isPending()) {
+      propose(committed, leader, step);
+    }
+  }
+
+  private void propose(Set<Integer> isr, LeaderCore leader, ReplicaStep step) {
+    proposed = isr;
+    members = null;
+    maximal.addAll(isr);
+    send(leader, step);
+  }
+
+  private List<IsrMember> membersOf(Set<Integer> isr, LeaderCore leader) {
+    List<IsrMember> incarnations = new ArrayList<>();
+    for (int replica : isr) {
+      FollowerProgress progress = leader.followers().get(replica);
+      long fetchedAs =
+          progress != null && progress.hasFetched()
+              ? progress.brokerEpoch()
+              : brokerEpochOf(replica);
+      incarnations.add(new IsrMember(replica, replica == self ? view.brokerEpoch() : fetchedAs));
+    }
+    return incarnations;
+  }
+
+  private void send(LeaderCore leader, ReplicaStep step) {
+    members = members == null ? membersOf(proposed, leader) : members;
+    long requestId =
+        proposal.send(step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS);
+    step.add(
+        new ProposeIsr(
+            requestId,
+            new AlterPartition(
+                view.partition(),
+                self,
+                view.brokerEpoch(),
+                leaderEpoch,
+                view.state().partitionEpoch(),
+                members,
+                false)));
+  }
+
+  private long brokerEpochOf(int replica) {
+    Peer peer = view.peers().get(replica);
+    return peer == null ? -1 : peer.brokerEpoch();
+  }
+
+  /**
+   * Handles the controller's answer. An error does not cancel a proposal: another copy may still
+   * arrive and be accepted later, when the member is eligible again. So after a rejection, the
+   * leader proposes the committed ISR. That increases the partition epoch, which makes all older
+   * copies invalid.
+   *
+   * @return the partition's new state; null when nothing changes
+   */
+  public PartitionState answered(long answeredId, ErrorCode error, PartitionState state, long now) {
+    // The broker gives an attempt back as timed out when its repetition arrives.
+    if (!proposal.awaits(answeredId) || error == ErrorCode.REQUEST_TIMED_OUT) {
+      return null;
+    }
+    proposal.end(now + settings.retryBackoffMs() * ReplicaSettings.NANOS_PER_MS);
+    return switch (error) {
+      case NONE -> state;
+      case INELIGIBLE_REPLICA -> {
+        proposed = committed;
+        members = null;
+        yield null;
+      }
+      case FENCED_LEADER_EPOCH,
+          INVALID_UPDATE_VERSION,
+          INVALID_REQUEST,
+          STALE_BROKER_EPOCH,
+          UNKNOWN_TOPIC_ID -> {
+        proposal.retryAt(NEVER);
+        yield null;
+      }
+      default -> null;
+    };
+  }
+
+  /** Repeats a proposal when its answer was lost or not final. */
+  public void timePassed(LeaderCore leader, ReplicaStep step) {
+    if (proposal.isDue(step.now())) {
+      send(leader, step);
+    }
+  }
+
+  public long nextDeadline() {
+    return proposal.dueAt();
+  }
+
+  private long lagNanos() {
+    return settings.lagTimeMaxMs() * ReplicaSettings.NANOS_PER_MS;
+  }
+}

@@ -1,0 +1,232 @@
+package io.tidemark.internal.replica.leader;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replication.PauseAwareTimer;
+import io.tidemark.internal.replication.ReplicaEffect.Send;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaStep;
+import io.tidemark.internal.replication.leader.LeaderCore;
+import io.tidemark.internal.retry.RequestIdGenerator;
+import io.tidemark.internal.retry.RoundPacer;
+import io.tidemark.internal.retry.RoundPacerSettings;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Confirms the leadership before a client learns where the log ends. A leader that is cut off from
+ * the others may not know that a new leader has committed more records. So before it answers, it
+ * asks all replicas that may have become leader whether they are still in its epoch (Raft thesis
+ * §6.4, with the in-sync replicas instead of the majority).
+ *
+ * <p>Invariant: a round of questions is valid only for requests that arrived before it began. So it
+ * also confirms the rounds before it, which may still be under way (M25).
+ */
+public final class LeadershipCheck {
+  static final int MAX_WAITING = 1_000;
+
+  private record Waiting(ReplicaInput.Asked ask, Consumer<ReplicaStep> answer) {
+    /** Only a standby that measures the round trip names its epoch. No caller waits for it. */
+    boolean isProbe() {
+      return ask.internal()
+          && ask.request() instanceof ListOffsetsRequest it
+          && it.leaderEpoch() >= 0;
+    }
+  }
+
+  /**
+   * @param questions the replicas that have not confirmed, by request ID
+   */
+  private record Round(long startedAt, List<Waiting> covered, Map<Long, Integer> questions) {}
+
+  private final LeaderCore leader;
+  private final InSyncReplicas isr;
+  private final SlowFollowerDetector slow;
+  private final ReplicaSettings settings;
+  private final RoundPacer pacer = new RoundPacer(RoundPacerSettings.DEFAULT);
+
+  /** The requests for the next round. */
+  private final List<Waiting> waiting = new ArrayList<>();
+
+  /** Oldest first. Only the oldest is timed and repeated. */
+  private final Deque<Round> rounds = new ArrayDeque<>();
+
+  /** How many requests these rounds have. */
+  private int covered;
+
+  private long nextRoundAt = Long.MAX_VALUE;
+
+  private final RequestIdGenerator ids;
+  private final PauseAwareTimer silence = new PauseAwareTimer();
+  private boolean overdue;
+  private long askAgainAt;
+  private long expiresAt;
+
+  public LeadershipCheck(
+      LeaderCore leader,
+      InSyncReplicas isr,
+      SlowFollowerDetector slow,
+      ReplicaSettings settings,
+      RequestIdGenerator ids) {
+    this.leader = leader;
+    this.isr = isr;
+    this.slow = slow;
+    this.settings = settings;
+    this.ids = ids;
+  }
+
+  /** Runs {@code answer} when the leadership is confirmed, and refuses the request otherwise. */
+  public void confirm(ReplicaInput.Asked ask, Consumer<ReplicaStep> answer, ReplicaStep step) {
+    if (covered + waiting.size() >= MAX_WAITING) {
+      fail(new Waiting(ask, answer), ErrorCode.REQUEST_TIMED_OUT, step);
+      return;
+    }
+    if (covered > 0 && hasOnlyProbes()) {
+      // The silence so far has held up nobody.
+      timeOldest(step);
+      expiresAt = step.now() + timeoutNanos();
+    }
+    waiting.add(new Waiting(ask, answer));
+    next(step);
+  }
+
+  private boolean hasOnlyProbes() {
+    return rounds.stream().allMatch(it -> it.covered().stream().allMatch(Waiting::isProbe))
+        && waiting.stream().allMatch(Waiting::isProbe);
+  }
+
+  private void next(ReplicaStep step) {
+    boolean starts = !waiting.isEmpty() && pacer.tryStart(0, false, step.now());
+    nextRoundAt = pacer.nextDeadline(step.now());
+    if (!starts) {
+      return;
+    }
+    Round round = new Round(step.now(), List.copyOf(waiting), new LinkedHashMap<>());
+    covered += waiting.size();
+    waiting.clear();
+    isr.electable().forEach(replica -> round.questions().put(ids.next(), replica));
+    rounds.add(round);
+    if (rounds.size() == 1) {
+      timeOldest(step);
+    }
+    ask(round, step);
+    settle(step);
+  }
+
+  private void timeOldest(ReplicaStep step) {
+    if (!rounds.isEmpty()) {
+      silence.start(step.now());
+      checkSilence(step);
+      expiresAt = rounds.peek().startedAt() + timeoutNanos();
+      askAgainAt = step.now() + timeoutNanos() / 4;
+    }
+  }
+
+  private long timeoutNanos() {
+    return settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
+  }
+
+  private void ask(Round round, ReplicaStep step) {
+    OffsetsForLeaderEpochRequest question =
+        new OffsetsForLeaderEpochRequest(isr.view().partition(), leader.epoch(), leader.epoch());
+    round.questions().forEach((id, replica) -> step.add(new Send(id, replica, question)));
+  }
+
+  /**
+   * Handles an answer. A follower of this epoch confirms by answering that it is not the leader. A
+   * replica with a newer epoch answers that this epoch is fenced. In all other cases the question
+   * is repeated: the replica may have just started, and may have been the leader since.
+   */
+  public void answered(long id, OffsetsForLeaderEpochResponse response, ReplicaStep step) {
+    Round round =
+        rounds.stream().filter(it -> it.questions().containsKey(id)).findFirst().orElse(null);
+    if (round == null) {
+      return;
+    }
+    if (response.error() == ErrorCode.NOT_LEADER_OR_FOLLOWER) {
+      Integer replica = round.questions().remove(id);
+      rounds.stream()
+          .takeWhile(it -> it != round)
+          .forEach(it -> it.questions().values().remove(replica));
+      settle(step);
+    } else if (response.error() == ErrorCode.FENCED_LEADER_EPOCH) {
+      end(ErrorCode.NOT_LEADER_OR_FOLLOWER, step);
+    }
+  }
+
+  private void settle(ReplicaStep step) {
+    while (!rounds.isEmpty() && rounds.peek().questions().isEmpty()) {
+      pacer.ended(rounds.peek().startedAt(), 0, 0, step.now());
+      takeOldest().forEach(each -> each.answer().accept(step));
+      timeOldest(step);
+    }
+    next(step);
+  }
+
+  private List<Waiting> takeOldest() {
+    covered -= rounds.peek().covered().size();
+    return rounds.remove().covered();
+  }
+
+  private void failOldest(ErrorCode error, ReplicaStep step) {
+    pacer.dropped(rounds.peek().startedAt());
+    takeOldest().forEach(each -> fail(each, error, step));
+  }
+
+  /** A replica that can no longer lead, by a decision of this epoch, need not confirm. */
+  public void membersChanged(ReplicaStep step) {
+    rounds.forEach(it -> it.questions().values().retainAll(isr.electable()));
+    settle(step);
+  }
+
+  public void timePassed(ReplicaStep step) {
+    if (covered > 0 && step.now() >= expiresAt) {
+      failOldest(ErrorCode.OFFSET_NOT_AVAILABLE, step);
+      timeOldest(step);
+    } else if (covered > 0) {
+      checkSilence(step);
+      if (step.now() >= askAgainAt) {
+        askAgainAt = step.now() + timeoutNanos() / 4;
+        ask(rounds.peek(), step);
+      }
+    }
+    settle(step);
+  }
+
+  private void checkSilence(ReplicaStep step) {
+    overdue =
+        silence.isOver(settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS, step.now());
+    if (overdue && !hasOnlyProbes()) {
+      slow.maybeRemoveSilent(rounds.peek().questions().values(), leader, step);
+    }
+  }
+
+  public long nextDeadline() {
+    long next = overdue ? askAgainAt : Math.min(askAgainAt, silence.nextLook());
+    return covered == 0 ? Long.MAX_VALUE : Math.min(Math.min(next, nextRoundAt), expiresAt);
+  }
+
+  public void end(ErrorCode error, ReplicaStep step) {
+    while (!rounds.isEmpty()) {
+      failOldest(error, step);
+    }
+    waiting.forEach(each -> fail(each, error, step));
+    waiting.clear();
+  }
+
+  private void fail(Waiting each, ErrorCode error, ReplicaStep step) {
+    step.answer(
+        each.ask().token(),
+        each.ask()
+            .request()
+            .refused(error, leader.currentLeader(), "the leadership is not confirmed"));
+  }
+}

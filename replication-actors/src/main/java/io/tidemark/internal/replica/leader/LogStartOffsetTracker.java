@@ -1,0 +1,261 @@
+package io.tidemark.internal.replica.leader;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.metadata.TieredStorageConfig;
+import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
+import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replica.model.ReplicaTopicConfig;
+import io.tidemark.internal.replication.LogWriter;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaStep;
+import io.tidemark.internal.replication.leader.LeaderCore;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+
+/**
+ * The start offset of a leader's log. Retention and delete requests advance it (KIP-107). Followers
+ * learn it with their fetches.
+ *
+ * <p>Invariants: it is never above the high watermark, so only committed records are deleted. A
+ * deletion is confirmed when all in-sync replicas have done it, so that no later leader has the
+ * records. It passes the archived offset only when the disk is nearly full. The local start of a
+ * tiered log never does, and is always an offset at which an object can end.
+ */
+public final class LogStartOffsetTracker {
+  private static final int MAX_WAITING = 1_000;
+
+  /**
+   * Size of one journal file. A fast-growing log is checked after this many bytes, and not only at
+   * intervals. Otherwise the disk would have to delete all records of an interval together.
+   */
+  private static final long CHECK_BYTES = 64L << 20;
+
+  /** How long a deletion may wait for the in-sync replicas before its result counts as unknown. */
+  private static final long TIMEOUT_NANOS = 30_000 * ReplicaSettings.NANOS_PER_MS;
+
+  private record Waiting(long token, long offset, long deadlineNanos) {}
+
+  private final LeaderCore leader;
+  private final InSyncReplicas isr;
+  private final LogWriter writer;
+
+  /** Null without an object store. */
+  private final UploadScheduler uploads;
+
+  private final List<Waiting> waiting = new ArrayList<>();
+
+  /** The highest start offset that is written or waits for its write. */
+  private long requestedStart;
+
+  private long requestedLocalStart;
+
+  /** The two offsets as they were last given to the writer. */
+  private long writtenStart;
+
+  private long writtenLocalStart;
+
+  /** The highest offset of a delete request. It may wait for an upload. */
+  private long deletedTo;
+
+  /** Total appended bytes at the last retention check. */
+  private long checkedAtBytes;
+
+  public LogStartOffsetTracker(
+      LeaderCore leader, InSyncReplicas isr, LogWriter writer, UploadScheduler uploads) {
+    this.uploads = uploads;
+    this.leader = leader;
+    this.isr = isr;
+    this.writer = writer;
+    this.requestedStart = writer.log().startOffset();
+    this.checkedAtBytes = writer.log().bytes();
+  }
+
+  public void checkRetention(
+      ReplicaTopicConfig topic, ReplicaInput.CheckRetention check, ReplicaStep step) {
+    LogState log = writer.log();
+    checkedAtBytes = log.bytes();
+    long oldest = oldest(topic.retentionMs(), check);
+    long expired =
+        log.hasRemotePart()
+            ? expiredObjects(log.startOffset(), topic.retentionBytes(), oldest)
+            : log.startAfterRetention(topic.retentionBytes(), oldest, leader.highWatermark());
+    long start = check.diskNearlyFull() ? expired : uploadedOf(expired);
+    if (start > requestedStart) {
+      step.add(
+          new ReplicaEffect.Report(
+              false,
+              "retention deletes the offsets %s to %s".formatted(log.startOffset(), start - 1)));
+    }
+    advance(Math.max(start, withoutObjects()), step);
+    if (uploads != null && check.diskNearlyFull()) {
+      advance(deletedTo, step);
+    }
+    // It may be the wrong store. The right one would then lack the records that leave the disk now.
+    if (topic.tiering() != null
+        && uploads != null
+        && (!uploads.lacksTieredRecords() || check.diskNearlyFull())) {
+      advanceLocalStart(topic.tiering(), check, step);
+    }
+  }
+
+  private static long oldest(long retentionMs, ReplicaInput.CheckRetention check) {
+    return retentionMs == ReplicaTopicConfig.UNLIMITED
+        ? Long.MIN_VALUE
+        : check.wallClockMs() - retentionMs;
+  }
+
+  private long expiredObjects(long from, long retentionBytes, long oldest) {
+    if (uploads == null || uploads.cover() == null) {
+      return from;
+    }
+    long limit = Math.min(uploads.archivedOffset(), leader.highWatermark());
+    return uploads.cover().expiredTo(from, limit, retentionBytes, oldest);
+  }
+
+  /** A topic that was compacted earlier is tiered when its cleaned part has expired. */
+  private void advanceLocalStart(
+      TieredStorageConfig tiering, ReplicaInput.CheckRetention check, ReplicaStep step) {
+    LogState log = writer.log();
+    long from = Math.max(log.localStartOffset(), Math.max(requestedStart, requestedLocalStart));
+    long local = expiredObjects(from, tiering.localBytes(), oldest(tiering.localMs(), check));
+    if (local > from
+        && log.startOffset()
+            >= Math.max(log.cleaning().highWatermark(), uploads.cover().cleanedHighWatermark())) {
+      requestedLocalStart = local;
+      write(step);
+    }
+  }
+
+  /** How far the start may move towards this offset. The upload of the rest begins. */
+  private long uploadedOf(long start) {
+    if (uploads == null) {
+      return start;
+    }
+    uploads.request(start);
+    return Math.min(start, uploads.archivedOffset());
+  }
+
+  /**
+   * After an unclean election, a tiered log may have offsets again that are neither on its disk nor
+   * in the store.
+   */
+  private long withoutObjects() {
+    return uploads == null || uploads.cover() == null
+        ? 0
+        : Math.min(uploads.cover().start(), writer.log().localStartOffset());
+  }
+
+  /** The archived offset has changed. */
+  public void uploaded(ReplicaTopicConfig topic, ReplicaStep step) {
+    advance(Math.max(withoutObjects(), uploadedOf(deletedTo)), step);
+    if (topic.hasRetention()) {
+      step.add(new ReplicaEffect.CheckRetention());
+    }
+  }
+
+  public void delete(long token, DeleteRecordsRequest request, ReplicaStep step) {
+    long highWatermark = leader.highWatermark();
+    long offset = request.offset() == -1 ? highWatermark : request.offset();
+    ErrorCode error = leader.checkEpoch(request.leaderEpoch());
+    if (error == ErrorCode.NONE && (offset < 0 || offset > highWatermark)) {
+      error = ErrorCode.OFFSET_OUT_OF_RANGE;
+    }
+    if (error == ErrorCode.NONE && waiting.size() >= MAX_WAITING) {
+      error = ErrorCode.REQUEST_TIMED_OUT;
+    }
+    if (error != ErrorCode.NONE) {
+      fail(token, error, step);
+      return;
+    }
+    waiting.add(new Waiting(token, offset, step.now() + TIMEOUT_NANOS));
+    deletedTo = Math.max(deletedTo, offset);
+    advance(uploadedOf(offset), step);
+    if (requestedStart < offset) {
+      // It tells whether the disk is nearly full.
+      step.add(new ReplicaEffect.CheckRetention());
+    }
+    confirm(step);
+  }
+
+  private void advance(long start, ReplicaStep step) {
+    if (start > requestedStart) {
+      if (uploads != null
+          && start > Math.max(uploads.archivedOffset(), writer.log().localStartOffset())) {
+        String message =
+            "the disk is nearly full, so the offsets below %s are deleted before their upload; backups that need them stay incomplete";
+        step.add(new ReplicaEffect.Report(true, message.formatted(start)));
+      }
+      requestedStart = start;
+      write(step);
+    }
+  }
+
+  /**
+   * Deletions wait for the earlier ones, and then share a write. Each upload can bring one, and a
+   * queue of them would hold up all appends.
+   */
+  private void write(ReplicaStep step) {
+    LogState log = writer.log();
+    if (log.startOffset() < writtenStart || log.localStartOffset() < writtenLocalStart) {
+      return;
+    }
+    if (requestedStart > log.startOffset()) {
+      writtenStart = requestedStart;
+      writer.write(new LogStartAdvanced(requestedStart), step);
+    }
+    if (requestedLocalStart > Math.max(requestedStart, log.localStartOffset())) {
+      writtenLocalStart = requestedLocalStart;
+      writer.write(new LogEvent.LocalStartAdvanced(requestedLocalStart), step);
+    }
+  }
+
+  /** The log has grown, or its start has moved. */
+  public void persisted(ReplicaStep step) {
+    write(step);
+    if (writer.log().bytes() - checkedAtBytes >= CHECK_BYTES) {
+      checkedAtBytes = writer.log().bytes();
+      step.add(new ReplicaEffect.CheckRetention());
+    }
+    confirm(step);
+  }
+
+  /** Confirms deletions after the start of a log or the in-sync replicas have changed. */
+  public void confirm(ReplicaStep step) {
+    if (waiting.isEmpty()) {
+      return;
+    }
+    leader.sendLogStart(step);
+    long start = writer.log().startOffset();
+    long everywhere = Math.min(start, isr.lowestStart(leader.followers()));
+    for (Iterator<Waiting> all = waiting.iterator(); all.hasNext(); ) {
+      Waiting next = all.next();
+      if (next.offset() > everywhere && step.now() >= next.deadlineNanos()) {
+        all.remove();
+        fail(next.token(), ErrorCode.REQUEST_TIMED_OUT, step);
+      } else if (next.offset() <= everywhere) {
+        all.remove();
+        step.answer(
+            next.token(), new DeleteRecordsResponse(ErrorCode.NONE, start, leader.currentLeader()));
+      }
+    }
+  }
+
+  public long nextDeadline() {
+    return waiting.isEmpty() ? Long.MAX_VALUE : waiting.get(0).deadlineNanos();
+  }
+
+  public void end(ErrorCode error, ReplicaStep step) {
+    waiting.forEach(each -> fail(each.token(), error, step));
+    waiting.clear();
+  }
+
+  private void fail(long token, ErrorCode error, ReplicaStep step) {
+    step.answer(token, DeleteRecordsResponse.failed(error, leader.currentLeader()));
+  }
+}

@@ -1,0 +1,86 @@
+package io.tidemark.internal.replica.leader;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.replica.model.PartitionView.Peer;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.leader.FetchPolicy;
+import io.tidemark.internal.replication.leader.FollowerProgress;
+import io.tidemark.internal.replication.throttle.TokenBucket;
+import java.util.Map;
+
+/**
+ * Only the assigned replicas follow a partition. Those outside the ISR are throttled, and serve no
+ * readers.
+ */
+public final class PartitionFetchPolicy implements FetchPolicy {
+  private final InSyncReplicas isr;
+  private final TokenBucket throttle;
+
+  public PartitionFetchPolicy(InSyncReplicas isr, TokenBucket throttle) {
+    this.isr = isr;
+    this.throttle = throttle;
+  }
+
+  @Override
+  public ErrorCode admit(FetchRequest request) {
+    Peer peer = isr.view().peers().get(request.replicaId());
+    if (peer == null || !isr.view().state().replicas().contains(request.replicaId())) {
+      return ErrorCode.UNKNOWN_LEADER_EPOCH;
+    }
+    return request.brokerEpoch() < peer.brokerEpoch()
+        ? ErrorCode.NOT_LEADER_OR_FOLLOWER
+        : ErrorCode.NONE;
+  }
+
+  @Override
+  public TokenBucket replicationQuota(int replica) {
+    return isr.contains(replica) ? null : throttle;
+  }
+
+  /** The writers of internal topics pace their appends. Producers' would each cost a message. */
+  @Override
+  public boolean pushesTo(int replica) {
+    return isr.view().topic().internal() && isr.contains(replica);
+  }
+
+  /** Among several candidates, selects the one with the highest end offset. */
+  @Override
+  public int preferredReadReplica(FetchRequest request, Map<Integer, FollowerProgress> followers) {
+    String rack = request.rack();
+    if (rack.isEmpty() || rack.equals(isr.view().rack())) {
+      return -1;
+    }
+    int closest = -1;
+    for (int replica : isr.view().state().replicas()) {
+      FollowerProgress progress = followers.get(replica);
+      boolean serves =
+          isr.contains(replica)
+              && progress != null
+              && progress.holds(request.fetchOffset())
+              && isr.isEligible(replica, progress)
+              && isr.view().peers().get(replica).rack().equals(rack);
+      if (serves && (closest < 0 || progress.endOffset() > followers.get(closest).endOffset())) {
+        closest = replica;
+      }
+    }
+    return closest;
+  }
+
+  @Override
+  public long highWatermarkIntervalNanos(FetchRequest request) {
+    return request.hasReaders()
+        ? ReplicaSettings.HIGH_WATERMARK_READERS_INTERVAL_NANOS
+        : ReplicaSettings.HIGH_WATERMARK_INTERVAL_NANOS;
+  }
+
+  @Override
+  public boolean waitsFor(int replica, FollowerProgress progress, long endOffset, long now) {
+    return isr.keepsFetching(replica, progress, endOffset, now);
+  }
+
+  @Override
+  public boolean isComplete(int replica) {
+    return isr.isComplete(replica);
+  }
+}

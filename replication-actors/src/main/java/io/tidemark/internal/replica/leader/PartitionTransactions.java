@@ -1,0 +1,279 @@
+package io.tidemark.internal.replica.leader;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.producer.LogTransactions;
+import io.tidemark.internal.log.producer.ProducerStates.Verdict;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.TransactionRequest;
+import io.tidemark.internal.protocol.replica.TransactionResponse;
+import io.tidemark.internal.protocol.replica.WriteMarkerRequest;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.TransactionMarker;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaStep;
+import io.tidemark.internal.retry.RequestIdGenerator;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/**
+ * A partition leader's part in transactions. It lets a transaction begin only after its coordinator
+ * has added the partition, so that a marker will end it (KIP-890).
+ *
+ * <p>Invariant: the coordinator's answer counts only if no marker of that producer was appended
+ * since the question.
+ */
+public final class PartitionTransactions {
+  private static final int MAX_WAITING = 10_000;
+
+  /**
+   * The broker repeats a question, and answers it within this time. A shorter limit would drop each
+   * answer of a coordinator with a slow disk.
+   */
+  private static final long ANSWER_NANOS = 30_000 * ReplicaSettings.NANOS_PER_MS;
+
+  /** Longer than any transaction may take. */
+  private static final long HANGING_NANOS = 20 * 60_000 * ReplicaSettings.NANOS_PER_MS;
+
+  /** A question to the coordinator, and the producer's writes that wait for it, in order. */
+  private record Verification(
+      long requestId,
+      TransactionalProducer producer,
+      long lastMarker,
+      long deadline,
+      List<ValidatedProduce> writes) {}
+
+  private final PendingProduces produces;
+  private final ReplicaSettings settings;
+  private final Map<Long, Verification> byProducer = new LinkedHashMap<>();
+
+  /** The lowest sequence that each legacy producer has tried, while the log does not know it. */
+  private final Map<TransactionalProducer, Integer> firstTried = new LinkedHashMap<>();
+
+  private final RequestIdGenerator ids;
+  private int waiting;
+  private long waitingBytes;
+  private long oldestOpen = -1;
+  private long reportAt;
+
+  public PartitionTransactions(
+      PendingProduces produces, ReplicaSettings settings, RequestIdGenerator ids) {
+    this.produces = produces;
+    this.settings = settings;
+    this.ids = ids;
+  }
+
+  public void produce(ValidatedProduce write, ReplicaStep step) {
+    RecordBatch batch = write.batch();
+    TransactionalProducer producer = write.request().transaction();
+    if (!batch.isTransactional() && known().isOpen(batch.producerId())) {
+      refuse(
+          write,
+          ErrorCode.INVALID_TXN_STATE,
+          "the producer has an open transaction, so all of its batches must be transactional",
+          step);
+    } else if (!batch.isTransactional()) {
+      produces.append(write, step);
+    } else if (producer == null
+        || producer.producerId() != batch.producerId()
+        || producer.epoch() != batch.producerEpoch()
+        || !batch.hasProducerId()
+        || write.request().acks() != Acks.ALL) {
+      refuse(
+          write,
+          ErrorCode.INVALID_REQUEST,
+          "a transactional batch needs a transactional id, a producer id and acks=all",
+          step);
+    } else {
+      admit(write, false, step);
+    }
+  }
+
+  private void admit(ValidatedProduce write, boolean verified, ReplicaStep step) {
+    TransactionalProducer producer = write.request().transaction();
+    long id = producer.producerId();
+    if (byProducer.containsKey(id)) {
+      await(write, step);
+    } else if (known().openOf(id).producerEpoch() == producer.epoch()
+        || !(produces.producers().check(write.batch()) instanceof Verdict.Accept)) {
+      produces.append(write, step);
+    } else if (write.batch().baseSequence() != firstSequence(producer, write.batch())) {
+      refuse(
+          write,
+          ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+          "an earlier batch of this transaction is missing",
+          step);
+    } else if (!verified) {
+      await(write, step);
+    } else if (known().isOpen(id)) {
+      refuse(
+          write,
+          ErrorCode.TRANSACTION_ABORTABLE,
+          "an unclean leader election lost the end of an earlier transaction; an abort ends both",
+          step);
+    } else {
+      produces.append(write, step);
+    }
+  }
+
+  /**
+   * A legacy producer that the log does not know may begin anywhere, but not behind a refused
+   * batch.
+   */
+  private int firstSequence(TransactionalProducer producer, RecordBatch batch) {
+    if (!producer.legacy()) {
+      return 0;
+    }
+    if (produces.producers().asMap().containsKey(producer.producerId())) {
+      firstTried.remove(producer);
+      return batch.baseSequence();
+    }
+    if (firstTried.size() >= MAX_WAITING) {
+      firstTried.remove(firstTried.keySet().iterator().next());
+    }
+    return firstTried.merge(producer, batch.baseSequence(), Math::min);
+  }
+
+  private void await(ValidatedProduce write, ReplicaStep step) {
+    if (waiting >= MAX_WAITING || waitingBytes >= settings.pendingMaxBytes()) {
+      refuse(
+          write,
+          ErrorCode.REQUEST_TIMED_OUT,
+          "too many batches wait for transaction coordinators; nothing was written",
+          step);
+      return;
+    }
+    waiting++;
+    waitingBytes += write.batch().sizeInBytes();
+    byProducer
+        .computeIfAbsent(write.batch().producerId(), id -> ask(write.request(), step))
+        .writes()
+        .add(write);
+  }
+
+  private Verification ask(ProduceRequest request, ReplicaStep step) {
+    TransactionalProducer producer = request.transaction();
+    long id = ids.next();
+    step.add(
+        new ReplicaEffect.Verify(
+            id, TransactionRequest.AddPartitions.before(producer, request.partition())));
+    long deadline = step.now() + ANSWER_NANOS;
+    return new Verification(
+        id,
+        producer,
+        known().markerOf(producer.producerId()).offset(),
+        deadline,
+        new ArrayList<>());
+  }
+
+  public void answered(long requestId, TransactionResponse response, ReplicaStep step) {
+    for (Verification asked : take(it -> it.requestId() == requestId)) {
+      boolean counts =
+          known().markerOf(asked.producer().producerId()).offset() == asked.lastMarker();
+      for (ValidatedProduce write : asked.writes()) {
+        boolean covered = counts && write.request().transaction().equals(asked.producer());
+        if (covered && response instanceof TransactionResponse.Failed failed) {
+          refuse(write, failed.errorOfWrite(ErrorCode.NOT_ENOUGH_REPLICAS), failed.message(), step);
+        } else {
+          admit(write, covered, step);
+        }
+      }
+    }
+  }
+
+  public void writeMarker(ReplicaInput.Asked ask, WriteMarkerRequest request, ReplicaStep step) {
+    TransactionMarker marker = request.marker();
+    firstTried.keySet().removeIf(it -> it.producerId() == marker.producerId());
+    LogTransactions.Marker last = known().markerOf(marker.producerId());
+    if (marker.coordinatorEpoch() < last.coordinatorEpoch()) {
+      produces.fail(
+          ask.token(),
+          ErrorCode.TRANSACTION_COORDINATOR_FENCED,
+          "a coordinator of epoch %s has written a marker".formatted(last.coordinatorEpoch()),
+          step);
+    } else if (marker.producerEpoch() == last.producerEpoch()
+        && marker.isBefore(last.transaction() + 1)) {
+      // A repetition. A transaction that is open in this epoch is a later one.
+      produces.waitFor(ask.token(), Acks.ALL, last.offset(), last.offset() + 1, step);
+    } else if (request.mayEnd(produces.producers().epochOf(marker.producerId()))) {
+      produces.appendMarker(ask.token(), marker.batch(ask.wallClockMs()), step);
+    } else if (marker.producerEpoch() == last.producerEpoch()
+        && !known().isOpen(marker.producerId())) {
+      produces.waitFor(ask.token(), Acks.ALL, last.offset(), last.offset() + 1, step);
+    } else {
+      produces.fail(
+          ask.token(),
+          ErrorCode.INVALID_PRODUCER_EPOCH,
+          "the producer has begun a later transaction",
+          step);
+    }
+  }
+
+  public void timePassed(ReplicaStep step) {
+    refuseAll(
+        it -> it.deadline() <= step.now(),
+        ErrorCode.REQUEST_TIMED_OUT,
+        "the transaction coordinator does not answer; nothing was written",
+        step);
+    if (!known().open().isEmpty()) {
+      reportHanging(step);
+    }
+  }
+
+  private void reportHanging(ReplicaStep step) {
+    long oldest = known().firstOpenOffset();
+    if (oldest == oldestOpen && step.now() < reportAt) {
+      return;
+    }
+    if (oldest == oldestOpen) {
+      step.add(
+          new ReplicaEffect.Report(
+              true,
+              "the transaction at offset %s has been open for over 20 minutes and blocks read_committed; end it with: kafka-transactions abort --topic TOPIC --partition NUMBER --start-offset %s"
+                  .formatted(oldest, oldest)));
+    }
+    oldestOpen = oldest;
+    reportAt = step.now() + HANGING_NANOS;
+  }
+
+  public long nextDeadline() {
+    return byProducer.isEmpty() ? Long.MAX_VALUE : byProducer.values().iterator().next().deadline();
+  }
+
+  public void end(ErrorCode error, String reason, ReplicaStep step) {
+    refuseAll(it -> true, error, reason, step);
+  }
+
+  private void refuseAll(
+      Predicate<Verification> which, ErrorCode error, String reason, ReplicaStep step) {
+    take(which)
+        .forEach(asked -> asked.writes().forEach(write -> refuse(write, error, reason, step)));
+  }
+
+  private List<Verification> take(Predicate<Verification> which) {
+    if (byProducer.isEmpty()) {
+      return List.of();
+    }
+    List<Verification> taken = byProducer.values().stream().filter(which).toList();
+    for (Verification each : taken) {
+      byProducer.remove(each.producer().producerId());
+      waiting -= each.writes().size();
+      each.writes().forEach(write -> waitingBytes -= write.batch().sizeInBytes());
+    }
+    return taken;
+  }
+
+  private LogTransactions known() {
+    return produces.producers().transactions();
+  }
+
+  private void refuse(ValidatedProduce write, ErrorCode error, String reason, ReplicaStep step) {
+    produces.fail(write.ask().token(), error, reason, step);
+  }
+}

@@ -1,0 +1,358 @@
+package io.tidemark.internal.replica.leader;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.producer.ProducerStates;
+import io.tidemark.internal.log.producer.ProducerStates.Verdict;
+import io.tidemark.internal.metadata.TimestampRules;
+import io.tidemark.internal.metadata.TopicRestoreState;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replica.model.ReplicaMemoryAccount;
+import io.tidemark.internal.replica.model.ReplicaTopicConfig;
+import io.tidemark.internal.replication.LogWriter;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaStep;
+import io.tidemark.internal.replication.leader.LeaderCore;
+import io.tidemark.internal.replication.leader.PendingBatches;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Iterator;
+
+/**
+ * A leader's writes. They are validated and collected while the disk is busy, then get their
+ * offsets and are written as one event. Each is answered according to its acks.
+ *
+ * <p>Invariant: each batch is checked against the log including all accepted batches, so that two
+ * simultaneous retries cannot both be appended.
+ */
+public final class PendingProduces {
+  private static final int MAX_WAITING = 10_000;
+
+  private record Waiting(
+      long token,
+      Acks acks,
+      long baseOffset,
+      long endOffset,
+      long logAppendTimeMs,
+      long deadlineNanos) {}
+
+  private final LeaderCore leader;
+  private final InSyncReplicas isr;
+  private final ReplicaSettings settings;
+  private final LogWriter writer;
+  private final PendingBatches gathered;
+  private final Deque<Waiting> forLeader = new ArrayDeque<>();
+  private final Deque<Waiting> forAll = new ArrayDeque<>();
+  private final UnknownProducerPolicy firstBatches;
+  private final ReplicaMemoryAccount memory;
+  private ProducerStates producers;
+
+  private int pendingBytes;
+
+  public PendingProduces(
+      LeaderCore leader,
+      InSyncReplicas isr,
+      ReplicaSettings settings,
+      LogWriter writer,
+      UnknownProducerPolicy firstBatches,
+      ReplicaMemoryAccount memory) {
+    this.memory = memory;
+    this.firstBatches = firstBatches;
+    this.leader = leader;
+    this.isr = isr;
+    this.gathered = new PendingBatches(leader.epoch(), writer.log().endOffset());
+    this.settings = settings;
+    this.writer = writer;
+    this.producers = writer.log().producers();
+  }
+
+  /** How long a write may wait for the in-sync replicas before its result counts as unknown. */
+  private static final long ACKS_TIMEOUT_NANOS = 30_000 * ReplicaSettings.NANOS_PER_MS;
+
+  /** Checks a request by itself. Returns null when it has refused the request. */
+  public ValidatedProduce validate(
+      ReplicaInput.Asked ask, ProduceRequest request, ReplicaStep step) {
+    long token = ask.token();
+    ReplicaTopicConfig topic = isr.view().topic();
+    boolean isTrusted = ask.internal() || (request.checked() && !topic.internal());
+    if (isTrusted && request.batches().remaining() <= topic.maxBatchBytes()) {
+      // A coordinator of this process has just built the batch, or a port has checked it.
+      return new ValidatedProduce(
+          ask, request, RecordBatch.at(request.batches(), request.batches().position()));
+    }
+    if (topic.internal() && !ask.internal()) {
+      fail(
+          token,
+          ErrorCode.INVALID_TOPIC_EXCEPTION,
+          "only brokers can write to this internal topic",
+          step);
+      return null;
+    }
+    ProduceValidation check = ProduceValidation.of(request.batches(), topic);
+    if (check.batch() != null) {
+      return new ValidatedProduce(ask, request, check.batch());
+    }
+    fail(token, check.error(), check.reason(), step);
+    return null;
+  }
+
+  /** The log's end, including all accepted batches. */
+  public long endOffset() {
+    return gathered.endOffset();
+  }
+
+  /** The producers of the log, including all accepted batches. */
+  ProducerStates producers() {
+    return producers;
+  }
+
+  void appendMarker(long token, RecordBatch marker, ReplicaStep step) {
+    if (requireMinInsync(token, step)) {
+      accept(token, Acks.ALL, marker, false, -1, step);
+    }
+  }
+
+  private boolean requireMinInsync(long token, ReplicaStep step) {
+    if (!isr.hasMinInsync()) {
+      String message =
+          "%s replicas are in sync, but min.insync.replicas requires %s"
+              .formatted(isr.size(), isr.view().effectiveMinInsync());
+      fail(token, ErrorCode.NOT_ENOUGH_REPLICAS, message, step);
+    }
+    return isr.hasMinInsync();
+  }
+
+  /** Checks a batch against the log, and appends it. */
+  void append(ValidatedProduce write, ReplicaStep step) {
+    ReplicaInput.Asked ask = write.ask();
+    long token = ask.token();
+    RecordBatch batch = write.batch();
+    Acks acks = write.request().acks();
+    if (acks == Acks.ALL && !requireMinInsync(token, step)) {
+      firstBatches.refused(batch, producers, step.now());
+      return;
+    }
+    if (ask.internal() && batch.baseOffset() > 0 && batch.baseOffset() != endOffset()) {
+      // A standby names the offset of a batch that depends on an earlier one, which was refused.
+      String message =
+          "the batch belongs at offset %s, but the log ends at %s; nothing was written";
+      fail(
+          token,
+          ErrorCode.NOT_ENOUGH_REPLICAS,
+          message.formatted(batch.baseOffset(), endOffset()),
+          step);
+      return;
+    }
+    TopicRestoreState restore = isr.view().restore();
+    if (restore.sealed()) {
+      firstBatches.refused(batch, producers, step.now());
+      fail(
+          token,
+          ErrorCode.NOT_ENOUGH_REPLICAS,
+          "the cluster is being restored; nothing was written",
+          step);
+      return;
+    }
+    if (batch.isTransactional() && restore.fences(batch.producerId())) {
+      fail(token, ErrorCode.INVALID_PRODUCER_EPOCH, TopicRestoreState.FENCED, step);
+      return;
+    }
+    String full = memory.refusalOf(batch, producers);
+    if (full != null) {
+      firstBatches.refused(batch, producers, step.now());
+      fail(token, ErrorCode.MEMORY_FULL, full, step);
+      return;
+    }
+    // A standby or a coordinator would have to start again. They have limits of their own.
+    if (!ask.internal()
+        && !memory.takesWrites()
+        && producers.check(batch) instanceof Verdict.Accept) {
+      refuseForNow(token, batch, step);
+      return;
+    }
+    Verdict verdict = producers.check(batch);
+    if (verdict instanceof Verdict.Duplicate duplicate) {
+      waitFor(token, acks, duplicate.baseOffset(), duplicate.lastOffset() + 1, step);
+    } else if (verdict instanceof Verdict.OutOfOrder order) {
+      String message =
+          "sequence %s of producer %s is out of order; expected %s"
+              .formatted(batch.baseSequence(), batch.producerId(), order.expected());
+      fail(token, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, message, step);
+    } else if (verdict instanceof Verdict.Fenced fenced) {
+      String message =
+          "epoch %s of producer %s was replaced by epoch %s"
+              .formatted(batch.producerEpoch(), batch.producerId(), fenced.currentEpoch());
+      fail(token, ErrorCode.INVALID_PRODUCER_EPOCH, message, step);
+    } else if (!(verdict instanceof Verdict.Accept)) {
+      throw new IllegalArgumentException("unknown verdict " + verdict);
+    } else if (!firstBatches.admits(batch, producers, step.now())) {
+      // All clients retry this error, and know from it that nothing was written.
+      String message =
+          "the leader has no batch of producer %s before sequence %s; retry from the first one that has no result"
+              .formatted(batch.producerId(), batch.baseSequence());
+      fail(token, ErrorCode.NOT_ENOUGH_REPLICAS, message, step);
+    } else {
+      applyTimestampRules(write, step);
+    }
+  }
+
+  private void applyTimestampRules(ValidatedProduce write, ReplicaStep step) {
+    long token = write.ask().token();
+    long wallClockMs = write.ask().wallClockMs();
+    Acks acks = write.request().acks();
+    RecordBatch batch = write.batch();
+    TimestampRules rules = isr.view().topic().timestamps();
+    String problem = rules.problemOf(batch, wallClockMs);
+    if (problem != null) {
+      fail(token, ErrorCode.INVALID_TIMESTAMP, problem, step);
+    } else if (rules.logAppendTime()) {
+      accept(token, acks, batch.withLogAppendTime(wallClockMs), false, wallClockMs, step);
+    } else {
+      accept(token, acks, batch, write.request().received(), -1, step);
+    }
+  }
+
+  private void accept(
+      long token,
+      Acks acks,
+      RecordBatch batch,
+      boolean received,
+      long logAppendTimeMs,
+      ReplicaStep step) {
+    // A batch above the limit passes alone. Otherwise it could never be written.
+    if ((pendingBytes > 0 && pendingBytes + batch.sizeInBytes() > settings.pendingMaxBytes())
+        || forAll.size() + forLeader.size() >= MAX_WAITING) {
+      refuseForNow(token, batch, step);
+      return;
+    }
+    long baseOffset = gathered.endOffset();
+    producers = producers.append(batch, baseOffset, leader.highWatermark());
+    gathered.add(batch, received);
+    pendingBytes += batch.sizeInBytes();
+    memory.countUnwritten(pendingBytes);
+    long deadline = step.now() + ACKS_TIMEOUT_NANOS;
+    waitFor(
+        new Waiting(token, acks, baseOffset, gathered.endOffset(), logAppendTimeMs, deadline),
+        step);
+    flush(step);
+  }
+
+  private void refuseForNow(long token, RecordBatch batch, ReplicaStep step) {
+    firstBatches.refused(batch, producers, step.now());
+    String message =
+        "the leader's disk is too slow: %s bytes and %s requests are waiting; nothing was written"
+            .formatted(pendingBytes, forAll.size() + forLeader.size());
+    fail(token, ErrorCode.REQUEST_TIMED_OUT, message, step);
+  }
+
+  void waitFor(long token, Acks acks, long baseOffset, long end, ReplicaStep step) {
+
+    waitFor(new Waiting(token, acks, baseOffset, end, -1, step.now() + ACKS_TIMEOUT_NANOS), step);
+  }
+
+  private void waitFor(Waiting waiting, ReplicaStep step) {
+    if (holds(waiting)) {
+      succeed(waiting, step);
+    } else if (waiting.acks() == Acks.LEADER) {
+      forLeader.add(waiting);
+    } else if (waiting.acks() == Acks.ALL) {
+      forAll.add(waiting);
+    }
+  }
+
+  private boolean holds(Waiting waiting) {
+    return switch (waiting.acks()) {
+      case NONE -> true;
+      case LEADER -> waiting.endOffset() <= writer.log().endOffset();
+      case ALL -> waiting.endOffset() <= leader.highWatermark();
+    };
+  }
+
+  /**
+   * Writes the collected batches if the disk is free. Otherwise they wait, together with further
+   * batches.
+   */
+  public void flush(ReplicaStep step) {
+    if (writer.isBusy() || gathered.isEmpty()) {
+      return;
+    }
+    writer.write(new BatchesAppended(gathered.take(), leader.highWatermark()), step);
+  }
+
+  public void persisted(LogEvent event) {
+    if (event instanceof BatchesAppended appended) {
+      pendingBytes -= appended.batches().remaining();
+      memory.countUnwritten(pendingBytes);
+    } else if (event instanceof LogEvent.ProducersAged aged) {
+      producers = producers.aged(aged.highWatermark(), aged.forgets());
+    } else {
+      LogState log = writer.log();
+      producers = producers.truncateFromStart(Math.max(log.startOffset(), log.cleaning().end()));
+    }
+  }
+
+  /** Answers writes after the log or the high watermark has advanced. */
+  public void advanced(ReplicaStep step) {
+    answer(forLeader, step);
+    answer(forAll, step);
+  }
+
+  /**
+   * Checks all waiting writes, because a retry may wait for a lower offset than the ones before it.
+   */
+  private void answer(Deque<Waiting> queue, ReplicaStep step) {
+    for (Iterator<Waiting> all = queue.iterator(); all.hasNext(); ) {
+      Waiting waiting = all.next();
+      if (holds(waiting)) {
+        all.remove();
+        succeed(waiting, step);
+      }
+    }
+  }
+
+  private void succeed(Waiting waiting, ReplicaStep step) {
+    LogState log = writer.log();
+    step.answer(
+        waiting.token(),
+        new ProduceResponse(
+            ErrorCode.NONE,
+            waiting.baseOffset(),
+            log.startOffset(),
+            leader.currentLeader(),
+            "",
+            waiting.logAppendTimeMs()));
+  }
+
+  public void timePassed(ReplicaStep step) {
+    while (!forAll.isEmpty() && forAll.peek().deadlineNanos() <= step.now()) {
+      fail(
+          forAll.poll().token(),
+          ErrorCode.REQUEST_TIMED_OUT,
+          "the record was written, but not all in-sync replicas have confirmed it",
+          step);
+    }
+  }
+
+  public long nextDeadline() {
+    return forAll.isEmpty() ? Long.MAX_VALUE : forAll.peek().deadlineNanos();
+  }
+
+  /** Ends the leadership. It is unknown whether the next leader's log has the waiting writes. */
+  public void end(ErrorCode error, String message, ReplicaStep step) {
+    forLeader.forEach(waiting -> fail(waiting.token(), error, message, step));
+    forAll.forEach(waiting -> fail(waiting.token(), error, message, step));
+    forLeader.clear();
+    forAll.clear();
+    memory.countUnwritten(0);
+  }
+
+  void fail(long token, ErrorCode error, String message, ReplicaStep step) {
+    step.answer(token, ProduceResponse.failed(error, leader.self(), leader.epoch(), message));
+  }
+}

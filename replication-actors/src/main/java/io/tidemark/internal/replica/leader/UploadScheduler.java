@@ -1,0 +1,258 @@
+package io.tidemark.internal.replica.leader;
+
+import io.tidemark.internal.archive.ArchiveProgress;
+import io.tidemark.internal.archive.ArchiveSettings;
+import io.tidemark.internal.archive.ArchiveTask;
+import io.tidemark.internal.archive.CoveringObjects;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replica.model.ReplicaTopicConfig;
+import io.tidemark.internal.replication.LogWriter;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaStep;
+import io.tidemark.internal.replication.leader.LeaderCore;
+import io.tidemark.internal.retry.Backoff;
+import java.util.List;
+
+/**
+ * Decides when a leader uploads its records to the object store, during one epoch.
+ *
+ * <p>Invariants: at most one task is outstanding; only records below the last stable offset are
+ * uploaded; no append and no commit waits for a task.
+ */
+public final class UploadScheduler {
+  private static final long MS = ReplicaSettings.NANOS_PER_MS;
+  private static final long NEVER = Long.MAX_VALUE;
+
+  private static final long FIRST_BACKOFF_MS = 100;
+  private static final long MAX_BACKOFF_MS = 30_000;
+
+  /** The folder is listed after this many intervals, because objects may have been deleted. */
+  private static final int INTERVALS_PER_LISTING = 12;
+
+  /** A restore reads at most about this many times the log's size. */
+  private static final int BYTES_PER_BASE_BYTE = 4;
+
+  private final ArchiveSettings settings;
+  private final LeaderCore leader;
+  private final LogWriter writer;
+
+  /** Null before the first listing. */
+  private ArchiveProgress progress;
+
+  private ArchiveTask running;
+
+  /** This offset is due as soon as it is stable. A new leader completes the earlier epochs. */
+  private long wanted;
+
+  /** The records below this stable offset are uploaded without delay. */
+  private long due;
+
+  /** How many of all bytes that the log has ever appended are uploaded, about. */
+  private long uploadedBytes;
+
+  private long uploadAt = NEVER;
+  private long listAt;
+  private long retryAt;
+  private final Backoff backoffMs;
+  private boolean lastWasBase;
+  private String failure;
+
+  /** The end of the last offsets that neither the disk nor the store has; 0 for none. */
+  private long lostBelow;
+
+  public UploadScheduler(ArchiveSettings settings, LeaderCore leader, LogWriter writer) {
+    this.settings = settings;
+    this.backoffMs =
+        new Backoff(FIRST_BACKOFF_MS, Math.min(MAX_BACKOFF_MS, settings.uploadIntervalMs()));
+    this.leader = leader;
+    this.writer = writer;
+    this.wanted = leader.epochStart();
+    this.uploadedBytes = writer.log().bytes();
+    leader.archived(0, 0);
+  }
+
+  /** Objects have all records from the local start up to this offset. */
+  public long archivedOffset() {
+    return Math.max(writer.log().localStartOffset(), progress == null ? 0 : progress.offset());
+  }
+
+  /** The objects of the log; null before the first listing. */
+  CoveringObjects cover() {
+    return progress == null ? null : progress.cover();
+  }
+
+  /** Why the store lacks records; null if it works. A full store can still be listed. */
+  public String failure() {
+    return failure != null || !lacksTieredRecords()
+        ? failure
+        : "records below offset "
+            + lostBelow
+            + " were only in the store, which lacks them. Set tidemark.backup.url as it was, or copy the objects there. To accept the loss, delete the records below that offset";
+  }
+
+  boolean lacksTieredRecords() {
+    return writer.log().startOffset() < lostBelow;
+  }
+
+  /** Returns whether a cleaning pass would make the upload of a base begin again. */
+  public boolean isUploadingBase() {
+    return failure == null
+        && (running instanceof ArchiveTask.Upload upload && upload.base() != null
+            || progress != null && !progress.baseParts().isEmpty() && baseIsDue(writer.log()));
+  }
+
+  /** Uploads the records below this offset as soon as their transactions have ended. */
+  public void request(long offset) {
+    wanted = Math.max(wanted, offset);
+  }
+
+  /** The controller misses records below this offset. If they were uploaded, an object is lost. */
+  public void isMissedUpTo(long offset, long now) {
+    if (offset <= archivedOffset()) {
+      listAt = Math.min(listAt, now);
+    }
+  }
+
+  /** Follows each input of the leader. */
+  public void advance(ReplicaTopicConfig topic, ReplicaStep step) {
+    if (!leader.isStarted()) {
+      return;
+    }
+    LogState log = writer.log();
+    long stable = log.lastStableOffset(leader.highWatermark());
+    if (step.now() >= uploadAt) {
+      due = stable;
+      uploadAt = NEVER;
+    } else if (stable >= wanted) {
+      due = Math.max(due, wanted);
+    }
+    if (uploadAt == NEVER && Math.max(due, archivedOffset()) < stable) {
+      uploadAt = step.now() + intervalMs(topic) * MS;
+    }
+    if (running == null && step.now() >= retryAt) {
+      retryAt = 0;
+      running =
+          progress == null || step.now() >= listAt
+              ? new ArchiveTask.Listing(log, progress)
+              : nextUpload(log, stable);
+      if (running != null) {
+        step.add(new ReplicaEffect.UseArchive(running));
+      } else {
+        failure = null;
+      }
+    }
+  }
+
+  /** The cleaner waits for uploads, and must keep its maximum lag. */
+  private long intervalMs(ReplicaTopicConfig topic) {
+    long lagMs = topic.compaction() == null ? NEVER : topic.compaction().maxLagMs();
+    return Math.min(settings.uploadIntervalMs(), Math.max(FIRST_BACKOFF_MS, lagMs / 8));
+  }
+
+  /** New records and the parts of a base take turns. Null when nothing is due. */
+  private ArchiveTask nextUpload(LogState log, long stable) {
+    long from = archivedOffset();
+    boolean records =
+        from < stable
+            && !lacksBase(log)
+            && (from < due || log.bytes() - uploadedBytes >= settings.objectBytes());
+    lastWasBase =
+        !(records && lastWasBase) && baseIsDue(log) && log.cleaning().highWatermark() <= stable;
+    if (lastWasBase) {
+      ObjectName.Base base = baseOf(log);
+      return new ArchiveTask.Upload(log, progress, base.end(), base, settings.objectBytes());
+    }
+    return records
+        ? new ArchiveTask.Upload(log, progress, stable, null, settings.objectBytes())
+        : null;
+  }
+
+  private ObjectName.Base baseOf(LogState log) {
+    return new ObjectName.Base(
+        log.cleaning().highWatermark(), leader.epoch(), log.cleaning().pass());
+  }
+
+  /** Cleaned batches cannot continue the objects, because they may lack tombstones and markers. */
+  private boolean lacksBase(LogState log) {
+    return archivedOffset() < log.cleaning().highWatermark() && !log.hasRemotePart();
+  }
+
+  /** Older values leave the store only after a newer base, so a small log gets one each day. */
+  private boolean baseIsDue(LogState log) {
+    long end = log.cleaning().highWatermark();
+    if (end <= Math.max(log.startOffset(), progress.cover().start()) || log.hasRemotePart()) {
+      return false;
+    }
+    ObjectName.Base known = progress.cover().base();
+    long worthBytes = BYTES_PER_BASE_BYTE * Math.max(log.liveBytes(), settings.objectBytes());
+    return lacksBase(log)
+        || (known == null || ObjectName.Base.ORDER.compare(known, baseOf(log)) < 0)
+            && (progress.bytesAfterBase() >= worthBytes || msUntilBase() <= 0);
+  }
+
+  /** As of the last task. An object from a clock that was far ahead does not delay the base. */
+  private long msUntilBase() {
+    List<ObjectName> objects = progress.cover().objects();
+    return objects.isEmpty()
+        ? NEVER
+        : settings.baseIntervalMs()
+            - Math.abs(progress.wallClockMs() - objects.get(0).uploadedAt());
+  }
+
+  /** Returns whether the archived offset may have changed. */
+  public boolean ended(ReplicaInput.ArchiveUsed result, ReplicaStep step) {
+    if (result.task() != running) {
+      return false;
+    }
+    running = null;
+    if (result.failure() != null) {
+      failed("%.500s".formatted(result.failure()), step);
+      return false;
+    }
+    if (result.task() instanceof ArchiveTask.Upload upload) {
+      failure = null;
+
+      if (upload.base() == null) {
+        uploadedBytes =
+            result.progress().offset() >= upload.limit()
+                ? upload.log().bytes()
+                : uploadedBytes + settings.objectBytes();
+      }
+    } else {
+      listAt = step.now() + INTERVALS_PER_LISTING * settings.uploadIntervalMs() * MS;
+    }
+    progress = result.progress();
+    lostBelow = progress.cover().lastGapEnd(result.task().log().localStartOffset());
+    if (lacksTieredRecords()) {
+      listAt = Math.min(listAt, step.now() + MAX_BACKOFF_MS * MS);
+    }
+    if (0 < msUntilBase() && msUntilBase() < NEVER) {
+      // An idle leader learns the time only from a listing.
+      listAt = Math.min(listAt, step.now() + msUntilBase() * MS);
+    }
+    leader.archived(progress.offset(), progress.stableOffset(writer.log()));
+    return true;
+  }
+
+  private void failed(String reason, ReplicaStep step) {
+    if (failure == null) {
+      step.add(
+          new ReplicaEffect.Report(
+              true,
+              "cannot upload records; they stay on the disk until a retry succeeds: " + reason));
+      backoffMs.reset();
+    }
+    failure = reason;
+    retryAt = step.now() + backoffMs.next() * MS;
+    // The object may have been written.
+    listAt = 0;
+  }
+
+  public long nextDeadline() {
+    long nextTask = running != null || !leader.isStarted() ? NEVER : Math.max(retryAt, listAt);
+    return Math.min(uploadAt, nextTask);
+  }
+}

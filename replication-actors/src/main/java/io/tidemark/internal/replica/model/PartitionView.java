@@ -1,0 +1,56 @@
+package io.tidemark.internal.replica.model;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.metadata.TopicRestoreState;
+import io.tidemark.internal.protocol.PartitionId;
+import java.util.Map;
+
+/**
+ * The metadata that a partition's replica needs.
+ *
+ * @param brokerEpoch this broker's incarnation
+ * @param rack this broker's rack; empty when unknown
+ * @param peers all other brokers in the assignment, by ID
+ */
+public record PartitionView(
+    PartitionId partition,
+    PartitionState state,
+    long brokerEpoch,
+    String rack,
+    ReplicaTopicConfig topic,
+    Map<Integer, Peer> peers,
+    TopicRestoreState restore) {
+
+  public PartitionView {
+    peers = Map.copyOf(peers);
+  }
+
+  /** For a cluster that was never restored. */
+  public PartitionView(
+      PartitionId partition,
+      PartitionState state,
+      long brokerEpoch,
+      String rack,
+      ReplicaTopicConfig topic,
+      Map<Integer, Peer> peers) {
+    this(partition, state, brokerEpoch, rack, topic, peers, TopicRestoreState.NONE);
+  }
+
+  /**
+   * @param brokerEpoch the broker's incarnation
+   * @param eligible whether it can be in the ISR: its broker is neither fenced nor shutting down,
+   *     and its replica is online
+   * @param rack empty when unknown
+   */
+  public record Peer(long brokerEpoch, boolean eligible, String rack) {}
+
+  /** Returns the same view with a newer partition state from the controller. */
+  public PartitionView with(PartitionState newer) {
+    return new PartitionView(partition, newer, brokerEpoch, rack, topic, peers, restore);
+  }
+
+  /** The minimum is never above the number of replicas, before or after a reassignment. */
+  public int effectiveMinInsync() {
+    return Math.min(topic.minInsyncReplicas(), state.replicationFactor());
+  }
+}

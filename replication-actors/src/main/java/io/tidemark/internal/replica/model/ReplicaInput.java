@@ -1,0 +1,153 @@
+package io.tidemark.internal.replica.model;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.archive.ArchiveProgress;
+import io.tidemark.internal.archive.ArchiveTask;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.catalog.BackupLogReader;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.compaction.CleanerProgress;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.replication.ReplicaEffect;
+import java.util.UUID;
+
+/** An input of a replica. */
+public sealed interface ReplicaInput {
+
+  /** The log is recovered. Sent once; earlier inputs have no effect. */
+  record LogRecovered(LogState log) implements ReplicaInput {}
+
+  /** The event that was to be persisted is durable. */
+  record LogPersisted(LogState log) implements ReplicaInput {}
+
+  /** The log has failed. It is unknown whether it contains the event in flight. */
+  record LogFailed() implements ReplicaInput {}
+
+  /** The replica is no longer assigned to this broker, and its data must be deleted. */
+  record Removed() implements ReplicaInput {}
+
+  /** New metadata, or the same metadata again. */
+  record ViewChanged(PartitionView view) implements ReplicaInput {}
+
+  /**
+   * A request from any sender.
+   *
+   * @param token returned with the answer
+   * @param internal whether it comes from a coordinator on this broker, which may write to internal
+   *     topics
+   * @param wallClockMs ms since the epoch, comparable with records' timestamps
+   */
+  record Asked(long token, ReplicaRequest<?> request, boolean internal, long wallClockMs)
+      implements ReplicaInput {}
+
+  /** Number of bytes of records that were sent to a throttled follower. */
+  record RecordsSent(int bytes) implements ReplicaInput {}
+
+  /**
+   * Time to check for records that can be deleted.
+   *
+   * @param wallClockMs ms since the epoch, comparable with records' timestamps
+   */
+  record CheckRetention(long wallClockMs, boolean diskNearlyFull) implements ReplicaInput {}
+
+  /**
+   * The result of {@code ReplicaEffect.UseArchive}.
+   *
+   * @param progress null if the task failed
+   * @param failure why it failed; otherwise null
+   */
+  record ArchiveUsed(ArchiveTask task, ArchiveProgress progress, String failure)
+      implements ReplicaInput {}
+
+  /**
+   * The result of {@code ReplicaEffect.ReadTrailer}.
+   *
+   * @param event null if the read failed
+   * @param failure why it failed; otherwise null
+   */
+  record TrailerRead(long requestId, LogEvent.RemotePartInstalled event, String failure)
+      implements ReplicaInput {}
+
+  /**
+   * The answer to {@code ReplicaEffect.CheckCompaction}.
+   *
+   * @param wallClockMs ms since the epoch, comparable with records' timestamps
+   * @param salt secret and random, for the hashes of keys
+   */
+  record CheckCompaction(long wallClockMs, Disk disk, UUID salt) implements ReplicaInput {}
+
+  /**
+   * The space on the replica's disk.
+   *
+   * @param freeBytes without the reserve for snapshots and deletions
+   * @param refusal why the node rejects records; null while it takes them
+   */
+  record Disk(long freeBytes, String refusal) {
+    public static final Disk EMPTY = new Disk(Long.MAX_VALUE, null);
+
+    public boolean nearlyFull() {
+      return refusal != null;
+    }
+  }
+
+  /**
+   * The result of {@code ReplicaEffect.Clean}.
+   *
+   * @param progress null if the step failed
+   * @param failure why it failed; otherwise null
+   */
+  record Cleaned(CleanerProgress progress, String failure, Disk disk) implements ReplicaInput {}
+
+  /**
+   * From now on, records at or above this offset stay and replace nothing, because a reader on this
+   * node still needs them. An internal topic is not cleaned before its first limit.
+   *
+   * @param noLagBytes a running count of the records that replace others without the minimum lag
+   */
+  record LimitCompaction(long offset, long noLagBytes) implements ReplicaInput {}
+
+  /**
+   * The result of {@code ReplicaEffect.ReadBackup}.
+   *
+   * @param event null when the log is complete, or the read has failed
+   * @param failure null unless it has failed
+   * @param lost whether it has failed for good, until somebody repairs the store or a setting
+   */
+  record BackupRead(long requestId, LogEvent event, String failure, boolean lost)
+      implements ReplicaInput {
+
+    /** Carries out the read. Blocks. */
+    public static BackupRead of(ReplicaEffect.ReadBackup read, BackupLogReader source) {
+      try {
+        return new BackupRead(read.requestId(), source.next(read.log()), null, false);
+      } catch (ObjectStoreException e) {
+        return new BackupRead(read.requestId(), null, e.getMessage(), e.isLost());
+      } catch (RuntimeException e) {
+        return new BackupRead(read.requestId(), null, e.toString(), true);
+      }
+    }
+  }
+
+  /** An answer with the ID of its request. */
+  record Answered(long requestId, ReplicaResponse response) implements ReplicaInput {}
+
+  /**
+   * The controller's answer to a proposed ISR.
+   *
+   * @param state the partition's new state; null on an error
+   */
+  record IsrAnswered(long requestId, ErrorCode error, PartitionState state)
+      implements ReplicaInput {
+    public static IsrAnswered of(long requestId, ControllerResponse response) {
+      var state = response instanceof ControllerResponse.PartitionAltered it ? it.state() : null;
+      return new IsrAnswered(requestId, response.error(), state);
+    }
+  }
+
+  /** The time of {@code ReplicaCore.nextDeadline} has come. */
+  record TimePassed() implements ReplicaInput {}
+}

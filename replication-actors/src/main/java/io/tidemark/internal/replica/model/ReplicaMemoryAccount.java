@@ -1,0 +1,76 @@
+package io.tidemark.internal.replica.model;
+
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.producer.ProducerStates;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.record.RecordBatch;
+
+/** What one replica holds of its node's memory, and what its leader refuses for lack of it. */
+public final class ReplicaMemoryAccount {
+  /** With five batches. */
+  private static final int PRODUCER_BYTES = 360;
+
+  private static final int MARKER_BYTES = 160;
+  private static final long HOUR_NANOS = 3_600_000_000_000L;
+
+  /** A partition takes so many, whatever fills the memory. */
+  private static final int FEW_PRODUCERS = 20;
+
+  private final MemoryAccount producers;
+  private final MemoryAccount writes;
+  private long agesAt = Long.MAX_VALUE;
+
+  public ReplicaMemoryAccount(MemoryBudget budget, String topic) {
+    this.producers = budget.open(MemoryCategory.PRODUCERS, topic);
+    this.writes = budget.open(MemoryCategory.WRITES, topic);
+  }
+
+  public void count(ProducerStates states, long now) {
+    long bytes =
+        (long) PRODUCER_BYTES * states.asMap().size()
+            + (long) MARKER_BYTES * states.transactions().markers().size();
+    producers.set(bytes);
+    agesAt =
+        bytes < FEW_PRODUCERS * PRODUCER_BYTES
+            ? Long.MAX_VALUE
+            : Math.min(agesAt, now + HOUR_NANOS);
+  }
+
+  /** When {@link #age} is due. */
+  public long agesAt() {
+    return agesAt;
+  }
+
+  public LogEvent age(long highWatermark, long now) {
+    agesAt = now + HOUR_NANOS;
+    return new LogEvent.ProducersAged(highWatermark, producers.isScarce());
+  }
+
+  public void countUnwritten(long bytes) {
+    writes.set(bytes);
+  }
+
+  public boolean takesWrites() {
+    return !writes.isAboveShare();
+  }
+
+  /**
+   * Null unless the batch has a new producer without room. Forgetting another one early could
+   * duplicate its records.
+   */
+  public String refusalOf(RecordBatch batch, ProducerStates states) {
+    int known = states.asMap().size();
+    boolean grows =
+        known >= FEW_PRODUCERS
+            && batch.hasProducerId()
+            && !states.asMap().containsKey(batch.producerId());
+    return grows && !producers.hasRoom(PRODUCER_BYTES) ? producers.refusal() : null;
+  }
+
+  public void close() {
+    producers.close();
+    writes.close();
+  }
+}

@@ -1,0 +1,32 @@
+package io.tidemark.internal.replica.model;
+
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.wire.BrokerMessage;
+
+/** Messages from a replica to its own broker. */
+public sealed interface ReplicaNotice extends BrokerMessage.Local {
+  /**
+   * Tells the broker that this replica's log failed and the replica has stopped.
+   *
+   * @param ledEpoch the epoch in which it was the leader; −1 for none. It must not lead that epoch
+   *     again
+   * @param damaged whether the log has lost records
+   */
+  record ReplicaFailed(PartitionId partition, int ledEpoch, String reason, boolean damaged)
+      implements ReplicaNotice {}
+
+  /** Tells the broker that this replica runs, but some records in its log are unreadable. */
+  record DamageFound(PartitionId partition, String reason) implements ReplicaNotice {}
+
+  /** Tells the broker that this replica has started and recovered its log. */
+  record ReplicaRecovered(PartitionId partition) implements ReplicaNotice {}
+
+  /** Tells the broker that this replica has stopped as requested, so its log can be deleted. */
+  record ReplicaRemoved(PartitionId partition) implements ReplicaNotice {}
+
+  /** Tells the broker that this leader's disk is much slower than those of its followers. */
+  record DiskIsSlow() implements ReplicaNotice {}
+
+  /** Tells the broker that the metadata has arrived. */
+  record ViewTaken(PartitionId partition, PartitionView view) implements ReplicaNotice {}
+}

@@ -1,0 +1,58 @@
+package io.tidemark.internal.replica.model;
+
+import io.tidemark.internal.log.compaction.CompactionSettings;
+import io.tidemark.internal.metadata.TieredStorageConfig;
+import io.tidemark.internal.metadata.TimestampRules;
+
+/**
+ * The settings of a topic that its replicas need.
+ *
+ * @param minInsyncReplicas a write is committed only while at least this many replicas are in sync
+ * @param maxBatchBytes maximum size of a produced batch
+ * @param retentionBytes minimum size of the records that each partition keeps; {@link #UNLIMITED}
+ *     keeps all
+ * @param retentionMs minimum time for which a record is kept; {@link #UNLIMITED} keeps it forever
+ * @param internal whether only the brokers' coordinators can write to the topic
+ * @param compaction null if the topic is not compacted
+ * @param tiering null if the topic is not tiered
+ */
+public record ReplicaTopicConfig(
+    int minInsyncReplicas,
+    int maxBatchBytes,
+    long retentionBytes,
+    long retentionMs,
+    TimestampRules timestamps,
+    boolean internal,
+    CompactionSettings compaction,
+    TieredStorageConfig tiering) {
+  public static final long UNLIMITED = -1;
+
+  /** For a topic that keeps the producers' timestamps and is neither compacted nor tiered. */
+  public ReplicaTopicConfig(
+      int minInsyncReplicas,
+      int maxBatchBytes,
+      long retentionBytes,
+      long retentionMs,
+      long timestampAfterMaxMs,
+      boolean internal) {
+    this(
+        minInsyncReplicas,
+        maxBatchBytes,
+        retentionBytes,
+        retentionMs,
+        TimestampRules.upTo(timestampAfterMaxMs),
+        internal,
+        null,
+        null);
+  }
+
+  public boolean hasRetention() {
+    return retentionBytes != UNLIMITED || retentionMs != UNLIMITED || tiering != null;
+  }
+
+  /** Rules without retention limits. */
+  public static ReplicaTopicConfig keepingAll(int minInsyncReplicas, int maxBatchBytes) {
+    return new ReplicaTopicConfig(
+        minInsyncReplicas, maxBatchBytes, UNLIMITED, UNLIMITED, UNLIMITED, false);
+  }
+}

@@ -1,0 +1,139 @@
+package io.tidemark.internal.replication;
+
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+
+/**
+ * Serialises all writes to a replica's log. It writes one event at a time, and {@link #log()}
+ * changes only when an event is durable.
+ */
+public final class LogWriter {
+  private final Deque<LogEvent> queue = new ArrayDeque<>();
+  private LogState log;
+  private LogEvent inFlight;
+
+  /** The log's state including the append in flight; null until a leader needs it. */
+  private LogState ahead;
+
+  private long startedAt;
+  private long lastWriteNanos;
+  private long earlierWriteNanos;
+
+  public LogWriter(LogState recovered) {
+    this.log = recovered;
+  }
+
+  /** The durable state. */
+  public LogState log() {
+    return log;
+  }
+
+  /**
+   * The log's state including the append in flight. Only followers may use it, because they can
+   * write the same records in parallel; the append can still fail.
+   */
+  public LogState withInFlight() {
+    if (ahead == null && inFlight instanceof BatchesAppended) {
+      ahead = log.apply(inFlight);
+    }
+    return ahead == null ? log : ahead;
+  }
+
+  /** The batches in flight, which begin at the durable end; for {@link #withInFlight()}. */
+  public ByteBuffer inFlight(long from, int maxBytes) {
+    List<RecordBatch> found = new ArrayList<>();
+    int bytes = 0;
+    for (RecordBatch batch : ((BatchesAppended) inFlight).content().list()) {
+      if (bytes > 0 && bytes + batch.sizeInBytes() > maxBytes) {
+        break;
+      }
+      if (batch.nextOffset() > from) {
+        found.add(batch);
+        bytes += batch.sizeInBytes();
+      }
+    }
+    return RecordBatches.join(found);
+  }
+
+  /** The size of the append in flight; 0 for none. */
+  public int inFlightBytes() {
+    return inFlight instanceof BatchesAppended it ? it.batches().remaining() : 0;
+  }
+
+  public boolean isBusy() {
+    return inFlight != null;
+  }
+
+  /** When the write in flight began; only while {@link #isBusy}. */
+  public long startedAt() {
+    return startedAt;
+  }
+
+  /** How long the last finished write took. */
+  public long lastWriteNanos() {
+    return lastWriteNanos;
+  }
+
+  /** How long this disk takes for a write. A single slow write does not count. */
+  public long usualWriteNanos() {
+    return Math.min(lastWriteNanos, earlierWriteNanos);
+  }
+
+  /** Returns whether an event of the cleaner is queued or in flight. */
+  public boolean hasCleanerEvent() {
+    return inFlight instanceof LogEvent.CleanerEvent
+        || queue.stream().anyMatch(LogEvent.CleanerEvent.class::isInstance);
+  }
+
+  /** Writes the event after all earlier ones. */
+  public void write(LogEvent event, ReplicaStep step) {
+    queue.add(event);
+    next(step);
+  }
+
+  /** Returns the event that is now durable, and starts the next one. */
+  public LogEvent persisted(LogState state, ReplicaStep step) {
+    LogEvent written = inFlight;
+    if (written == null) {
+      throw new IllegalStateException("no event was being written");
+    }
+    log = state;
+    earlierWriteNanos = lastWriteNanos;
+    lastWriteNanos = Math.max(0, step.now() - startedAt);
+    inFlight = null;
+    ahead = null;
+    next(step);
+    return written;
+  }
+
+  /**
+   * Drops the events that have not been started, because their role has ended. A cleaning pass
+   * continues.
+   */
+  public void dropQueued() {
+    queue.removeIf(event -> !(event instanceof LogEvent.CleanerEvent));
+  }
+
+  /**
+   * Drops all events that have not been started, because the log has failed or is being deleted.
+   */
+  public void close() {
+    queue.clear();
+  }
+
+  private void next(ReplicaStep step) {
+    if (inFlight == null && !queue.isEmpty()) {
+      inFlight = queue.poll();
+      startedAt = step.now();
+      step.add(new ReplicaEffect.Persist(inFlight));
+    }
+  }
+}

@@ -1,0 +1,215 @@
+package io.tidemark.internal.replication;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.archive.ArchiveTask;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.compaction.LogCleaner;
+import io.tidemark.internal.log.producer.AbortedTransactionIndex;
+import io.tidemark.internal.log.read.BatchReader;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import io.tidemark.internal.protocol.replica.AbortedTransactionFilter;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.TransactionRequest;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.stream.StreamWalk;
+import java.nio.ByteBuffer;
+
+/**
+ * An action that a replica's core requests; actions must be executed in order. The actor makes no
+ * decisions.
+ */
+public sealed interface ReplicaEffect {
+
+  /** Writes the event. The result is a later input. At most one write is outstanding. */
+  record Persist(LogEvent event) implements ReplicaEffect {}
+
+  /** Answers the request with this {@code token}; the same applies to the other answers. */
+  record Answer(long token, ReplicaResponse response) implements ReplicaEffect {}
+
+  /**
+   * Keeps the sender of this unanswered fetch for {@link Push}, in place of the follower's last.
+   */
+  record KeepFetch(int follower, long token) implements ReplicaEffect {}
+
+  /** Sends a further answer to the follower's kept fetch. */
+  record Push(int follower, FetchResponse response) implements ReplicaEffect {}
+
+  /**
+   * Reads [{@code from}, {@code limit}) in the state {@code log}, adds the records to {@code head}
+   * and sends it. All offsets in {@code head} are determined before the records are read.
+   *
+   * @param throttled whether {@code ReplicaInput.RecordsSent} must report the number of bytes
+   */
+  record ReadAndAnswer(
+      long token,
+      FetchResponse head,
+      long from,
+      long limit,
+      int maxBytes,
+      LogState log,
+      boolean throttled,
+      boolean readsCommitted,
+      boolean zeroCopy,
+      boolean untilRecord)
+      implements ReplicaEffect {
+    /** Bounds the search for aborted transactions. */
+    private static final int REGION_OFFSETS = 50_000;
+
+    /**
+     * Batches below this offset may stay in their files. Naming aborted transactions needs them in
+     * memory.
+     */
+    public long regionLimit() {
+      long near = Math.min(limit, from + REGION_OFFSETS);
+      if (!zeroCopy
+          || readsCommitted && !log.transactions().aborted().overlapping(from, near).isEmpty()) {
+        return from;
+      }
+      return readsCommitted ? near : limit;
+    }
+
+    /** Returns whether the first records are only in the object store. */
+    public boolean isRemote() {
+      return log.startOffset() <= from && from < log.localStartOffset();
+    }
+
+    /** A read continues until it has a record, but a larger answer may not fit into a message. */
+    public FetchResponse answerWith(ByteBuffer read) {
+      return answerWith(read, log.transactions().aborted());
+    }
+
+    public FetchResponse answerWith(ByteBuffer read, AbortedTransactionIndex aborted) {
+      ByteBuffer records = untilRecord ? read : RecordBatches.atMost(read, maxBytes);
+      return readsCommitted
+          ? AbortedTransactionFilter.name(head, records, aborted)
+          : head.withRecords(records);
+    }
+
+    /**
+     * Ends the answer at the first gap. While the disk was read, records may have been deleted at
+     * the offset or within the range.
+     */
+    public FetchResponse answerUpToGap(ByteBuffer records) {
+      ByteBuffer whole = RecordBatches.upToGap(records, from);
+      return records.hasRemaining() && !whole.hasRemaining()
+          ? failed(ErrorCode.OFFSET_OUT_OF_RANGE)
+          : answerWith(whole);
+    }
+
+    /**
+     * Corrects the result of a slow read. If a cleaning pass or tiering has deleted the events
+     * meanwhile, the offset still exists, and the reader must only fetch again.
+     *
+     * @param now the log after the read
+     */
+    public FetchResponse checked(FetchResponse response, LogState now) {
+      boolean replaced =
+          now.cleaning().pass() != log.cleaning().pass()
+              || now.startOffset() <= from && from < now.localStartOffset();
+      return replaced && response.error() == ErrorCode.OFFSET_OUT_OF_RANGE ? head : response;
+    }
+
+    public FetchResponse failed(ErrorCode error) {
+      FetchResponse.CurrentLeader leader = head.currentLeader();
+      return FetchResponse.failed(error, leader.leaderId(), leader.leaderEpoch());
+    }
+  }
+
+  /**
+   * Finds the first record below {@code limit} with this {@code timestamp} (ms since the epoch) or
+   * a later one. Answers with it, or with {@code notFound}.
+   */
+  record FindAndAnswer(
+      long token, ListOffsetsResponse notFound, long timestamp, long limit, LogState log)
+      implements ReplicaEffect {
+    /**
+     * @param found null for none
+     */
+    public ListOffsetsResponse answerWith(BatchReader.OffsetAndTimestamp found) {
+      return found == null
+          ? notFound
+          : new ListOffsetsResponse(
+              ErrorCode.NONE,
+              found.offset(),
+              found.timestamp(),
+              log.epochs().epochAt(found.offset()),
+              notFound.currentLeader());
+    }
+
+    /**
+     * Corrects the result of a slow search. It may have missed events that a cleaning pass or
+     * tiering has deleted.
+     *
+     * @param now the log after the search
+     */
+    public ListOffsetsResponse checked(ListOffsetsResponse response, LogState now) {
+      boolean tiered = now.hasRemotePart() && now.localStartOffset() > log.localStartOffset();
+      return now.cleaning().pass() == log.cleaning().pass() && !tiered
+          ? response
+          : ListOffsetsResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE, notFound.currentLeader());
+    }
+  }
+
+  /** Reads a page of a stream from the batches below {@code committed}, and answers with it. */
+  record WalkAndAnswer(long token, StreamWalk walk, long committed, LogState log)
+      implements ReplicaEffect {}
+
+  /**
+   * Sends a request to the replica on another broker.
+   *
+   * @param requestId returned with the answer; the same applies to all requests
+   */
+  record Send(long requestId, int to, ReplicaRequest<?> request) implements ReplicaEffect {}
+
+  /** Asks the transaction coordinator. Its answer is a {@code ReplicaInput.Answered}. */
+  record Verify(long requestId, TransactionRequest.AddPartitions request)
+      implements ReplicaEffect {}
+
+  /** Passes a request to this partition's coordinator on the same broker, which answers it. */
+  record Forward(long token, ReplicaRequest<?> request) implements ReplicaEffect {}
+
+  record ProposeIsr(long requestId, AlterPartition request) implements ReplicaEffect {}
+
+  /** Tells the broker that this leader's disk has long been much slower than its followers'. */
+  record DiskIsSlow() implements ReplicaEffect {}
+
+  /** Send {@code ReplicaInput.CheckRetention} now, without waiting for the next interval. */
+  record CheckRetention() implements ReplicaEffect {}
+
+  /** Send {@code ReplicaInput.CheckCompaction} now. */
+  record CheckCompaction() implements ReplicaEffect {}
+
+  /**
+   * Runs one step of the cleaner on a thread that may block. {@code ReplicaInput.Cleaned} has the
+   * result.
+   */
+  record Clean(LogCleaner cleaner) implements ReplicaEffect {}
+
+  /** Runs the task on a thread that may block. {@code ReplicaInput.ArchiveUsed} has the result. */
+  record UseArchive(ArchiveTask task) implements ReplicaEffect {}
+
+  /**
+   * Reads the state at the leader's local start from the object store. {@code
+   * ReplicaInput.TrailerRead} has the result.
+   *
+   * @param epoch that of the record before the local start
+   */
+  record ReadTrailer(long requestId, long startOffset, long localStartOffset, int epoch)
+      implements ReplicaEffect {}
+
+  /**
+   * Reads the next event for this log from a backup, on a thread that may block. {@code
+   * ReplicaInput.BackupRead} has the result.
+   *
+   * @param begins the restore, in the first read of a role; otherwise null
+   */
+  record ReadBackup(long requestId, RestoreState begins, LogState log) implements ReplicaEffect {}
+
+  /** A message for the log. */
+  record Report(boolean warning, String message) implements ReplicaEffect {}
+}

@@ -1,0 +1,37 @@
+package io.tidemark.internal.replication;
+
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The processing of one input by a replica: its time, and the effects that it has caused so far.
+ */
+public final class ReplicaStep {
+  private final long now;
+  private final List<ReplicaEffect> effects = new ArrayList<>();
+
+  /**
+   * @param now monotonic time in nanoseconds, not negative
+   */
+  public ReplicaStep(long now) {
+    this.now = now;
+  }
+
+  public long now() {
+    return now;
+  }
+
+  public void add(ReplicaEffect effect) {
+    effects.add(effect);
+  }
+
+  public void answer(long token, ReplicaResponse response) {
+    add(new ReplicaEffect.Answer(token, response));
+  }
+
+  /** The effects, in the order in which they must be executed. */
+  public List<ReplicaEffect> effects() {
+    return effects;
+  }
+}

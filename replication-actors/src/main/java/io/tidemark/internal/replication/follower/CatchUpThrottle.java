@@ -1,0 +1,76 @@
+package io.tidemark.internal.replication.follower;
+
+import io.tidemark.internal.replication.throttle.CatchUpScheduler;
+import io.tidemark.internal.replication.throttle.ReplicationThrottle;
+
+/**
+ * Decides when an out-of-sync replica may fetch. The node limits the rate at which all of its
+ * replicas receive data (KIP-73), and how many lagging replicas fetch at the same time.
+ *
+ * <p>The first fetch requests no records, only the leader's offsets. A replica that lacks committed
+ * records then waits for a turn until it has caught up once. After that it is no longer throttled,
+ * because the leader's high watermark waits until it joins the ISR.
+ */
+final class CatchUpThrottle {
+  /**
+   * A replica that lacks at most this many records does not wait behind those that lack much more.
+   */
+  static final long NEAR_RECORDS = 1_000;
+
+  private final ReplicationThrottle throttle;
+  private boolean knowsLeader;
+  private boolean hasCaughtUp;
+
+  /** The queue in which the replica waits or has a turn; null for none. */
+  private CatchUpScheduler turns;
+
+  CatchUpThrottle(ReplicationThrottle throttle) {
+    this.throttle = throttle;
+  }
+
+  /**
+   * Returns the time of the next fetch, or of the next question if the replica must wait. Asking
+   * keeps its place in the queue.
+   *
+   * @param missing known number of committed records that this replica lacks
+   */
+  long opensAt(long missing, long now) {
+    if (knowsLeader && missing <= 0) {
+      leave();
+      hasCaughtUp = true;
+    }
+    if (hasCaughtUp) {
+      return now;
+    }
+    long opensAt = throttle.fromLeaders().opensAt(now);
+    if (knowsLeader) {
+      opensAt = Math.max(opensAt, turnAt(missing, now));
+    }
+    return Math.min(opensAt, now + CatchUpScheduler.LEASE_NANOS / 2);
+  }
+
+  private long turnAt(long missing, long now) {
+    if (turns == null) {
+      turns = missing <= NEAR_RECORDS ? throttle.nearTurns() : throttle.turns();
+    }
+    return turns.opensAt(this, now);
+  }
+
+  /** Returns whether the next fetch requests only offsets and no records. */
+  boolean fetchesOffsetsOnly() {
+    return !knowsLeader;
+  }
+
+  void received(long bytes, long now) {
+    knowsLeader = true;
+    throttle.fromLeaders().take(bytes, now);
+  }
+
+  /** Gives up the turn, or the place in the queue. */
+  void leave() {
+    if (turns != null) {
+      turns.leave(this);
+      turns = null;
+    }
+  }
+}

@@ -1,0 +1,114 @@
+package io.tidemark.internal.replication.follower;
+
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.index.LeaderEpochs.OffsetsForLeaderEpoch;
+import io.tidemark.internal.record.CorruptRecordException;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.RecordBatch;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Decides how a follower's log is truncated to match its leader's. */
+public final class FollowerLogRules {
+  private FollowerLogRules() {}
+
+  /**
+   * Returns the offset at which to truncate a log that has diverged from the leader's. One
+   * truncation may not be enough: the next fetch checks the log again with its new last epoch
+   * (KIP-279).
+   *
+   * @param leaderEpoch the highest epoch in the leader's log that is not above the requested one
+   * @param leaderEnd end of that epoch in the leader's log
+   */
+  static long cutAt(LogState log, long highWatermark, int leaderEpoch, long leaderEnd) {
+    if (log.epochs().isEmpty()) {
+      return highWatermark;
+    }
+    OffsetsForLeaderEpoch own = log.endOffsetFor(leaderEpoch);
+    if (!own.isDefined()) {
+      return clamp(log, leaderEnd);
+    }
+    if (own.epoch() != leaderEpoch) {
+      return clamp(log, own.endOffset());
+    }
+    return clamp(log, Math.min(own.endOffset(), leaderEnd));
+  }
+
+  /**
+   * The event that deletes a follower's records before the leader's log start. If that is all of
+   * them, nobody can compare uncommitted ones of older epochs. The log then also forgets their
+   * producers: it must not acknowledge a retry of a lost batch, or wait for a marker that it has
+   * missed.
+   */
+  static LogEvent startAt(LogState log, long start, long highWatermark, int leaderEpoch) {
+    boolean uncompared =
+        start == log.endOffset() && highWatermark < start && log.lastEpoch() < leaderEpoch;
+    return uncompared ? new LogEvent.LogRestarted(start) : new LogEvent.LogStartAdvanced(start);
+  }
+
+  private static long clamp(LogState log, long offset) {
+    return Math.max(log.startOffset(), Math.min(offset, log.endOffset()));
+  }
+
+  /**
+   * @param good the batches that may be appended
+   * @param problem why the next batch is invalid; null when all are valid
+   */
+  public record ValidatedBatches(ParsedBatches good, String problem) {}
+
+  /** Returns the batches that continue the log, up to the first invalid one. */
+  public static ValidatedBatches check(LogState log, ByteBuffer records, int ownEpoch) {
+    ByteBuffer rest = records.duplicate();
+    long expected = log.endOffset();
+    boolean empty = log.isEmpty();
+    int good = rest.position();
+    int epoch = log.lastEpoch();
+    String problem = null;
+    List<RecordBatch> batches = new ArrayList<>();
+    while (problem == null && good < rest.limit()) {
+      try {
+        RecordBatch batch = RecordBatch.at(rest, good);
+        problem = problemOf(batch, log, expected, empty, ownEpoch);
+        if (problem == null && batch.leaderEpoch() < epoch) {
+          problem =
+              "batch with epoch " + batch.leaderEpoch() + " after a batch with epoch " + epoch;
+        }
+        if (problem == null) {
+          epoch = batch.leaderEpoch();
+          expected = batch.nextOffset();
+          empty = false;
+          batches.add(batch);
+          good += batch.sizeInBytes();
+        }
+      } catch (CorruptRecordException e) {
+        problem = e.getMessage();
+      }
+    }
+    return new ValidatedBatches(new ParsedBatches(rest.limit(good).slice(), batches), problem);
+  }
+
+  /**
+   * Describes why a batch does not fit its place in the log; null when it does.
+   *
+   * @throws CorruptRecordException when the batch itself is damaged
+   */
+  private static String problemOf(
+      RecordBatch batch, LogState log, long expected, boolean empty, int ownEpoch) {
+    boolean holdsStart =
+        empty && batch.baseOffset() <= log.startOffset() && log.startOffset() <= batch.lastOffset();
+    if (batch.baseOffset() != expected && !holdsStart) {
+      return "batch at offset " + batch.baseOffset() + " where " + expected + " is expected";
+    }
+    if (batch.leaderEpoch() > ownEpoch) {
+      return "batch with epoch " + batch.leaderEpoch() + " from a leader with epoch " + ownEpoch;
+    }
+    if (batch.recordCount() != batch.lastOffsetDelta() + 1
+        && batch.nextOffset() > log.cleaning().highWatermark()) {
+      return "batch at offset " + batch.baseOffset() + " has a gap";
+    }
+    batch.validate();
+    return null;
+  }
+}

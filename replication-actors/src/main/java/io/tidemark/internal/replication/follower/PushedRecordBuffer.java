@@ -1,0 +1,122 @@
+package io.tidemark.internal.replication.follower;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.record.CorruptRecordException;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The records that a follower has got outside of the answer that it awaits, until its disk is free.
+ *
+ * <p>Invariant: it takes them only while the log ends with a record of the leader's epoch, and has
+ * only grown since the fetch that they answer. The log is then a prefix of the leader's, which only
+ * grows in its epoch. So any batch that begins at its end continues it, however late it comes.
+ */
+final class PushedRecordBuffer {
+  private static final long NO_FETCH = Long.MAX_VALUE;
+
+  private final int leaderEpoch;
+  private final int maxBytes;
+  private final List<RecordBatch> batches = new ArrayList<>();
+  private long bytes;
+
+  /** The last answer with any of these batches. */
+  private FetchResponse head;
+
+  private long firstFetchId = NO_FETCH;
+  private long seenEnd;
+  private long highWatermark;
+
+  PushedRecordBuffer(int leaderEpoch, int maxBytes) {
+    this.leaderEpoch = leaderEpoch;
+    this.maxBytes = maxBytes;
+  }
+
+  void fetchSent(long id) {
+    firstFetchId = Math.min(firstFetchId, id);
+  }
+
+  /** The log may not fit the leader's. Answers to earlier fetches no longer count. */
+  void reset() {
+    firstFetchId = NO_FETCH;
+    seenEnd = 0;
+    highWatermark = 0;
+    clear();
+  }
+
+  /**
+   * Notes the offsets of any answer.
+   *
+   * @return its batches; null if it cannot count as a push
+   */
+  List<RecordBatch> received(long id, FetchResponse response, LogState log) {
+    if (id < firstFetchId
+        || response.error() != ErrorCode.NONE
+        || response.diverging() != null
+        || log.lastEpoch() != leaderEpoch
+        || log.isHalfCopied()
+        || log.endOffset() < response.cleaned().highWatermark()) {
+      return null;
+    }
+    try {
+      List<RecordBatch> received = RecordBatches.list(response.records());
+      received.forEach(it -> seenEnd = Math.max(seenEnd, it.baseOffset() + 1));
+      highWatermark = Math.max(highWatermark, response.highWatermark());
+      return received;
+    } catch (CorruptRecordException e) {
+      // The follower fetches these records again, and reports them if they are still damaged.
+      return null;
+    }
+  }
+
+  void keep(FetchResponse response, List<RecordBatch> received) {
+    if (!received.isEmpty() && (bytes == 0 || bytes + response.sizeInBytes() <= maxBytes)) {
+      head = response;
+      batches.addAll(received);
+      bytes += response.sizeInBytes();
+    }
+  }
+
+  /** One answer with the batches that continue the log; null for none. It drops all others. */
+  FetchResponse take(long endOffset) {
+    if (batches.isEmpty()) {
+      return null;
+    }
+    List<RecordBatch> next = new ArrayList<>(batches.size());
+    long expected = endOffset;
+    for (RecordBatch batch : batches) {
+      if (batch.baseOffset() == expected) {
+        next.add(batch);
+        expected = batch.nextOffset();
+      }
+    }
+    FetchResponse joined = next.isEmpty() ? null : head.withRecords(RecordBatches.join(next));
+    clear();
+    return joined;
+  }
+
+  private void clear() {
+    batches.clear();
+    bytes = 0;
+    head = null;
+  }
+
+  /** Returns whether records that the leader has sent were lost or dropped. */
+  boolean areMissing(long endOffset) {
+    return batches.isEmpty() && endOffset < seenEnd;
+  }
+
+  /** The leader does not send them now, so asking again at once would only spin. */
+  void forgetMissing() {
+    seenEnd = 0;
+  }
+
+  /** The highest of these answers, which may arrive in any order. */
+  long highWatermark() {
+    return highWatermark;
+  }
+}

@@ -1,0 +1,55 @@
+package io.tidemark.internal.replication.leader;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.replication.throttle.TokenBucket;
+import java.util.Map;
+
+/** Decides who may fetch from a leader, how fast, and at which replica. */
+public interface FetchPolicy {
+  /**
+   * Returns NONE if this follower may fetch here, or the error for its answer. In that case the
+   * fetch has no effect.
+   */
+  ErrorCode admit(FetchRequest request);
+
+  /** The limit for data that is sent to this follower (KIP-73); null for none. */
+  default TokenBucket replicationQuota(int replica) {
+    return null;
+  }
+
+  /**
+   * Returns whether the high watermark waits for a follower that is not in sync yet. If so, nothing
+   * else may delay the follower.
+   *
+   * @param endOffset the leader's durable log end offset
+   */
+  default boolean waitsFor(int replica, FollowerProgress progress, long endOffset, long nowNanos) {
+    return false;
+  }
+
+  /**
+   * Returns whether the follower is known to have all committed records. Any other follower must
+   * prove with an epoch that its log is a part of the leader's, or start at the beginning of the
+   * leader's log.
+   */
+  default boolean isComplete(int replica) {
+    return true;
+  }
+
+  /**
+   * Returns whether this follower gets each append at once, also while its next fetch is still on
+   * its way.
+   */
+  default boolean pushesTo(int replica) {
+    return false;
+  }
+
+  /** A replica that is closer to the reader and can serve it; −1 for none (KIP-392). */
+  default int preferredReadReplica(FetchRequest request, Map<Integer, FollowerProgress> followers) {
+    return -1;
+  }
+
+  /** Minimum interval between answers to this follower that contain only a newer high watermark. */
+  long highWatermarkIntervalNanos(FetchRequest request);
+}

@@ -1,0 +1,165 @@
+package io.tidemark.internal.replication.leader;
+
+import io.tidemark.common.QuorumDescription;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.replication.ReplicaSettings;
+import java.util.UUID;
+
+/**
+ * A leader's information about one follower in the current epoch.
+ *
+ * <p>Invariant: {@link #endOffset()} is an offset that was on the follower's disk when it sent its
+ * last valid fetch of this epoch, or {@link #UNKNOWN}.
+ */
+public final class FollowerProgress {
+  public static final long UNKNOWN = -1;
+
+  private static final int MAX_DOUBLINGS = 5;
+
+  private long endOffset = UNKNOWN;
+  private long brokerEpoch = -1;
+  private UUID directoryId;
+  private long startOffset;
+  private long caughtUpNanos;
+  private boolean everCaughtUp;
+  private long lastFetchNanos;
+  private long leaderEndAtLastFetch = Long.MAX_VALUE;
+  private long lastUpdateNanos;
+  private boolean everUpdated;
+  private long lastContactNanos;
+  private int wakeUps;
+
+  final PushWindow pushes = new PushWindow();
+
+  /** What the last answer told this follower about the object store. */
+  FetchResponse.Archived archived = FetchResponse.Archived.NONE;
+
+  /** At the start of an epoch, members of the ISR count as caught up, and others do not. */
+  public static FollowerProgress at(long nowNanos, boolean inSync) {
+    FollowerProgress progress = new FollowerProgress();
+    progress.everCaughtUp = inSync;
+    progress.caughtUpNanos = nowNanos;
+    return progress;
+  }
+
+  /**
+   * Records a valid fetch. A follower has caught up if it is at the leader's current end, or at the
+   * end as of its previous fetch (KIP-16). The caught-up time never decreases, even if the clock
+   * jumps.
+   */
+  void fetched(long ackOffset, long epoch, long leaderEnd, long nowNanos) {
+    if (epoch != brokerEpoch && brokerEpoch >= 0) {
+      // A new incarnation may have lost records, so earlier acknowledgements no longer count.
+      endOffset = UNKNOWN;
+      everCaughtUp = false;
+      leaderEndAtLastFetch = Long.MAX_VALUE;
+    }
+    if (ackOffset >= leaderEnd) {
+      caughtUpAt(nowNanos);
+    } else if (ackOffset >= leaderEndAtLastFetch) {
+      caughtUpAt(lastFetchNanos);
+    }
+    endOffset = ackOffset;
+    brokerEpoch = epoch;
+    lastFetchNanos = nowNanos;
+    leaderEndAtLastFetch = leaderEnd;
+    lastContactNanos = nowNanos;
+    wakeUps = 0;
+  }
+
+  /** Its fetch was answered, so the next one is due. */
+  void answered(long nowNanos) {
+    lastContactNanos = nowNanos;
+  }
+
+  /** When to wake it if it does not fetch. The pause doubles with each attempt. */
+  public long wakeUpAt(long firstPauseNanos) {
+    return lastContactNanos + (firstPauseNanos << Math.min(wakeUps, MAX_DOUBLINGS));
+  }
+
+  public void woken(long nowNanos) {
+    lastContactNanos = nowNanos;
+    wakeUps++;
+  }
+
+  void forgetEndOffset() {
+    endOffset = UNKNOWN;
+  }
+
+  /** It had all records of the leader at that time. */
+  public void caughtUpAt(long nanos) {
+    if (!everCaughtUp || nanos - caughtUpNanos > 0) {
+      caughtUpNanos = nanos;
+    }
+    everCaughtUp = true;
+  }
+
+  public long endOffset() {
+    return endOffset;
+  }
+
+  /** The incarnation of its last fetch. */
+  public long brokerEpoch() {
+    return brokerEpoch;
+  }
+
+  /** In a quorum, the directory to which {@link #endOffset()} refers; null otherwise (KIP-853). */
+  public UUID directoryId() {
+    return directoryId;
+  }
+
+  void fetchedFrom(UUID directory) {
+    directoryId = directory;
+  }
+
+  /** Sets the start offset of its log. */
+  void startsAt(long offset) {
+    startOffset = offset;
+  }
+
+  public long startOffset() {
+    return startOffset;
+  }
+
+  /** Returns whether its log can serve a reader at the offset now or later. */
+  public boolean holds(long offset) {
+    return hasFetched() && startOffset <= offset && offset <= endOffset;
+  }
+
+  public boolean hasFetched() {
+    return endOffset != UNKNOWN;
+  }
+
+  public boolean isCaughtUp(long leaderEnd, long nowNanos, long lagTimeNanos) {
+    return endOffset == leaderEnd || (everCaughtUp && nowNanos - caughtUpNanos <= lagTimeNanos);
+  }
+
+  /** Returns whether its last fetch was within the last {@code nanos}. */
+  public boolean hasFetchedWithin(long nanos, long nowNanos) {
+    return hasFetched() && nowNanos - lastFetchNanos <= nanos;
+  }
+
+  /** This follower as a member of the quorum, for operators. */
+  public QuorumDescription.Replica describe(int brokerId, long nowNanos) {
+    return new QuorumDescription.Replica(
+        brokerId,
+        directoryId,
+        endOffset,
+        (nowNanos - lastFetchNanos) / ReplicaSettings.NANOS_PER_MS,
+        everCaughtUp ? (nowNanos - caughtUpNanos) / ReplicaSettings.NANOS_PER_MS : -1);
+  }
+
+  public long lastFetchNanos() {
+    return lastFetchNanos;
+  }
+
+  /** When the next answer with only a newer high watermark may be sent. */
+  long nextHighWatermarkUpdate(long intervalNanos, long nowNanos) {
+    return everUpdated ? lastUpdateNanos + intervalNanos : nowNanos;
+  }
+
+  void highWatermarkSent(long nowNanos) {
+    everUpdated = true;
+    lastUpdateNanos = nowNanos;
+  }
+}

@@ -1,0 +1,81 @@
+package io.tidemark.internal.replication.leader;
+
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.RecordBatch;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+
+/**
+ * Batches that wait for the disk, in order. All batches that arrive during a write become one
+ * event. They get their offsets while they are copied into it, so their senders' bytes never
+ * change. Only a received batch that is an event by itself needs no copy.
+ */
+public final class PendingBatches {
+  /**
+   * Maximum size of an event, and so of a message to a follower, unless a single batch is larger.
+   */
+  private static final int MAX_EVENT_BYTES = 1 << 20;
+
+  private record Waiting(RecordBatch batch, boolean inPlace) {}
+
+  private final int leaderEpoch;
+  private final Deque<Waiting> waiting = new ArrayDeque<>();
+
+  /** The offset of the first waiting batch. */
+  private long baseOffset;
+
+  private long endOffset;
+
+  /**
+   * @param endOffset the offset of the first batch that will be added
+   */
+  public PendingBatches(int leaderEpoch, long endOffset) {
+    this.leaderEpoch = leaderEpoch;
+    this.baseOffset = endOffset;
+    this.endOffset = endOffset;
+  }
+
+  /** The offset of the next batch that will be added. */
+  public long endOffset() {
+    return endOffset;
+  }
+
+  /**
+   * @param batch a validated batch, which nobody modifies
+   */
+  public void add(RecordBatch batch) {
+    add(batch, false);
+  }
+
+  /**
+   * @param received whether nobody else has its bytes
+   */
+  public void add(RecordBatch batch, boolean received) {
+    waiting.add(new Waiting(batch, received && batch.fillsItsArray()));
+    endOffset += batch.lastOffsetDelta() + 1L;
+  }
+
+  public boolean isEmpty() {
+    return waiting.isEmpty();
+  }
+
+  /** Returns the batches for the next event. At least one must be waiting. */
+  public ParsedBatches take() {
+    List<RecordBatch> parts = new ArrayList<>();
+    boolean inPlace = waiting.element().inPlace();
+    int bytes = 0;
+    while (!waiting.isEmpty()
+        && (bytes == 0 || bytes + waiting.peek().batch().sizeInBytes() <= MAX_EVENT_BYTES)) {
+      bytes += waiting.peek().batch().sizeInBytes();
+      parts.add(waiting.poll().batch());
+    }
+    ParsedBatches event =
+        inPlace && parts.size() == 1
+            ? ParsedBatches.stampInPlace(parts.get(0), baseOffset, leaderEpoch)
+            : ParsedBatches.stamp(parts, baseOffset, leaderEpoch);
+    baseOffset = event.list().get(parts.size() - 1).nextOffset();
+    return event;
+  }
+}

@@ -1,0 +1,91 @@
+package io.tidemark.internal.replication.leader;
+
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.LongConsumer;
+
+/**
+ * The records that a leader has pushed to one follower: sent before a fetch asked for them.
+ *
+ * <p>Invariant: it decides only what is sent. Only fetches acknowledge records, so a lost push
+ * costs time, and never a record.
+ */
+final class PushWindow {
+  /** A fetch of pushed records waits this long for the next fetch. Then they count as lost. */
+  static final int RESEND_MS = 150;
+
+  private record Push(long endOffset, int bytes, long sentAt) {}
+
+  private final Deque<Push> unacknowledged = new ArrayDeque<>();
+  private long bytes;
+
+  /** That of the last fetch; 0 while the follower takes no pushes. */
+  private int maxBytes;
+
+  /** The records in [from, end) were pushed. Those before them were answers to fetches. */
+  private long from;
+
+  private long end;
+  private long highWatermark;
+
+  /**
+   * Under steady writes, a distant follower never reaches the leader's end. It has caught up as of
+   * the last push that it acknowledges.
+   */
+  void fetched(FetchRequest request, boolean takesPushes, LongConsumer caughtUpAt) {
+    maxBytes = takesPushes ? request.maxBytes() : 0;
+    while (!unacknowledged.isEmpty() && unacknowledged.peek().endOffset() <= request.ackOffset()) {
+      Push push = unacknowledged.remove();
+      bytes -= push.bytes();
+      caughtUpAt.accept(push.sentAt());
+    }
+    if (request.fetchOffset() >= end) {
+      from = request.fetchOffset();
+      end = from;
+    }
+  }
+
+  /**
+   * A fetch was answered with records up to this limit at most. If they were sent before, the
+   * follower has dropped the pushes after them, so these are repeated.
+   */
+  void answered(long fetchOffset, long limit) {
+    if (fetchOffset >= end) {
+      from = limit;
+      end = limit;
+    } else {
+      end = Math.min(end, limit);
+    }
+  }
+
+  boolean isOpen() {
+    return maxBytes > 0;
+  }
+
+  /** Returns whether the records of this fetch are already on their way. */
+  boolean covers(FetchRequest request) {
+    return isOpen() && from <= request.fetchOffset() && request.fetchOffset() < end;
+  }
+
+  boolean takes(long offset, int moreBytes) {
+    return offset == end && moreBytes > 0 && bytes + moreBytes <= maxBytes;
+  }
+
+  void pushed(long endOffset, int moreBytes, long now) {
+    end = endOffset;
+    if (unacknowledged.isEmpty() || unacknowledged.peekLast().endOffset() < endOffset) {
+      unacknowledged.add(new Push(endOffset, moreBytes, now));
+      bytes += moreBytes;
+    }
+  }
+
+  /** The last one in any answer or push. */
+  long highWatermark() {
+    return highWatermark;
+  }
+
+  void highWatermarkSent(long sent) {
+    highWatermark = sent;
+  }
+}

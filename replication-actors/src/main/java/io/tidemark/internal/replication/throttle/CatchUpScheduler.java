@@ -1,0 +1,80 @@
+package io.tidemark.internal.replication.throttle;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Decides which of a node's lagging replicas fetch now. If hundreds fetched at the same time, their
+ * answers would overload the connections and the heap. A few at a time use the disk and the network
+ * just as well, and the first replicas are in sync sooner.
+ *
+ * <p>Replicas take turns in the order of their requests. A turn ends after {@link #TURN_NANOS} if
+ * others are waiting, so a replica that never catches up does not block the others. A replica that
+ * stops asking loses its turn or its place after {@link #LEASE_NANOS}.
+ *
+ * <p>All replicas of a node share one object. Callers pass the time of a common monotonic clock.
+ * Not thread-safe: for actors, {@code replica.actor.SharedThrottle} adds the lock.
+ */
+public class CatchUpScheduler {
+  static final long TURN_NANOS = 5_000_000_000L;
+
+  /** Longer than the timeout of a fetch. */
+  public static final long LEASE_NANOS = 10_000_000_000L;
+
+  private static final long PAUSE_NANOS = 20_000_000;
+  private static final long LONG_PAUSE_NANOS = 1_000_000_000;
+
+  /** Behind the first thousand, so that a long line does not ask thousands of times a second. */
+  private static final long PAUSE_FOR_A_PLACE_NANOS = 1_000_000;
+
+  /** The start of a turn, and the last time that its holder renewed it. */
+  private record Turn(long since, long seen) {}
+
+  private final int atOnce;
+  private final Map<Object, Turn> holders = new LinkedHashMap<>();
+
+  private final ReplicaWaitQueue waiting = new ReplicaWaitQueue();
+
+  /**
+   * @param atOnce maximum number of simultaneous turns, from 1 to 64
+   */
+  public CatchUpScheduler(int atOnce) {
+    this.atOnce = atOnce;
+  }
+
+  /**
+   * Requests a turn or renews the current one.
+   *
+   * @param who identifies the replica; must be the same object each time
+   * @return {@code now} if the replica has a turn; otherwise the time to ask again
+   */
+  public long opensAt(Object who, long now) {
+    holders.values().removeIf(turn -> now - turn.seen() > LEASE_NANOS);
+    waiting.dropSilent(now - LEASE_NANOS);
+    Turn held = holders.remove(who);
+    boolean isOver = held != null && now - held.since() >= TURN_NANOS && !waiting.isEmpty();
+    if (held != null && !isOver) {
+      holders.put(who, new Turn(held.since(), now));
+      return now;
+    }
+    int place = waiting.ask(who, now);
+    if (place < atOnce - holders.size()) {
+      waiting.leave(who);
+      holders.put(who, new Turn(now, now));
+      return now;
+    }
+    // A replica far back in the queue asks less often, because it will not get a turn soon.
+    long pause = Math.min(LONG_PAUSE_NANOS, PAUSE_NANOS * (1 + place / atOnce));
+    return now + Math.max(pause, Math.min(LEASE_NANOS / 2, PAUSE_FOR_A_PLACE_NANOS * place));
+  }
+
+  protected int turns() {
+    return holders.size();
+  }
+
+  /** Ends the turn, or removes the replica from the queue. */
+  public void leave(Object who) {
+    holders.remove(who);
+    waiting.leave(who);
+  }
+}

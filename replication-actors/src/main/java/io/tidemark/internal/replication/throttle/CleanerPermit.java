@@ -1,0 +1,43 @@
+package io.tidemark.internal.replication.throttle;
+
+import io.tidemark.internal.log.compaction.CleanerSizes;
+
+/**
+ * Lets a node run one cleaning pass at a time, which bounds their memory and their use of the disk.
+ * Replicas get the turn in the order of their requests.
+ *
+ * <p>All replicas of a node share one object. Not thread-safe: for actors, {@code
+ * replica.actor.SharedThrottle} adds the lock.
+ */
+public class CleanerPermit {
+  private static final long PAUSE_NANOS = 20_000_000;
+  private static final long PAUSE_MAX_NANOS = 10_000_000_000L;
+
+  private final CleanerSizes sizes;
+
+  /** The first one has the turn. */
+  private final ReplicaWaitQueue line = new ReplicaWaitQueue();
+
+  public CleanerPermit(CleanerSizes sizes) {
+    this.sizes = sizes;
+  }
+
+  /** The memory that the holder of the turn may use. */
+  public CleanerSizes sizes() {
+    return sizes;
+  }
+
+  /**
+   * Requests the turn. The caller keeps its place until it calls {@link #leave}.
+   *
+   * @return 0 if the caller has the turn; otherwise the nanoseconds until it should ask again
+   */
+  public long await(Object who) {
+    // A place here never expires, so the time does not matter.
+    return Math.min(PAUSE_MAX_NANOS, PAUSE_NANOS * line.ask(who, 0));
+  }
+
+  public void leave(Object who) {
+    line.leave(who);
+  }
+}

@@ -1,0 +1,32 @@
+package io.tidemark.internal.replication.throttle;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Spaces the retries of a node's followers, for each leader's node. A few followers retry as soon
+ * as they want to. Thousands take turns, so the pause of each grows with their number. Otherwise a
+ * slow leader would get more requests the slower it is.
+ *
+ * <p>All replicas of a node share one object. Callers pass the time of a common monotonic clock.
+ * Not thread-safe: for actors, {@code replica.actor.SharedThrottle} adds the lock.
+ */
+public class FetchRetryPacer {
+  static final long SPACING_NANOS = 1_000_000;
+
+  /** Enough for 10,000 followers. Only retries that were given up can fill more than this. */
+  private static final long MAX_PAUSE_NANOS = 10_000_000_000L;
+
+  private final Map<Integer, Long> nextFree = new HashMap<>();
+
+  /**
+   * Reserves and returns the time of one retry to that broker. Call it when the follower's own
+   * pause has ended, because later retries queue behind this one.
+   */
+  public long reserve(int broker, long now) {
+    long free = nextFree.getOrDefault(broker, now);
+    long at = free > now && free - now <= MAX_PAUSE_NANOS ? free : now;
+    nextFree.put(broker, at + SPACING_NANOS);
+    return at;
+  }
+}

@@ -1,0 +1,95 @@
+package io.tidemark.internal.replication.throttle;
+
+import io.tidemark.internal.log.compaction.CleanerSizes;
+import java.util.function.IntFunction;
+import java.util.function.LongFunction;
+
+/**
+ * Limits the resources that out-of-sync replicas use on a node (KIP-73), so that enough remains for
+ * in-sync replicas and clients. All replicas of a node share one object.
+ *
+ * @param toFollowers limits data that the node's leaders send
+ * @param fromLeaders limits data that the node's followers receive
+ * @param turns limits how many followers that are far behind fetch at the same time
+ * @param nearTurns the same limit for followers that lack only a little
+ * @param restores the same limit for replicas that read a backup. A store that hangs must not take
+ *     the followers' turns
+ * @param cleaning limits the cleaning passes
+ * @param moves limits data that the new replicas of moving partitions receive, as a part of {@code
+ *     fromLeaders}
+ * @param retries limits how often followers repeat their requests
+ */
+public record ReplicationThrottle(
+    TokenBucket toFollowers,
+    TokenBucket fromLeaders,
+    CatchUpScheduler turns,
+    CatchUpScheduler nearTurns,
+    CatchUpScheduler restores,
+    CleanerPermit cleaning,
+    TokenBucket moves,
+    FetchRetryPacer retries) {
+
+  /** Returns the same limits with another turn for cleaning passes. */
+  public ReplicationThrottle with(CleanerPermit other) {
+    return new ReplicationThrottle(
+        toFollowers, fromLeaders, turns, nearTurns, restores, other, moves, retries);
+  }
+
+  /** The limits for a replica that a move adds. */
+  public ReplicationThrottle ofMoves() {
+    TokenBucket both =
+        new TokenBucket(0) {
+          @Override
+          public void take(long bytes, long now) {
+            fromLeaders.take(bytes, now);
+            moves.take(bytes, now);
+          }
+
+          @Override
+          public long opensAt(long now) {
+            return Math.max(fromLeaders.opensAt(now), moves.opensAt(now));
+          }
+        };
+    return new ReplicationThrottle(
+        toFollowers, both, turns, nearTurns, restores, cleaning, moves, retries);
+  }
+
+  /** Maximum number of turns. Each one can have two answers of 1 MiB in transit to the node. */
+  public static final int MAX_TURNS = 3;
+
+  /** Their turns are short, and after a restart thousands of replicas may need one. */
+  private static final int NEAR_TURNS = 16;
+
+  /**
+   * A replica that catches up uses about one processor of its node, and its clients another one.
+   */
+  private static final int PROCESSORS_FOR_A_TURN = 2;
+
+  /**
+   * A throttle for one thread. Actors use {@code replica.actor.SharedThrottle}.
+   *
+   * @param bytesPerSecond limit in each direction; 0 for none
+   * @param processors number of the node's processors
+   */
+  public static ReplicationThrottle at(long bytesPerSecond, int processors) {
+    return at(bytesPerSecond, processors, TokenBucket::new, CatchUpScheduler::new);
+  }
+
+  /** The same, with the constructors of its parts. */
+  public static ReplicationThrottle at(
+      long bytesPerSecond,
+      int processors,
+      LongFunction<TokenBucket> bucket,
+      IntFunction<CatchUpScheduler> scheduler) {
+    int turns = Math.max(1, Math.min(MAX_TURNS, processors / PROCESSORS_FOR_A_TURN));
+    return new ReplicationThrottle(
+        bucket.apply(bytesPerSecond),
+        bucket.apply(bytesPerSecond),
+        scheduler.apply(turns),
+        scheduler.apply(NEAR_TURNS),
+        scheduler.apply(MAX_TURNS),
+        new CleanerPermit(CleanerSizes.DEFAULT),
+        bucket.apply(0),
+        new FetchRetryPacer());
+  }
+}

@@ -1,0 +1,62 @@
+package io.tidemark.internal.replication.throttle;
+
+/**
+ * Limits the number of bytes per second. It allows a burst of one second's worth. Bytes are counted
+ * after they are sent, so the balance can be negative; everything then waits until it is positive
+ * again.
+ *
+ * <p>All replicas of a node share one object. Callers pass the time of a common monotonic clock.
+ * Not thread-safe: for actors, {@code replica.actor.SharedThrottle} adds the lock.
+ */
+public class TokenBucket {
+  private static final double NANOS_PER_SECOND = 1e9;
+
+  private long bytesPerSecond;
+  private double tokens;
+  private long filledAt;
+  private boolean filled;
+
+  /**
+   * @param bytesPerSecond 0 for no limit
+   */
+  public TokenBucket(long bytesPerSecond) {
+    this.bytesPerSecond = bytesPerSecond;
+  }
+
+  /** Changes the limit; 0 for none. A debt from the old limit is dropped. */
+  public void setRate(long newBytesPerSecond) {
+    if (newBytesPerSecond != bytesPerSecond) {
+      bytesPerSecond = newBytesPerSecond;
+      tokens = 0;
+      filled = false;
+    }
+  }
+
+  /** Counts bytes that have been sent. */
+  public void take(long bytes, long now) {
+    if (bytesPerSecond > 0) {
+      fill(now);
+      tokens -= bytes;
+    }
+  }
+
+  /** When the next bytes may be sent: now or later. */
+  public long opensAt(long now) {
+    if (bytesPerSecond == 0) {
+      return now;
+    }
+    fill(now);
+    return tokens > 0 ? now : now + 1 + (long) (-tokens / bytesPerSecond * NANOS_PER_SECOND);
+  }
+
+  /** Adds nothing if the clock goes back. */
+  private void fill(long now) {
+    double gained =
+        filled ? (now - filledAt) * (bytesPerSecond / NANOS_PER_SECOND) : bytesPerSecond;
+    if (gained > 0) {
+      tokens = Math.min((double) bytesPerSecond, tokens + gained);
+      filledAt = now;
+      filled = true;
+    }
+  }
+}

@@ -1,0 +1,392 @@
+package io.tidemark.internal.standby;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.coordinator.CoordinatorRequestSender;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.record.CorruptRecordException;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.record.RecordReader;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * A {@link ReplicatedState} with the committed records of its replica up to an offset. It fetches
+ * them from that replica (M1), except while its own leader passes them on.
+ *
+ * <p>Invariant: when it is complete, the state is that of the uncleaned log at that offset (M11).
+ */
+final class LogApplier implements ReplicatedStateContext {
+  private static final int FETCH_BYTES = 1 << 20;
+  private static final int SMALL_FETCH_BYTES = 32 << 10;
+  private static final int FETCH_WAIT_MS = 2_000;
+
+  /** A replica that has not reached its high watermark for this long counts as loading. */
+  private static final long BEHIND_NANOS = 1_000_000_000;
+
+  private static final long UNREADABLE_RETRY_NANOS = 5_000_000_000L;
+
+  final RuntimeRecords runtime = new RuntimeRecords();
+  final ReplicatedState state;
+  final MemoryAccount sessionMemory;
+  final StateExceptionGuard guarded;
+  private final PartitionId partition;
+  private final CoordinatorRequestSender calls;
+  private final boolean isReload;
+  private final Supplier<String> diskFull;
+  private final MemoryBudget memory;
+  private final List<MemoryAccount> accounts = new ArrayList<>();
+  private final MemoryAccount fetchMemory;
+  private int maxBytes;
+  private long applied;
+
+  /** The cleaner may have removed records that only those below this offset replace. */
+  private long completeAt;
+
+  /** The lowest bound of removed tombstones in all that was read. */
+  private long leastRemovedBelow = Long.MAX_VALUE;
+
+  private boolean isUnverifiedCheckpoint;
+  private boolean fetching;
+  private long fetchAt;
+  private boolean unreadable;
+  private boolean caughtUp;
+  private long caughtUpAt;
+  private boolean leads;
+  private boolean woken;
+
+  /** Null while the state is in use. */
+  private String reloadReason;
+
+  LogApplier(
+      PartitionId partition,
+      CoordinatorRequestSender calls,
+      Function<ReplicatedStateContext, ReplicatedState> create,
+      Supplier<String> diskFull,
+      MemoryBudget memory,
+      boolean isReload) {
+    this.partition = partition;
+    this.calls = calls;
+    this.isReload = isReload;
+    this.diskFull = diskFull;
+    this.memory = memory;
+    this.sessionMemory = memory(MemoryCategory.SESSIONS);
+    this.fetchMemory = memory(MemoryCategory.READS);
+    runtime.uncleanEpoch = calls.image.partition(partition).uncleanEpoch();
+    imageChanged();
+    this.state = create.apply(this);
+    this.guarded = new StateExceptionGuard(state, this::fault);
+    ByteBuffer checkpoint = state.restored();
+    if (checkpoint != null) {
+      applied = runtime.restore(checkpoint);
+      leastRemovedBelow = 0;
+      isUnverifiedCheckpoint = true;
+    }
+  }
+
+  /** While it leads, it gets the records from the leader, and ignores fetched ones. */
+  void setLeading(boolean isLeading) {
+    leads = isLeading;
+    caughtUp |= isLeading;
+    caughtUpAt = calls.now;
+  }
+
+  void follow() {
+    if (!fetching && !leads && calls.now >= fetchAt) {
+      fetching = true;
+      int waitMs = caughtUp ? FETCH_WAIT_MS : 0;
+      // After a start, all partitions of the node load at once.
+      int bytes = fetchMemory.hasRoom(FETCH_BYTES) ? FETCH_BYTES : SMALL_FETCH_BYTES;
+      fetchMemory.set(caughtUp ? 0 : bytes);
+      askLog(FetchRequest.reader(partition, -1, applied, waitMs, bytes), this::fetched);
+    }
+  }
+
+  void imageChanged() {
+    // The last quarter of a batch is for the smaller groups before a large command.
+    maxBytes = calls.maxBatchBytes(partition) / 4 * 3;
+    if (calls.image.partition(partition).uncleanEpoch() != runtime.uncleanEpoch) {
+      discard("an unclean election may have removed records that it had applied");
+    }
+    retryNow();
+  }
+
+  /** The replica's role may have changed, so a failed fetch need not wait. */
+  void retryNow() {
+    fetchAt = unreadable ? fetchAt : 0;
+  }
+
+  private void fetched(FetchResponse response) {
+    fetching = false;
+    fetchMemory.set(0);
+    ErrorCode error = response.error();
+    if (leads) {
+      return;
+    }
+    if (error == ErrorCode.NONE) {
+      take(response);
+    } else if (error == ErrorCode.OFFSET_OUT_OF_RANGE && isUnverifiedCheckpoint) {
+      discard("its checkpoint is ahead of the log");
+    } else if (error.isRetriable() || error == ErrorCode.OFFSET_OUT_OF_RANGE) {
+      // The second one lasts while the replica copies its leader's log again.
+      caughtUp &= error.isRetriable();
+      fetchAt = calls.now + 1;
+    } else {
+      waitUnreadable(error);
+    }
+  }
+
+  private void take(FetchResponse response) {
+    FetchResponse.Cleaned cleaned = response.cleaned();
+    if (cleaned.tombstonesRemovedBelow() > Math.max(applied, leastRemovedBelow)) {
+      discard("the cleaner has removed deletions that it had not applied");
+      return;
+    }
+    isUnverifiedCheckpoint = false;
+    long before = applied;
+    for (RecordBatch batch : validBatches(response.records())) {
+      if (batch.nextOffset() > response.highWatermark()) {
+        break;
+      }
+      state.epochAt(batch.leaderEpoch(), batch.baseOffset());
+      for (RecordReader reader = batch.reader(); reader.next(); ) {
+        if (reader.offset() >= applied) {
+          apply(reader.record(), null);
+        }
+      }
+      applied = Math.max(applied, batch.nextOffset());
+    }
+    if (applied > before) {
+      leastRemovedBelow = Math.min(leastRemovedBelow, cleaned.tombstonesRemovedBelow());
+      completeAt = Math.max(completeAt, cleaned.highWatermark());
+      state.afterApply();
+    } else if (applied < response.highWatermark()) {
+      fetchAt = Math.max(fetchAt, calls.now + 1);
+    }
+    if (applied >= response.highWatermark()) {
+      caughtUp = true;
+      caughtUpAt = calls.now;
+    } else if (calls.now - caughtUpAt > BEHIND_NANOS + FETCH_WAIT_MS * 1_000_000L) {
+      caughtUp = false;
+    }
+  }
+
+  private List<RecordBatch> validBatches(ByteBuffer bytes) {
+    try {
+      List<RecordBatch> batches = RecordBatches.list(bytes.duplicate());
+      long next = applied;
+      for (RecordBatch batch : batches) {
+        if (!batch.checksumMatches() || batch.baseOffset() > next) {
+          throw new CorruptRecordException("offset %s is damaged or missing".formatted(next));
+        }
+        next = batch.nextOffset();
+      }
+      unreadable = false;
+      return batches;
+    } catch (CorruptRecordException e) {
+      waitUnreadable(e.getMessage());
+      return List.of();
+    }
+  }
+
+  /** Unreadable records are never skipped. The broker mends the log meanwhile. */
+  private void waitUnreadable(Object reason) {
+    if (!unreadable) {
+      warn(
+          "cannot read its log at offset %s, and retries every 5 s: %s".formatted(applied, reason));
+    }
+    unreadable = true;
+    caughtUp = false;
+    fetchAt = calls.now + UNREADABLE_RETRY_NANOS;
+  }
+
+  void apply(Record record, Object attachment) {
+    applied = record.offset() + 1;
+    if (!runtime.apply(record, attachment)) {
+      state.apply(record, attachment);
+    }
+  }
+
+  boolean isComplete() {
+    return applied >= completeAt && reloadReason == null;
+  }
+
+  /** Ends this state. No callback reaches it afterwards. */
+  void discard(String reason) {
+    reloadReason = reason;
+  }
+
+  String reloadReason() {
+    return reloadReason;
+  }
+
+  /** Returns whether something that a command may wait for has ended since the last call. */
+  boolean takeWakeUp() {
+    boolean was = woken;
+    woken = false;
+    return was;
+  }
+
+  void wakeUp() {
+    woken = true;
+  }
+
+  @Override
+  public PartitionId partition() {
+    return partition;
+  }
+
+  @Override
+  public long now() {
+    return calls.now;
+  }
+
+  @Override
+  public long applied() {
+    return applied;
+  }
+
+  @Override
+  public boolean isCaughtUp() {
+    return caughtUp && isComplete();
+  }
+
+  @Override
+  public int maxBytes() {
+    return maxBytes;
+  }
+
+  @Override
+  public <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer) {
+    calls.askLog(request, whileInUse(answer));
+  }
+
+  @Override
+  public void runQuery(Consumer<ByteBuffer> answer, Consumer<Consumer<ByteBuffer>> step) {
+    guarded.runQuery(answer, step);
+  }
+
+  void fault(RuntimeException cause) {
+    calls.fault(calls.image.nameOf(partition), cause);
+  }
+
+  @Override
+  public List<Integer> peers() {
+    return calls.image.partition(partition).replicas().stream()
+        .filter(it -> it != calls.self)
+        .toList();
+  }
+
+  @Override
+  public void askPeer(int broker, ByteBuffer question, Consumer<ByteBuffer> answer) {
+    ByteBuffer one = LengthPrefixedList.join(List.of(question));
+    calls.askOnce(
+        broker,
+        new SessionRequest(partition, SessionRequest.Kind.PEER, 0, 0, 0, applied, one),
+        whileInUse(response -> LengthPrefixedList.split(response.replies()).forEach(answer)));
+  }
+
+  @Override
+  public MetadataImage image() {
+    return calls.image;
+  }
+
+  @Override
+  public void deliver(PartitionId to, ByteBuffer delivery, Consumer<SessionResponse> answer) {
+    ByteBuffer one = LengthPrefixedList.join(List.of(delivery));
+    calls.ask(
+        new SessionRequest(to, SessionRequest.Kind.DELIVER, 0, 0, 0, 0, one), whileInUse(answer));
+  }
+
+  @Override
+  public int version() {
+    return runtime.version;
+  }
+
+  @Override
+  public <T> void offload(Supplier<T> work, Consumer<T> then) {
+    calls.offload(work, whileInUse(then));
+  }
+
+  @Override
+  public void launch(Consumer<Consumer<Runnable>> work) {
+    calls.launch(work);
+  }
+
+  private <T> Consumer<T> whileInUse(Consumer<T> then) {
+    return result -> {
+      if (reloadReason == null) {
+        woken = true;
+        then.accept(result);
+      }
+    };
+  }
+
+  @Override
+  public ByteBuffer checkpoint() {
+    return runtime.checkpoint(applied);
+  }
+
+  @Override
+  public boolean isReload() {
+    return isReload;
+  }
+
+  @Override
+  public String diskFull() {
+    return diskFull.get();
+  }
+
+  @Override
+  public MemoryAccount memory(MemoryCategory use) {
+    accounts.add(memory.open(use, calls.image.topicsById().get(partition.topicId()).name()));
+    return accounts.get(accounts.size() - 1);
+  }
+
+  void freeMemory() {
+    accounts.forEach(MemoryAccount::close);
+  }
+
+  @Override
+  public Hosting hosting() {
+    return calls.image.hosting(calls.image.topicsById().get(partition.topicId()).name());
+  }
+
+  @Override
+  public boolean holdsCalls() {
+    return calls.image.backups().holdsCalls(partition.topicId());
+  }
+
+  @Override
+  public boolean holdsWork() {
+    return calls.image.backups().holdsWork();
+  }
+
+  @Override
+  public void warn(String message) {
+    calls.report(
+        true,
+        "State of %s-%s on broker %s: %s",
+        calls.image.topicsById().get(partition.topicId()).name(),
+        partition.partition(),
+        calls.self,
+        message);
+  }
+}

@@ -1,0 +1,63 @@
+package io.tidemark.internal.standby;
+
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+
+/**
+ * A request with commands, until all have run. A slow one is answered early, with its first
+ * replies. Its other commands go on while the client sends them again (M24).
+ */
+final class PendingCommandRequest {
+  private static final long EARLY_ANSWER_NANOS = 100_000_000;
+
+  final SessionRequest request;
+  final List<ByteBuffer> commands;
+
+  /** The replies so far; null until its turn. It may continue once for each of its commands. */
+  List<ByteBuffer> replies;
+
+  boolean hasPrefetched;
+
+  private final Consumer<SessionResponse> answer;
+  private final long arrivedAt;
+  private boolean isAnswered;
+
+  PendingCommandRequest(SessionRequest request, Consumer<SessionResponse> answer, long now) {
+    this.request = request;
+    this.commands = LengthPrefixedList.split(request.calls());
+    this.answer = answer;
+    this.arrivedAt = now;
+  }
+
+  boolean isTooLate(int index, long now) {
+    return request.timesLeft().isOver(index, now - arrivedAt);
+  }
+
+  boolean needsEarlyAnswer(long now) {
+    return !isAnswered
+        && !replies.isEmpty()
+        && (now - arrivedAt >= EARLY_ANSWER_NANOS
+            || IntStream.range(0, replies.size()).anyMatch(it -> isTooLate(it, now)));
+  }
+
+  /** Returns whether the client has begun again, and awaits none of its older requests. */
+  boolean replaces(PendingCommandRequest older) {
+    long acknowledged = older.request.position();
+    return request.secret() == older.request.secret()
+        && request.first() == request.position()
+        && (request.first() > acknowledged || older.isAnswered && request.first() == acknowledged);
+  }
+
+  /** Only the first answer counts. */
+  void answer(SessionResponse response) {
+    if (!isAnswered) {
+      isAnswered = true;
+      answer.accept(response);
+    }
+  }
+}

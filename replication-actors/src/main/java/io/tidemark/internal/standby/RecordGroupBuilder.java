@@ -1,0 +1,144 @@
+package io.tidemark.internal.standby;
+
+import io.tidemark.common.Header;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.coordinator.CoordinatorLog;
+import io.tidemark.internal.coordinator.CoordinatorRecord;
+import io.tidemark.internal.coordinator.CoordinatorRequestSender;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Gives a leader's records their offsets, and passes them to its coordinator in groups. */
+final class RecordGroupBuilder implements ReplicatedStateLog {
+  private static final long BUSY_BYTES = 8 << 20;
+
+  /** A record, and what the state has attached to it. */
+  record Entry(Record record, Object attachment) {}
+
+  /** Records for one batch. */
+  record Group(int epoch, List<Entry> entries, int estimatedBytes) implements CoordinatorRecord {}
+
+  private final int epoch;
+  private final CoordinatorLog<Group> log;
+  private final RuntimeRecords committed;
+  private final CoordinatorRequestSender calls;
+  private RecordTimestampClock clock;
+  private List<Entry> open = new ArrayList<>();
+  private int openBytes;
+  private long uncommittedBytes;
+  private long nextOffset;
+  private PartitionState partition;
+
+  /** Null until the state needs one. */
+  private RevisionMapping revisions;
+
+  RecordGroupBuilder(
+      int epoch,
+      CoordinatorLog<Group> log,
+      RuntimeRecords committed,
+      CoordinatorRequestSender calls) {
+    this.epoch = epoch;
+    this.log = log;
+    this.committed = committed;
+    this.calls = calls;
+    this.clock = new RecordTimestampClock(committed.timestamp, calls.now);
+  }
+
+  Group marker() {
+    Record marker =
+        new Record(-1, timestamp(), RuntimeRecords.MARKER_KEY, LengthPrefixedList.NONE, List.of());
+    return new Group(epoch, List.of(new Entry(marker, null)), 0);
+  }
+
+  void startAt(long offset, PartitionState state) {
+    partition = state;
+    nextOffset = offset;
+    // Only now are the records of all earlier leaders applied.
+    clock = new RecordTimestampClock(committed.timestamp, calls.now);
+  }
+
+  @Override
+  public long nextOffset() {
+    return nextOffset;
+  }
+
+  @Override
+  public long nextRevision() {
+    if (revisions == null) {
+      revisions = committed.revisions.next(partition, nextOffset, calls.time.earliestMs());
+      append(RuntimeRecords.REVISIONS_KEY, revisions.bytes(), List.of(), null);
+    }
+    return revisions.base() + nextOffset;
+  }
+
+  @Override
+  public long append(ByteBuffer key, ByteBuffer value, List<Header> headers, Object attachment) {
+    if (!key.hasRemaining()) {
+      throw new IllegalArgumentException("no replica can apply a record with an empty key");
+    }
+    open.add(new Entry(new Record(nextOffset, timestamp(), key, value, headers), attachment));
+    openBytes +=
+        RecordBatchBuilder.bytesOfOne(key, value, headers)
+            - RecordBatch.HEADER_BYTES
+            + Integer.BYTES;
+    return nextOffset++;
+  }
+
+  @Override
+  public void replaceAttachment(long offset, Object attachment) {
+    long index = offset - (nextOffset - open.size());
+    if (index >= 0) {
+      open.set((int) index, new Entry(open.get((int) index).record(), attachment));
+    }
+  }
+
+  @Override
+  public int openBytes() {
+    return openBytes;
+  }
+
+  @Override
+  public void endGroup() {
+    if (!open.isEmpty()) {
+      Group group = new Group(epoch, open, openBytes);
+      uncommittedBytes += openBytes;
+      open = new ArrayList<>();
+      openBytes = 0;
+      log.append(() -> group);
+    }
+  }
+
+  void committed(Group group) {
+    uncommittedBytes -= group.estimatedBytes();
+  }
+
+  @Override
+  public boolean isBusy() {
+    return uncommittedBytes >= BUSY_BYTES;
+  }
+
+  @Override
+  public long uncommittedBytes() {
+    return uncommittedBytes;
+  }
+
+  @Override
+  public TimeSlice newTurn(Runnable resumed) {
+    return new TimeSlice(calls, resumed);
+  }
+
+  @Override
+  public long timestamp() {
+    return clock.next(calls.time, calls.now);
+  }
+
+  @Override
+  public int version() {
+    return committed.version;
+  }
+}

@@ -1,0 +1,142 @@
+package io.tidemark.internal.standby;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.record.Record;
+import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+
+/**
+ * The state and the rules of a kind with hot standbys. Each replica of a partition has one, and
+ * {@code Standby} runs it: it applies the log, keeps the sessions, and confirms reads. One thread
+ * calls all methods. The state has no clock and no I/O of its own.
+ *
+ * <p>It keeps what is committed apart from what the leader has only appended. Queries see the
+ * first, and commands both (M2). If a command or a query throws, only that call fails, so neither
+ * may change what is committed. If another method throws, the replica loads a new state from its
+ * log. Buffers are views of larger ones: copy what you keep.
+ */
+public interface ReplicatedState {
+  /**
+   * Applies a committed record, on each replica and in the log's order. Replaced records may be
+   * missing. No query or command sees the state until it is complete again (M11).
+   *
+   * @param attachment what this leader gave to {@link ReplicatedStateLog#append}; null if the
+   *     record was read from the log
+   */
+  void apply(Record record, Object attachment);
+
+  /** The records from this offset on have this leader epoch. It may repeat the last epoch. */
+  default void epochAt(int leaderEpoch, long offset) {}
+
+  /**
+   * Follows some calls of {@link #apply}, which may stop in the middle of a command's records.
+   * Answer waiting queries here, never there.
+   */
+  default void afterApply() {}
+
+  /** All earlier records are applied, and commands follow. The log is valid until stepDown. */
+  void lead(ReplicatedStateLog log);
+
+  /** Forgets all that was appended but not applied. It may still come through {@link #apply}. */
+  void stepDown();
+
+  /**
+   * Runs a command on the leader, once and in its session's order. The runtime stores the reply in
+   * the batch of the command's records, and sends it when they are committed (M6).
+   *
+   * @param command bytes from a client, which may be invalid
+   * @return the reply, not empty; with the records at most {@link ReplicatedStateContext#maxBytes}.
+   *     Null if nothing was done, because the command must wait for {@link
+   *     ReplicatedStateContext#askLog} or {@link ReplicatedStateContext#offload}, or for another
+   *     leader. The runtime then calls again, and the session's later commands wait
+   */
+  ByteBuffer command(ByteBuffer command);
+
+  /** The reply to a command or a query that the runtime fails. That call has changed nothing. */
+  ByteBuffer refusal(ErrorCode error, String reason);
+
+  /** Announces a command that waits behind another one, so that both can load at the same time. */
+  default void prefetch(ByteBuffer command) {}
+
+  /**
+   * Reads the committed state, on any replica.
+   *
+   * @param query bytes from a client, which may be invalid
+   * @param answer call it once, now or later, with at most {@link ReplicatedStateContext#maxBytes}.
+   *     Null makes the client ask again, at the leader
+   */
+  void query(ByteBuffer query, Consumer<ByteBuffer> answer);
+
+  /**
+   * Waits until a record at or above an offset may have changed the answer to a query.
+   *
+   * @param changed run it then, or now if such a record is already applied
+   * @return ends the wait; the runtime always calls it
+   */
+  default Runnable watch(ByteBuffer query, long offset, Runnable changed) {
+    changed.run();
+    return () -> {};
+  }
+
+  /**
+   * Answers {@link ReplicatedStateContext#askPeer} of another replica, in the same way as a query.
+   */
+  default void askedByPeer(ByteBuffer question, Consumer<ByteBuffer> answer) {
+    answer.accept(null);
+  }
+
+  /**
+   * Takes what a state has passed to {@link ReplicatedStateContext#deliver}, on the leader.
+   *
+   * @param answer call it once, now or later, but not after {@link #stepDown}. The runtime sends it
+   *     when all records that were appended before are committed (E4)
+   */
+  default void delivered(ByteBuffer delivery, Consumer<SessionResponse> answer) {
+    answer.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, "it takes no messages"));
+  }
+
+  /** Called every second, and on a leader every 50 ms while it is in use or {@link #isDueSoon}. */
+  default void timePassed() {}
+
+  /** Returns whether {@link #timePassed} may have work within the next two seconds. */
+  default boolean isDueSoon() {
+    return false;
+  }
+
+  /** False makes the controller prefer other replicas as leaders (M4). */
+  default boolean isHealthy() {
+    return true;
+  }
+
+  /** The version of this replica's code, from 1. See {@link ReplicatedStateLog#version}. */
+  default int version() {
+    return 1;
+  }
+
+  /** The offset from which the cleaner must keep all records; at most {@code applied}. */
+  default long compactionLimit(long applied) {
+    return applied;
+  }
+
+  /**
+   * A running count of the cleanable records with {@code KeepFromHeader.NO_LAG}; it starts passes.
+   */
+  default long noLagBytes() {
+    return 0;
+  }
+
+  /**
+   * For a state that begins from a checkpoint: the bytes of {@link
+   * ReplicatedStateContext#checkpoint} that were stored with it. Null to begin at the start of the
+   * log. Called once, first.
+   */
+  default ByteBuffer restored() {
+    return null;
+  }
+
+  /** An immutable value for monitoring, which becomes part of the replica's status; or null. */
+  default Object status() {
+    return null;
+  }
+}

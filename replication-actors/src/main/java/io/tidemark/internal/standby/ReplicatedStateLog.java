@@ -1,0 +1,59 @@
+package io.tidemark.internal.standby;
+
+import io.tidemark.common.Header;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * The log of a leading {@code ReplicatedState}. Records form groups, and a group is in one batch:
+ * it is committed as a whole or not at all. The runtime ends a group between two commands, and
+ * after each other call to the state.
+ */
+public interface ReplicatedStateLog {
+  /** The offset that the next record gets. The leader stops if the log disagrees (J5). */
+  long nextOffset();
+
+  /**
+   * A number for the next record that is above those of all earlier ones, also of lost ones (M21).
+   * A leader's first call appends a record.
+   */
+  long nextRevision();
+
+  /**
+   * Appends a record. It replaces all older ones of its key, unless it has a {@code KeepFromHeader}
+   * header. Do not change the buffers afterwards.
+   *
+   * @param key not empty. Keys that begin with the bytes 0, 0 belong to the runtime
+   * @param value null for a tombstone
+   * @param attachment comes back with the committed record, so that the leader need not decode it
+   * @return its offset
+   */
+  long append(ByteBuffer key, ByteBuffer value, List<Header> headers, Object attachment);
+
+  /** Gives a record of the open group another attachment. Any earlier record keeps its own. */
+  void replaceAttachment(long offset, Object attachment);
+
+  /**
+   * Ends the group, which may have {@code ReplicatedStateContext.maxBytes}. Never call it within a
+   * command.
+   */
+  void endGroup();
+
+  /** The size of the open group. */
+  int openBytes();
+
+  /** Returns whether so much is uncommitted that work in the background should wait. */
+  boolean isBusy();
+
+  /** The size of the ended groups that are not committed yet. */
+  long uncommittedBytes();
+
+  /** Gives work in the background its own share of the thread. */
+  TimeSlice newTurn(Runnable resumed);
+
+  /** The timestamp of the next record: the agreed time, in ms since the epoch (M18). */
+  long timestamp();
+
+  /** The highest version that all replicas have had. It never falls (M17). */
+  int version();
+}

@@ -1,0 +1,137 @@
+package io.tidemark.internal.standby;
+
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * The records that the runtime of standbys writes for itself, and their committed state. Their keys
+ * have the bytes 0, 0 and a letter.
+ */
+public final class RuntimeRecords {
+  private static final byte MARKER = 'l';
+  private static final byte VERSION = 'v';
+  private static final byte SESSION = 's';
+  private static final byte REVISIONS = 'r';
+  private static final int PREFIX_BYTES = 3;
+  private static final int SESSION_BYTES = 400;
+  private static final byte CHECKPOINT_VERSION = 1;
+
+  /** A leader's first record. It changes nothing. */
+  static final ByteBuffer MARKER_KEY = key(MARKER, 0).asReadOnlyBuffer();
+
+  static final ByteBuffer VERSION_KEY = key(VERSION, 0).asReadOnlyBuffer();
+  static final ByteBuffer REVISIONS_KEY = key(REVISIONS, 0).asReadOnlyBuffer();
+
+  final Map<Long, Session> sessions = new LinkedHashMap<>();
+  int version = 1;
+  long timestamp;
+  RevisionMapping revisions = RevisionMapping.NONE;
+
+  /** The partition's last unclean election when the first record was applied. */
+  int uncleanEpoch;
+
+  RuntimeRecords() {}
+
+  private static ByteBuffer key(byte kind, int moreBytes) {
+    return ByteBuffer.allocate(PREFIX_BYTES + moreBytes).put(PREFIX_BYTES - 1, kind);
+  }
+
+  static ByteBuffer sessionKey(long id) {
+    return key(SESSION, Long.BYTES).putLong(PREFIX_BYTES, id);
+  }
+
+  /**
+   * Whether a leader writes such a record without any call: the runtime's own, and those of the
+   * state whose key is a zero, a kind and a zero, because they belong to no machine.
+   */
+  public static boolean isBookkeeping(Record record) {
+    ByteBuffer key = record.key();
+    int start = key.position();
+    return isOwn(record) || key.remaining() > 2 && key.get(start) == 0 && key.get(start + 2) == 0;
+  }
+
+  /** Returns false for a record of the state. */
+  private static boolean isOwn(Record record) {
+    ByteBuffer key = record.key();
+    return key.remaining() >= PREFIX_BYTES && key.getShort(key.position()) == 0;
+  }
+
+  /** Returns false for a record of the state. */
+  boolean apply(Record record, Object attachment) {
+    ByteBuffer key = record.key();
+    // A leader writes its marker before it knows the log's time.
+    timestamp = key.equals(MARKER_KEY) ? timestamp : record.timestamp();
+    if (!isOwn(record)) {
+      return false;
+    }
+    byte kind = key.get(key.position() + PREFIX_BYTES - 1);
+    if (kind == SESSION) {
+      long id = key.getLong(key.position() + PREFIX_BYTES);
+      if (attachment instanceof Session session) {
+        sessions.put(id, session);
+      } else if (record.value() == null) {
+        sessions.remove(id);
+      } else {
+        add(id, record.offset(), record.value());
+      }
+    } else if (kind == VERSION) {
+      version = Math.max(version, record.value().getInt(record.value().position()));
+    } else if (kind == REVISIONS) {
+      revisions = RevisionMapping.get(record.value().duplicate());
+    } else if (kind != MARKER) {
+      throw NewerFormatException.ofKind("record of the runtime", kind);
+    }
+    return true;
+  }
+
+  private void add(long id, long offset, ByteBuffer value) {
+    sessions.put(id, Session.after(sessions.get(id), id, Session.Replies.read(offset, value)));
+  }
+
+  /** The heap that the sessions take. */
+  long sessionBytes() {
+    return sessions.values().stream().mapToLong(it -> SESSION_BYTES + it.bytesFrom(0)).sum();
+  }
+
+  ByteBuffer checkpoint(long applied) {
+    int bytes = 1 + 2 * Long.BYTES + 2 * Integer.BYTES + RevisionMapping.BYTES;
+    for (Session session : sessions.values()) {
+      for (Session.Replies each : session.kept()) {
+        bytes += 2 * Long.BYTES + LengthPrefixedList.bytesOf(each.value());
+      }
+    }
+    ByteBuffer out = ByteBuffer.allocate(bytes).put(CHECKPOINT_VERSION);
+    out.putLong(applied).putLong(timestamp).putInt(version).putInt(uncleanEpoch);
+    out.put(revisions.bytes());
+    for (Session session : sessions.values()) {
+      for (Session.Replies each : session.kept()) {
+        out.putLong(session.id()).putLong(each.offset());
+        out.putInt(each.value().remaining()).put(each.value().duplicate());
+      }
+    }
+    return out.flip();
+  }
+
+  /** Returns the checkpoint's offset. */
+  long restore(ByteBuffer checkpoint) {
+    ByteBuffer in = checkpoint.duplicate();
+    NewerFormatException.check("checkpoint of sessions", in.get(), CHECKPOINT_VERSION);
+    long applied = in.getLong();
+    timestamp = in.getLong();
+    version = in.getInt();
+    uncleanEpoch = in.getInt();
+    revisions = RevisionMapping.get(in);
+    while (in.hasRemaining()) {
+      long id = in.getLong();
+      long offset = in.getLong();
+      int length = in.getInt();
+      add(id, offset, in.slice(in.position(), length));
+      in.position(in.position() + length);
+    }
+    return applied;
+  }
+}

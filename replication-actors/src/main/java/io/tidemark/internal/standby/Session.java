@@ -1,0 +1,98 @@
+package io.tidemark.internal.standby;
+
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The replies that a client may still ask for (M5, M7). Immutable. The log has a record for each
+ * group of its commands, and that record replaces those whose replies are acknowledged.
+ *
+ * @param id the offset of its first record
+ * @param acknowledged commands below this number never run, and their replies are not needed
+ * @param kept never empty
+ */
+record Session(long id, long secret, long acknowledged, List<Replies> kept) {
+  private static final byte VERSION = 1;
+  private static final int SECRET_AT = 1;
+  private static final int ACKNOWLEDGED_AT = SECRET_AT + Long.BYTES;
+  private static final int FIRST_AT = ACKNOWLEDGED_AT + Long.BYTES;
+  private static final int COUNT_AT = FIRST_AT + Long.BYTES;
+  private static final int HEADER_BYTES = COUNT_AT + Integer.BYTES;
+
+  /** One record. Its replies are parsed only for a retry. */
+  record Replies(long offset, ByteBuffer value) {
+    static Replies of(
+        long offset, long secret, long acknowledged, long first, List<ByteBuffer> replies) {
+      ByteBuffer value = LengthPrefixedList.joinAfter(HEADER_BYTES, replies);
+      value.put(0, VERSION).putLong(SECRET_AT, secret).putLong(ACKNOWLEDGED_AT, acknowledged);
+      return new Replies(offset, value.putLong(FIRST_AT, first).putInt(COUNT_AT, replies.size()));
+    }
+
+    static Replies read(long offset, ByteBuffer value) {
+      NewerFormatException.check("session record", value.get(value.position()), VERSION);
+      return new Replies(offset, LengthPrefixedList.copyOf(value));
+    }
+
+    long first() {
+      return value.getLong(FIRST_AT);
+    }
+
+    long next() {
+      return first() + value.getInt(COUNT_AT);
+    }
+  }
+
+  /**
+   * @param before null for the first record that is left of the session
+   */
+  static Session after(Session before, long id, Replies added) {
+    long acknowledged = added.value().getLong(ACKNOWLEDGED_AT);
+    List<Replies> kept = new ArrayList<>(2);
+    for (Replies older : before == null ? List.<Replies>of() : before.kept) {
+      if (older.next() > acknowledged) {
+        kept.add(older);
+      }
+    }
+    kept.add(added);
+    return new Session(id, added.value().getLong(SECRET_AT), acknowledged, kept);
+  }
+
+  /** The number of the next new command. */
+  long next() {
+    return kept.get(kept.size() - 1).next();
+  }
+
+  long keepFrom() {
+    return kept.get(0).offset();
+  }
+
+  /** The size of the records with replies from this number on. */
+  long bytesFrom(long number) {
+    long bytes = 0;
+    for (Replies each : kept) {
+      bytes += each.next() > number ? each.value().remaining() : 0;
+    }
+    return bytes;
+  }
+
+  /**
+   * The replies to the commands that have run, of those from {@code first} to before {@code end}.
+   */
+  List<ByteBuffer> replies(long first, long end) {
+    List<ByteBuffer> found = new ArrayList<>();
+    for (Replies each : kept) {
+      long from = first + found.size();
+      if (each.first() <= from && from < Math.min(end, each.next())) {
+        List<ByteBuffer> all =
+            LengthPrefixedList.split(each.value().duplicate().position(HEADER_BYTES));
+        found.addAll(
+            all.subList(
+                (int) (from - each.first()), (int) (Math.min(end, each.next()) - each.first())));
+      }
+    }
+    return found;
+  }
+}

@@ -1,0 +1,348 @@
+package io.tidemark.internal.standby;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.clock.AgreedTime;
+import io.tidemark.internal.coordinator.CoordinatorCore;
+import io.tidemark.internal.coordinator.CoordinatorRequestSender;
+import io.tidemark.internal.coordinator.CoordinatorRuntimeEffect;
+import io.tidemark.internal.memory.CapacityLimit;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Request;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.retry.RoundPacerSettings;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Runs a {@link ReplicatedState} on one replica of a partition, as a pure core. It follows the
+ * replica's log, leads when the replica does, and answers reads in both roles. The rules are M1 to
+ * M11 in docs/internals/protocol.md.
+ */
+public final class Standby implements CoordinatorCore {
+  private static final int LEADER_TICK_MS = 50;
+  private static final int FOLLOWER_TICK_MS = 250;
+
+  /** After a second without requests and records, so that idle partitions cost little. */
+  private static final int IDLE_TICK_MS = 1_000;
+
+  private static final long REPEAT_LIMIT_NANOS = 10_000_000_000L;
+
+  /**
+   * At the start of an epoch, because the replica may learn of it later than this core. The ticks
+   * then slow down, or hundreds of standbys would keep their replicas from starting.
+   */
+  private static final int FAST_TICK_MS = 10;
+
+  private static final long SECOND = 1_000_000_000;
+
+  /**
+   * @param self the broker's ID
+   * @param state creates an empty state
+   * @param status gets the status at each tick
+   * @param sessionTimeoutNanos a session ends after this time without a request
+   * @param diskFull see {@link ReplicatedStateContext#diskFull}
+   */
+  public record Setup(
+      int self,
+      PartitionId partition,
+      Function<ReplicatedStateContext, ReplicatedState> state,
+      Consumer<StandbyStatus> status,
+      long sessionTimeoutNanos,
+      Supplier<String> diskFull,
+      MemoryBudget memory) {
+    /** For a disk and a memory that are never full. */
+    public Setup(
+        int self,
+        PartitionId partition,
+        Function<ReplicatedStateContext, ReplicatedState> state,
+        Consumer<StandbyStatus> status,
+        long sessionTimeoutNanos) {
+      this(
+          self,
+          partition,
+          state,
+          status,
+          sessionTimeoutNanos,
+          () -> null,
+          MemoryBudget.unlimited());
+    }
+  }
+
+  private final Setup setup;
+  private final CoordinatorRequestSender calls;
+  private final LongSupplier work;
+  private long workAtInput;
+
+  /** Null until the metadata has the partition; so are the next three. */
+  private PartitionState partition;
+
+  private LogApplier log;
+  private StandbyReadQueue reads;
+  private StandbyReadQueue watches;
+
+  /** Null unless the metadata makes this broker the leader. */
+  private StandbyLeader leader;
+
+  /** After an unclean election, the log may have records that the new leader lacks. */
+  private boolean mayDiverge;
+
+  private RoundPacerSettings pacing = RoundPacerSettings.DEFAULT;
+  private long epochAt;
+  private long busyUntil;
+  private long nextSecond;
+  private long limitAgainAt;
+  private long compactionLimit;
+
+  /** For handlers that take no time. */
+  public Standby(Setup setup, long firstRequestId) {
+    this(setup, firstRequestId, () -> 0);
+  }
+
+  /**
+   * @param firstRequestId higher than all earlier request IDs of this actor
+   * @param work nanoseconds that advance while the state's handlers run
+   */
+  public Standby(Setup setup, long firstRequestId, LongSupplier work) {
+    this.work = work;
+    this.setup = setup;
+    this.calls = new CoordinatorRequestSender(setup.self(), List.of(), firstRequestId);
+    calls.sinceInput = () -> work.getAsLong() - workAtInput;
+  }
+
+  /** For simulations, before the first input. */
+  public Standby pacedBy(RoundPacerSettings limits) {
+    pacing = limits;
+    return this;
+  }
+
+  @Override
+  public Standby at(long now, AgreedTime time) {
+    workAtInput = work.getAsLong();
+    calls.now = now;
+    calls.time = time;
+    return this;
+  }
+
+  /** Ignores older metadata, and metadata without the partition. Stop the core when it is gone. */
+  @Override
+  public List<CoordinatorRuntimeEffect> imageChanged(MetadataImage image) {
+    PartitionState newer = image.partition(setup.partition());
+    if (newer == null || image.nextOffset() < calls.image.nextOffset()) {
+      return List.of();
+    }
+    boolean isNewEpoch = partition == null || newer.leaderEpoch() != partition.leaderEpoch();
+    boolean isUnclean = newer.uncleanEpoch() > (partition == null ? 0 : partition.uncleanEpoch());
+    // Its replica may have restarted, which changes the partition's state.
+    limitAgainAt = newer.equals(partition) ? limitAgainAt : calls.now + SECOND;
+    calls.image = image;
+    partition = newer;
+    if (log == null) {
+      load(false);
+    }
+    if (isNewEpoch) {
+      epochAt = calls.now;
+      stopLeading();
+    }
+    mayDiverge = (mayDiverge || isUnclean) && !newer.isr().contains(setup.self());
+    calls.failLostCalls();
+    log.imageChanged();
+    return advance(true);
+  }
+
+  private void load(boolean isReload) {
+    log =
+        new LogApplier(
+            setup.partition(), calls, setup.state(), setup.diskFull(), setup.memory(), isReload);
+    reads = new StandbyReadQueue(log, calls, pacing);
+    watches = new StandbyReadQueue(log, calls, pacing);
+  }
+
+  private void stopLeading() {
+    if (leader != null) {
+      leader.stop();
+      leader = null;
+    }
+  }
+
+  @Override
+  public List<CoordinatorRuntimeEffect> asked(Request<?> asked, Consumer<Response> answer) {
+    SessionRequest request = (SessionRequest) asked;
+    busyUntil = calls.now + SECOND;
+    String problem = problemOf(request);
+    Kind kind = request.kind();
+    if (problem != null) {
+      answer.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, problem));
+    } else if (log != null
+        && (kind == Kind.READ
+            || kind == Kind.READ_LOCAL
+            || kind == Kind.WATCH
+            || kind == Kind.PEER)) {
+      (kind == Kind.WATCH ? watches : reads).asked(request, answer::accept);
+    } else if (leader != null) {
+      leader.asked(request, answer::accept);
+    } else {
+      String reason = "broker %s does not lead this partition".formatted(setup.self());
+      answer.accept(SessionResponse.failed(ErrorCode.NOT_COORDINATOR, reason));
+    }
+    return advance(false);
+  }
+
+  private static String problemOf(SessionRequest request) {
+    try {
+      if (LengthPrefixedList.split(request.calls()).size() != 1 && request.kind() == Kind.DELIVER) {
+        return "a delivery must have one part";
+      }
+      return request.position() < 0 ? "the position is negative" : null;
+    } catch (IllegalArgumentException e) {
+      return e.getMessage();
+    }
+  }
+
+  @Override
+  public List<CoordinatorRuntimeEffect> answered(long requestId, Response response) {
+    long before = log.applied();
+    calls.answered(requestId, response);
+    busyUntil = log.applied() == before ? busyUntil : calls.now + SECOND;
+    return advance(false);
+  }
+
+  @Override
+  public List<CoordinatorRuntimeEffect> timePassed() {
+    if (log == null) {
+      return List.of();
+    }
+    calls.failLostCalls();
+    if (leader != null) {
+      leader.timePassed(partition.replicas());
+    }
+    log.state.timePassed();
+    reads.timePassed();
+    watches.timePassed();
+    long limit = log.state.compactionLimit(log.applied());
+    // Also repeated, because a replica forgets it when it restarts.
+    if (limit != compactionLimit || calls.now >= limitAgainAt) {
+      limitAgainAt = calls.now + REPEAT_LIMIT_NANOS;
+      compactionLimit = limit;
+      calls.limitCompaction(setup.partition(), limit, log.state.noLagBytes());
+    }
+    if (calls.now >= nextSecond) {
+      nextSecond = calls.now + SECOND;
+      log.sessionMemory.set(log.runtime.sessionBytes());
+      log.sessionMemory.report(
+          CapacityLimit.SESSIONS,
+          (double) log.runtime.sessions.size() / SessionCommandProcessor.MAX_SESSIONS);
+      reportVersion();
+    }
+    setup.status().accept(status());
+    return advance(true);
+  }
+
+  private void reportVersion() {
+    int own = log.state.version();
+    if (own > log.runtime.version && partition.leader() != setup.self()) {
+      calls.ask(
+          new SessionRequest(
+              setup.partition(), Kind.VERSION, setup.self(), 0, own, 0, LengthPrefixedList.NONE),
+          answer -> {});
+    }
+  }
+
+  private StandbyStatus status() {
+    return new StandbyStatus(
+        calls.image.topicsById().get(setup.partition().topicId()).name(),
+        setup.partition(),
+        leader != null && leader.isActive(),
+        log.isCaughtUp() && log.state.isHealthy(),
+        log.applied(),
+        log.runtime.sessions.size(),
+        calls.time.earliestMs(),
+        log.state.status());
+  }
+
+  /**
+   * Ends the handling of an input.
+   *
+   * @param mayLead false keeps a leader that fails at once from starting again at once
+   */
+  private List<CoordinatorRuntimeEffect> advance(boolean mayLead) {
+    if (log == null) {
+      return calls.takeEffects();
+    }
+    if (log.reloadReason() != null) {
+      if (log.applied() > 0) {
+        log.warn("loads again from the start of its log, because " + log.reloadReason());
+      }
+      stopLeading();
+      reads.stop();
+      watches.stop();
+      log.freeMemory();
+      load(true);
+    }
+    if (leader == null && mayLead && calls.time.isKnown() && partition.leader() == setup.self()) {
+      leader =
+          new StandbyLeader(
+              partition.leaderEpoch(), log, calls, setup.sessionTimeoutNanos(), pacing);
+    }
+    reads.advance();
+    watches.advance();
+    if (leader != null) {
+      leader.advance();
+      leader = leader.isStopped() ? null : leader;
+    }
+    if (!mayDiverge) {
+      log.follow();
+    }
+    return calls.takeEffects();
+  }
+
+  @Override
+  public long nextDeadline() {
+    long next =
+        log == null ? Long.MAX_VALUE : Math.min(reads.nextDeadline(), watches.nextDeadline());
+    return leader == null ? next : Math.min(next, leader.nextDeadline());
+  }
+
+  @Override
+  public List<CoordinatorRuntimeEffect> deadlineReached() {
+    return advance(false);
+  }
+
+  @Override
+  public int tickMs() {
+    if (log == null) {
+      return FOLLOWER_TICK_MS;
+    }
+    boolean leads = partition.leader() == setup.self();
+    long ageMs = (calls.now - epochAt) / 1_000_000;
+    if (leads ? leader == null || !leader.isActive() : calls.now - epochAt < SECOND) {
+      int most =
+          leads && leader == null && calls.time.isKnown() ? LEADER_TICK_MS : FOLLOWER_TICK_MS;
+      return (int) Math.max(FAST_TICK_MS, Math.min(most, leads ? ageMs / 8 : ageMs));
+    }
+    if (leads && (!leader.isIdle() || log.state.isDueSoon())) {
+      return LEADER_TICK_MS;
+    }
+    boolean isIdle = calls.now >= busyUntil && log.isCaughtUp() && !log.state.isDueSoon();
+    return isIdle ? IDLE_TICK_MS : FOLLOWER_TICK_MS;
+  }
+
+  @Override
+  public void stop() {
+    if (log != null) {
+      log.freeMemory();
+      stopLeading();
+      reads.stop();
+      watches.stop();
+    }
+  }
+}

@@ -1,0 +1,278 @@
+package io.tidemark.internal.standby;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.coordinator.CoordinatorRequestSender;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.retry.RoundPacer;
+import io.tidemark.internal.retry.RoundPacerSettings;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * The reads of one replica (M8, M9). A linearizable read asks the leader for its latest offset,
+ * waits until this replica has applied that, and reads the committed state.
+ *
+ * <p>A replica has one for its watches and one for its other reads, each with its own limits and
+ * turns. So watches starve no read.
+ *
+ * <p>Invariant: a read uses only a round that began after the read arrived.
+ */
+final class StandbyReadQueue {
+  /** Above the limit for new watches, so that those of a failed node find room. */
+  private static final int MAX_OPEN = 2 * SessionRequest.MAX_WATCHES;
+
+  private static final long MAX_OPEN_BYTES = 32 << 20;
+  private static final long TIMEOUT_NANOS = 5_000_000_000L;
+
+  /** For a client's query that has begun. On a slow disk, another attempt would be no faster. */
+  private static final long QUERY_TIMEOUT_NANOS = 30_000_000_000L;
+
+  /** Of one request. More states could leave the heap again before a response has room for them. */
+  private static final int MAX_LOADING = 64;
+
+  /** After this wait, a local read asks the leader whether its position exists. */
+  private static final long DOUBT_NANOS = 250_000_000;
+
+  private static final class Read {
+    private final SessionRequest request;
+    private final List<ByteBuffer> queries;
+    private final Consumer<SessionResponse> answer;
+    private final long arrivedAt;
+    private long offset;
+    private boolean isConfirmed;
+
+    /** Not null while it waits for a change. */
+    private Runnable endWatch;
+
+    private ByteBuffer[] answers;
+    private int answered;
+    private long answerBytes;
+
+    Read(SessionRequest request, Consumer<SessionResponse> answer, long now) {
+      this.request = request;
+      this.queries = LengthPrefixedList.split(request.calls());
+      this.answer = answer;
+      this.arrivedAt = now;
+      this.offset = request.position();
+    }
+  }
+
+  private final LogApplier log;
+  private final CoordinatorRequestSender calls;
+  private final TimeSlice turn;
+  private final Set<Read> open = new LinkedHashSet<>();
+  private final Queue<Read> behind =
+      new PriorityQueue<>(
+          Comparator.<Read>comparingLong(it -> it.offset).thenComparingLong(it -> it.arrivedAt));
+  private final Set<Read> changed = new LinkedHashSet<>();
+  private List<Read> unconfirmed = new ArrayList<>();
+  private final RoundPacer pacer;
+
+  /** A local read is behind. A round brings the high watermark, which is all that it waits for. */
+  private boolean needsHighWatermark;
+
+  private long openBytes;
+
+  StandbyReadQueue(LogApplier log, CoordinatorRequestSender calls, RoundPacerSettings pacing) {
+    this.pacer = new RoundPacer(pacing);
+    this.log = log;
+    this.calls = calls;
+    this.turn = new TimeSlice(calls, () -> {});
+  }
+
+  void asked(SessionRequest request, Consumer<SessionResponse> answer) {
+    if (!log.isCaughtUp()) {
+      String reason = "broker %s is still loading this partition".formatted(calls.self);
+      answer.accept(SessionResponse.failed(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, reason));
+    } else if (request.kind() == Kind.WATCH
+        && request.position() == 0
+        && open.size() >= SessionRequest.MAX_WATCHES) {
+      answer.accept(SessionResponse.failed(ErrorCode.OVERLOADED, SessionRequest.TOO_MANY_WATCHES));
+    } else if (open.size() >= MAX_OPEN || openBytes >= MAX_OPEN_BYTES) {
+      String reason = "%s reads already wait on broker %s".formatted(open.size(), calls.self);
+      answer.accept(SessionResponse.failed(ErrorCode.REQUEST_TIMED_OUT, reason));
+    } else {
+      Read read = new Read(request, answer, calls.now);
+      open.add(read);
+      openBytes += request.calls().remaining();
+      boolean isLocal = request.kind() == Kind.READ_LOCAL || request.kind() == Kind.PEER;
+      (isLocal ? behind : unconfirmed).add(read);
+      needsHighWatermark |= request.kind() == Kind.READ_LOCAL && read.offset > log.applied();
+    }
+  }
+
+  /** Ends the handling of an input. */
+  void advance() {
+    if ((needsHighWatermark || !unconfirmed.isEmpty()) && pacer.tryStart(0, false, calls.now)) {
+      List<Read> round = unconfirmed;
+      unconfirmed = new ArrayList<>();
+      needsHighWatermark = false;
+      long startedAt = calls.now;
+      // Both bring the high watermark, but only the latest offset waits for the other followers.
+      Position position = round.isEmpty() ? Position.EARLIEST : Position.LATEST;
+      calls.ask(
+          new ListOffsetsRequest(log.partition(), -1, position, -1),
+          response -> confirmed(round, startedAt, response));
+    }
+    if (hasWork()) {
+      turn.run(this::work);
+    }
+  }
+
+  private boolean hasWork() {
+    return log.isComplete()
+        && (!changed.isEmpty() || !behind.isEmpty() && behind.peek().offset <= log.applied());
+  }
+
+  private void work() {
+    while (hasWork() && !turn.isOver(turn.now())) {
+      if (changed.isEmpty()) {
+        begin(behind.remove());
+      } else {
+        Read next = changed.iterator().next();
+        changed.remove(next);
+        query(next);
+      }
+    }
+  }
+
+  long nextDeadline() {
+    return pacer.nextDeadline(calls.now);
+  }
+
+  private void confirmed(List<Read> round, long startedAt, ListOffsetsResponse response) {
+    if (response.error() == ErrorCode.NONE && !round.isEmpty()) {
+      pacer.ended(startedAt, 0, 0, calls.now);
+    } else {
+      pacer.dropped(startedAt);
+    }
+    for (Read read : round) {
+      if (response.error() == ErrorCode.NONE) {
+        // A position above the latest offset belongs to records that the cluster has lost.
+        read.offset = response.offset();
+        read.isConfirmed = true;
+        behind.add(read);
+      } else {
+        fail(read, ErrorCode.OFFSET_NOT_AVAILABLE, "no leader has confirmed the read");
+      }
+    }
+  }
+
+  private void begin(Read read) {
+    long position = read.request.position();
+    if (read.request.kind() != Kind.WATCH
+        || position == 0
+        || position > read.offset
+        || read.queries.size() != 1) {
+      query(read);
+    } else if (open.contains(read)) {
+      read.endWatch = log.guarded.watch(read.queries.get(0), position, () -> changed.add(read));
+    }
+  }
+
+  private void query(Read read) {
+    if (read.answers != null || !open.contains(read)) {
+      return;
+    }
+    read.answers = new ByteBuffer[read.queries.size()];
+    if (read.queries.isEmpty()) {
+      finish(read, SessionResponse.of(log.applied(), List.of()));
+    }
+    long until = turn.now() + TimeSlice.NANOS;
+    for (int i = 0; i < read.queries.size(); i++) {
+      int index = i;
+      if (i > 0
+          && (read.answerBytes > log.maxBytes()
+              || i - read.answered >= MAX_LOADING
+              || turn.now() >= until)) {
+        answered(read, index, null);
+      } else if (read.request.kind() == Kind.PEER) {
+        log.guarded.askedByPeer(read.queries.get(i), it -> answered(read, index, it));
+      } else {
+        log.guarded.query(read.queries.get(i), it -> answered(read, index, it));
+      }
+    }
+  }
+
+  /** Keeps only about as many answers as one response takes. The client asks again for the rest. */
+  private void answered(Read read, int index, ByteBuffer answer) {
+    if (answer != null && (index == 0 || read.answerBytes <= log.maxBytes())) {
+      read.answers[index] = answer;
+      read.answerBytes += answer.remaining();
+    }
+    if (++read.answered < read.answers.length) {
+      return;
+    }
+    List<ByteBuffer> first = Arrays.stream(read.answers).takeWhile(Objects::nonNull).toList();
+    if (first.isEmpty() || !log.isComplete()) {
+      String reason = "broker %s cannot serve this state now".formatted(calls.self);
+      fail(read, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, reason);
+    } else {
+      finish(
+          read,
+          SessionResponse.of(log.applied(), LengthPrefixedList.fitting(first, log.maxBytes())));
+    }
+  }
+
+  private boolean isDoubtful(Read read) {
+    return read.request.kind() == Kind.READ_LOCAL
+        && !read.isConfirmed
+        && calls.now - read.arrivedAt >= DOUBT_NANOS;
+  }
+
+  void timePassed() {
+    if (unconfirmed.addAll(behind.stream().filter(this::isDoubtful).toList())) {
+      behind.removeIf(this::isDoubtful);
+    }
+    List<Read> late =
+        open.stream()
+            .takeWhile(it -> calls.now - it.arrivedAt >= SessionRequest.WATCH_NANOS)
+            .toList();
+    for (Read read : late) {
+      boolean hasBegun = read.answers != null && read.request.kind() != Kind.PEER;
+      if (calls.now - read.arrivedAt >= (hasBegun ? QUERY_TIMEOUT_NANOS : TIMEOUT_NANOS)) {
+        fail(read, ErrorCode.REQUEST_TIMED_OUT, "broker %s is behind".formatted(calls.self));
+      } else if (read.endWatch != null) {
+        changed.add(read);
+      }
+    }
+    if (!late.isEmpty()) {
+      unconfirmed.retainAll(open);
+      behind.retainAll(open);
+      changed.retainAll(open);
+    }
+  }
+
+  void stop() {
+    List.copyOf(open).forEach(it -> fail(it, ErrorCode.NOT_COORDINATOR, "the replica has stopped"));
+  }
+
+  private void fail(Read read, ErrorCode error, String reason) {
+    finish(read, SessionResponse.failed(error, reason));
+  }
+
+  private void finish(Read read, SessionResponse response) {
+    if (open.remove(read)) {
+      openBytes -= read.request.calls().remaining();
+      if (read.endWatch != null) {
+        read.endWatch.run();
+      }
+      read.answer.accept(response);
+    }
+  }
+}

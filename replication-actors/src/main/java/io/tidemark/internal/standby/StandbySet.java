@@ -1,0 +1,116 @@
+package io.tidemark.internal.standby;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Decides which standbys run on a node, which metadata they get, and how long they count as loaded.
+ * One runs for each local replica of a hosted topic.
+ */
+public final class StandbySet {
+  private static final long LOADED_NANOS = 3_000_000_000L;
+
+  /**
+   * @param stopped the standbys to stop
+   * @param told the standbys that get {@link StandbySet#image}; start those that do not run
+   */
+  public record Changes(List<PartitionId> stopped, List<PartitionId> told) {}
+
+  private final int self;
+  private final Set<String> topics = new LinkedHashSet<>();
+
+  /** The running standbys, each with the last metadata that it got. */
+  private final Map<PartitionId, MetadataImage> running = new LinkedHashMap<>();
+
+  private final Map<PartitionId, Long> loadedUntil = new HashMap<>();
+  private MetadataImage image = MetadataImage.EMPTY;
+
+  public StandbySet(int self) {
+    this.self = self;
+  }
+
+  public Changes host(String topic) {
+    topics.add(topic);
+    return imageChanged(image);
+  }
+
+  /** Ignores older metadata. */
+  public Changes imageChanged(MetadataImage newer) {
+    MetadataImage before = image;
+    image = newer.nextOffset() < image.nextOffset() ? image : newer;
+    boolean hasNewRoutes = !running.isEmpty() && !routesIn(before).equals(routesIn(image));
+    List<PartitionId> stopped = running.keySet().stream().filter(it -> !isHere(it)).toList();
+    stopped.forEach(running::remove);
+    stopped.forEach(loadedUntil::remove);
+    List<PartitionId> told =
+        topics.stream()
+            .flatMap(topic -> image.partitionsOf(topic).stream())
+            .filter(it -> isHere(it) && (hasNews(it) || (hasNewRoutes && sendsMessages(it))))
+            .toList();
+    told.forEach(it -> running.put(it, image));
+    return new Changes(stopped, told);
+  }
+
+  /** The leader epoch of each partition to which machines can send messages. */
+  private static Map<PartitionId, Integer> routesIn(MetadataImage image) {
+    Map<PartitionId, Integer> epochs = new HashMap<>();
+    for (String topic : image.hostings().keySet()) {
+      if (TopicName.isOfMachines(topic)) {
+        image.partitionsOf(topic).forEach(it -> epochs.put(it, image.partition(it).leaderEpoch()));
+      }
+    }
+    return epochs;
+  }
+
+  private boolean sendsMessages(PartitionId id) {
+    return image.partition(id).leader() == self
+        && TopicName.isOfMachines(image.topicsById().get(id.topicId()).name());
+  }
+
+  private boolean isHere(PartitionId partition) {
+    PartitionState state = image.partition(partition);
+    return state != null && state.replicas().contains(self);
+  }
+
+  /** Only what concerns the standby, because its mailbox grows while a handler blocks. */
+  private boolean hasNews(PartitionId id) {
+    MetadataImage told = running.getOrDefault(id, MetadataImage.EMPTY);
+    String topic = image.topicsById().get(id.topicId()).name();
+    return !image.partition(id).equals(told.partition(id))
+        || !image.brokers().equals(told.brokers())
+        || image.backups().holdsWork() != told.backups().holdsWork()
+        || image.backups().holdsCalls(id.topicId()) != told.backups().holdsCalls(id.topicId())
+        || !image.hosting(topic).equals(told.hosting(topic))
+        || !image.topicsById().get(id.topicId()).equals(told.topicsById().get(id.topicId()));
+  }
+
+  /**
+   * A follower whose handler blocks stops reporting, and must not be elected. A blocked leader
+   * stays: its command would be retried on the next leader, and block that one, too.
+   */
+  public void reported(StandbyStatus status, long now) {
+    if (status.loaded() && running.containsKey(status.partition())) {
+      loadedUntil.put(status.partition(), status.leads() ? Long.MAX_VALUE : now + LOADED_NANOS);
+    } else {
+      loadedUntil.remove(status.partition());
+    }
+  }
+
+  /** The partitions whose standbys could lead at once. */
+  public List<PartitionId> loaded(long now) {
+    return running.keySet().stream().filter(it -> loadedUntil.getOrDefault(it, now) > now).toList();
+  }
+
+  /** The newest metadata. */
+  public MetadataImage image() {
+    return image;
+  }
+}

@@ -1,0 +1,22 @@
+package io.tidemark.internal.standby;
+
+import io.tidemark.internal.protocol.PartitionId;
+
+/**
+ * One replica of a kind with hot standbys, for monitoring.
+ *
+ * @param leads whether it runs commands
+ * @param loaded whether it could lead at once
+ * @param applied all records below this offset are applied
+ * @param atMs when this was true, in ms since the epoch. It stays behind while a handler blocks
+ * @param state the result of {@code ReplicatedState.status}
+ */
+public record StandbyStatus(
+    String topic,
+    PartitionId partition,
+    boolean leads,
+    boolean loaded,
+    long applied,
+    int sessions,
+    long atMs,
+    Object state) {}

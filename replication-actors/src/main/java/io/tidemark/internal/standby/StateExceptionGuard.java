@@ -1,0 +1,102 @@
+package io.tidemark.internal.standby;
+
+import io.tidemark.internal.protocol.UnexpectedServerError;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+
+/**
+ * Passes the calls of clients to a state, so that an exception fails only its own call.
+ *
+ * <p>A command may throw after it has appended records. Its leader then drops all that is not
+ * committed, and starts again. The clients repeat their commands. The failed one does not run
+ * again: its session stores a refusal.
+ */
+final class StateExceptionGuard {
+  /** One that is forgotten only throws once more. */
+  private static final int MAX_FAILED = 1_000;
+
+  private record Command(long session, long number) {}
+
+  private final ReplicatedState state;
+  private final Consumer<RuntimeException> faults;
+  private final Map<Command, String> failed = new LinkedHashMap<>();
+
+  StateExceptionGuard(ReplicatedState state, Consumer<RuntimeException> faults) {
+    this.state = state;
+    this.faults = faults;
+  }
+
+  /**
+   * If it throws, the leader must stop.
+   *
+   * @param checkSize gets the size of the reply, and may throw
+   */
+  ByteBuffer command(long session, long number, ByteBuffer command, IntConsumer checkSize) {
+    String reason = failed.isEmpty() ? null : failed.get(new Command(session, number));
+    if (reason != null) {
+      return state.refusal(UnexpectedServerError.ERROR, reason);
+    }
+    try {
+      ByteBuffer reply = state.command(command.duplicate());
+      checkSize.accept(reply == null ? 0 : reply.remaining());
+      return reply;
+    } catch (RuntimeException e) {
+      if (failed.size() == MAX_FAILED) {
+        failed.remove(failed.keySet().iterator().next());
+      }
+      failed.put(new Command(session, number), UnexpectedServerError.reasonOf(e));
+      throw e;
+    }
+  }
+
+  void prefetch(ByteBuffer command) {
+    try {
+      state.prefetch(command.duplicate());
+    } catch (RuntimeException e) {
+      faults.accept(e);
+    }
+  }
+
+  void query(ByteBuffer query, Consumer<ByteBuffer> answer) {
+    runQuery(answer, it -> state.query(query.duplicate(), it));
+  }
+
+  void runQuery(Consumer<ByteBuffer> answer, Consumer<Consumer<ByteBuffer>> step) {
+    boolean[] isAnswered = {false};
+    Consumer<ByteBuffer> once =
+        it -> {
+          if (!isAnswered[0]) {
+            isAnswered[0] = true;
+            answer.accept(it);
+          }
+        };
+    try {
+      step.accept(once);
+    } catch (RuntimeException e) {
+      faults.accept(e);
+      once.accept(state.refusal(UnexpectedServerError.ERROR, UnexpectedServerError.reasonOf(e)));
+    }
+  }
+
+  /** The peer's question times out if it throws. */
+  void askedByPeer(ByteBuffer question, Consumer<ByteBuffer> answer) {
+    try {
+      state.askedByPeer(question.duplicate(), answer);
+    } catch (RuntimeException e) {
+      faults.accept(e);
+    }
+  }
+
+  /** If it throws, the query runs when the watch's time is up. */
+  Runnable watch(ByteBuffer query, long offset, Runnable changed) {
+    try {
+      return state.watch(query.duplicate(), offset, changed);
+    } catch (RuntimeException e) {
+      faults.accept(e);
+      return () -> {};
+    }
+  }
+}

@@ -1,0 +1,104 @@
+package io.tidemark.client.internal.core.producer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.client.internal.core.producer.ProducerEffect.SendBatch;
+import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class BufferPoolTest {
+  private static final int BYTES = 100_000;
+
+  private final BufferPool pool = new BufferPool();
+
+  @Test
+  void the_last_array_of_a_size_that_came_back_is_taken_first() {
+    byte[] first = pool.take(BYTES);
+    byte[] second = pool.take(BYTES);
+    pool.give(second);
+    pool.give(first);
+
+    assertSame(first, pool.take(BYTES - 1));
+    assertSame(second, pool.take(BYTES));
+    assertNotSame(first, pool.take(BYTES));
+  }
+
+  @Test
+  void an_array_always_has_the_requested_capacity() {
+    for (int bytes = 1; bytes < 3 * BufferPool.MAX_FREE_BYTES; bytes = bytes * 3 / 2 + 1) {
+      pool.give(new byte[bytes]);
+      byte[] array = pool.take(bytes);
+      assertTrue(array.length >= bytes, bytes + " bytes, " + array.length + " taken");
+      pool.give(array);
+    }
+  }
+
+  @Test
+  void small_arrays_and_arrays_beyond_the_pool_limit_are_not_pooled() {
+    byte[] small = pool.take(BufferPool.MIN_BYTES - 1);
+    pool.give(small);
+    assertNotSame(small, pool.take(BufferPool.MIN_BYTES - 1));
+
+    byte[] large = pool.take(BufferPool.MAX_FREE_BYTES);
+    pool.give(large);
+    pool.give(new byte[BufferPool.MIN_BYTES]);
+    assertSame(large, pool.take(BufferPool.MAX_FREE_BYTES));
+    pool.give(pool.take(BufferPool.MIN_BYTES));
+    pool.clear();
+    assertNotSame(large, pool.take(BufferPool.MAX_FREE_BYTES));
+  }
+
+  @Test
+  void an_array_that_a_batch_outgrew_returns_to_the_pool_at_once() {
+    byte[] first = pool.take(BufferPool.MIN_BYTES);
+    pool.give(first);
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, pool, first.length);
+
+    builder.append(1, null, ByteBuffer.allocate(1_000), List.of());
+    builder.append(1, null, ByteBuffer.allocate(BYTES), List.of());
+
+    assertSame(first, pool.take(BufferPool.MIN_BYTES));
+    Arrays.fill(first, (byte) 7);
+    ByteBuffer built = builder.build(0, -1);
+    RecordBatch.at(built, 0).validate();
+    pool.give(built.array());
+    assertSame(built.array(), pool.take(BYTES));
+  }
+
+  @Test
+  void the_array_of_an_acknowledged_batch_is_reused_unless_the_batch_was_retried() {
+    ProducerFixture producer = ProducerFixture.ready(ProducerFixture.lingering(0));
+    List<byte[]> arrays = new ArrayList<>();
+    for (int i = 0; i < 4; i++) {
+      producer.send("x".repeat(40_000));
+      producer.pass(1);
+      SendBatch batch = only(producer.sent());
+      assertEquals(1, ProducerFixture.batchOf(batch).recordCount());
+      ProducerFixture.batchOf(batch).validate();
+      arrays.add(batch.request().batches().array());
+      if (i == 2) {
+        producer.refuse(batch, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+        producer.pass(50);
+        batch = only(producer.sent());
+      }
+      producer.ok(batch, i);
+    }
+    assertSame(arrays.get(1), arrays.get(2));
+    assertNotSame(arrays.get(2), arrays.get(3));
+  }
+
+  private static SendBatch only(List<SendBatch> batches) {
+    assertEquals(1, batches.size());
+    return batches.get(0);
+  }
+}

@@ -1,0 +1,47 @@
+package io.tidemark.internal.archive;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.log.index.LeaderEpochs;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** A leader has uploaded the offsets 0 to 9, and then a base from its new log start, 4. */
+class ArchiveListingTest {
+  private static final LeaderEpochs.Entry FIRST_LEADER = new LeaderEpochs.Entry(1, 0);
+  private static final LogRange FROM_THE_BASE =
+      new LogRange(4, 10, LeaderEpochs.of(List.of(FIRST_LEADER)));
+  private static final LogRange OF_A_LATER_LEADER =
+      new LogRange(2, 10, LeaderEpochs.of(List.of(FIRST_LEADER, new LeaderEpochs.Entry(2, 10))));
+
+  private final PartitionFolder folder = new PartitionFolder(new MemoryStore(), "cluster/topic-0/");
+
+  ArchiveListingTest() {
+    folder.put(new ObjectName(10, 0, 1, 0, 0, 0, null), List.of());
+    folder.put(new ObjectName(10, 4, 1, 0, 0, 0, new ObjectName.Base(10, 1, 1)), List.of());
+  }
+
+  @Test
+  void a_base_replaces_no_object_of_a_backup_that_starts_below_it() {
+    ArchiveListing.list(folder).deleteUnneeded(folder, FROM_THE_BASE, OF_A_LATER_LEADER);
+
+    assertLaterLeaderFindsAllFrom(2);
+  }
+
+  @Test
+  void a_mark_explains_the_offsets_that_were_deleted_with_a_replaced_object() {
+    ArchiveListing.list(folder).deleteUnneeded(folder, FROM_THE_BASE, FROM_THE_BASE);
+
+    assertLaterLeaderFindsAllFrom(4);
+  }
+
+  private void assertLaterLeaderFindsAllFrom(long start) {
+    CoveringObjects cover = ArchiveListing.list(folder).cover(OF_A_LATER_LEADER);
+    assertTrue(cover.isComplete(), cover::toString);
+    assertEquals(start, cover.start());
+  }
+}

@@ -1,0 +1,136 @@
+package io.tidemark.internal.backup;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Backup;
+import io.tidemark.common.BackupProgress;
+import io.tidemark.common.BackupStatus;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.backup.context.BackupResponses;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.backup.context.ReplicaRequestRounds;
+import io.tidemark.internal.controller.ControllerFixture;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.controller.decision.MetadataDecision;
+import io.tidemark.internal.controller.topic.TopicDeletion;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/** The topic has ten records that no backup has. A broker repeats its deletion every 100 ms. */
+class BackupBeforeTopicDeletionTest extends QuietPort {
+  private static final PartitionId ID = new PartitionId(new UUID(1, 1), 0);
+
+  private final ReplicaRequestRounds rounds = new ReplicaRequestRounds(this);
+  private ControllerResponse backup = BackupResponses.running(new BackupProgress("", 0, 0));
+  private final BackupBeforeTopicDeletion deletions =
+      new BackupBeforeTopicDeletion(
+          this,
+          rounds,
+          new BackupSettings(true, 1_000, 1_000, 1_000, 200, 1_000, ""),
+          () -> null,
+          () -> () -> backup);
+  private final Deque<Long> questions = new ArrayDeque<>();
+  private long uploaded;
+  private String failure = "";
+
+  BackupBeforeTopicDeletionTest() {
+    image = ControllerFixture.withBrokers(1).image;
+    apply(new MetadataRecord.TopicCreated("orders", ID.topicId(), Map.of()));
+    apply(new MetadataRecord.BackupsChanged(new BackupStatus(1, 0, 0, 0, "")));
+    lead(1);
+  }
+
+  private void apply(MetadataRecord record) {
+    image = image.apply(image.nextOffset(), record);
+  }
+
+  private void lead(int leader) {
+    apply(
+        new MetadataRecord.PartitionChanged(
+            ID, new PartitionState(List.of(1), List.of(1), List.of(), leader, 0, 0, false)));
+  }
+
+  @Override
+  public void send(int broker, long requestId, ReplicaRequest<?> request) {
+    questions.add(requestId);
+  }
+
+  @Override
+  public void decide(MetadataDecision decision, Consumer<ControllerResponse> answer) {
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(image);
+    ControllerResponse response = decision.decide(changes);
+    image = changes.image();
+    answer.accept(response);
+  }
+
+  /** Returns "deleted", "waits", or the refusal. */
+  private String deleteFor(long ms) {
+    for (long until = nowMs + ms; nowMs < until && !image.isDeleted(ID); nowMs += 100) {
+      ControllerResponse answer =
+          deletions.answer(
+              TopicDeletion.of(new ControllerRequest.DeleteTopic("orders", ID.topicId()), image));
+      if (!answer.error().isRetriable()) {
+        return ((ControllerResponse.Failed) answer).message();
+      }
+      while (!questions.isEmpty()) {
+        rounds.answered(
+            questions.remove(),
+            new BackupResponse(
+                ErrorCode.NONE, failure, 0, 10, 10, uploaded, false, ByteBuffer.allocate(0)));
+      }
+    }
+    return image.isDeleted(ID) ? "deleted" : "waits";
+  }
+
+  @Test
+  void a_deletion_waits_for_a_slow_upload_and_then_for_the_backup() {
+    assertEquals("waits", deleteFor(60_000));
+    uploaded = 10;
+    assertEquals("waits", deleteFor(1_000));
+    backup = BackupResponses.done(List.of(new Backup(new UUID(2, 2), 1, nowMs)), 1);
+    assertEquals("deleted", deleteFor(100));
+  }
+
+  @Test
+  void a_backup_that_cannot_complete_refuses_the_deletion() {
+    uploaded = 10;
+    assertTrue(deleteFor(21_000).contains("no backup has its last records"));
+  }
+
+  @Test
+  void a_failing_upload_refuses_the_deletion_also_with_a_full_disk() {
+    failure = "access denied";
+    apply(new MetadataRecord.NodeChanged(1, NodeState.ACTIVE.with(NodeState.Disk.FULL)));
+    assertTrue(deleteFor(6_000).contains("access denied"));
+  }
+
+  @Test
+  void a_topic_without_a_leader_is_refused_after_the_time_for_an_election() {
+    lead(PartitionState.NO_LEADER);
+    assertEquals("waits", deleteFor(4_000));
+    assertTrue(deleteFor(2_000).contains("'orders' is unavailable"));
+  }
+
+  @Test
+  void a_topic_that_keeps_no_records_needs_no_backup() {
+    UUID id = new UUID(1, 2);
+    apply(new MetadataRecord.TopicCreated("junk", id, Map.of("retention-bytes", "0")));
+    assertNull(TopicDeletion.of(new ControllerRequest.DeleteTopic("junk", id), image));
+  }
+}

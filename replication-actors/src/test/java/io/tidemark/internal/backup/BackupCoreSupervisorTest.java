@@ -1,0 +1,62 @@
+package io.tidemark.internal.backup;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.catalog.BackupCatalogProvider;
+import io.tidemark.internal.protocol.UnexpectedServerError;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.metadata.BackupTask;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+
+class BackupCoreSupervisorTest extends QuietPort {
+  private final List<RuntimeException> faults = new ArrayList<>();
+  private final BackupCoreSupervisor runs =
+      new BackupCoreSupervisor(
+          new BackupSettings(true, 1_000, 1_000, 1_000, 200, 1_000, ""), this, faults::add);
+
+  private ErrorCode ask(int call, BackupTask.Kind kind) {
+    return runs.asked(
+            new ControllerRequest.RunBackupTask(new UUID(0, call), new BackupTask(kind, ""), null))
+        .error();
+  }
+
+  @Override
+  public <T> void offload(
+      Function<BackupCatalogProvider, T> work,
+      Consumer<T> done,
+      Consumer<RuntimeException> failed) {
+    throw new IllegalStateException("a bug");
+  }
+
+  @Test
+  void a_request_that_throws_fails_alone() {
+    ask(1, BackupTask.Kind.TAKE);
+
+    assertEquals(UnexpectedServerError.ERROR, ask(2, BackupTask.Kind.LIST));
+    assertTrue(ask(1, BackupTask.Kind.TAKE).isRetriable());
+  }
+
+  @Test
+  void a_task_whose_step_throws_does_not_start_again_and_its_callbacks_are_dropped() {
+    List<String> late = new ArrayList<>();
+    Consumer<String> callback = runs.bound(late::add);
+    ask(1, BackupTask.Kind.VERIFY);
+
+    runs.step();
+    nowMs += 5_000;
+    callback.accept("done");
+
+    assertEquals(UnexpectedServerError.ERROR, ask(1, BackupTask.Kind.VERIFY));
+    assertEquals(ErrorCode.NONE, ask(2, BackupTask.Kind.TAKE));
+    assertEquals(1, faults.size());
+    assertEquals(List.of(), late);
+  }
+}

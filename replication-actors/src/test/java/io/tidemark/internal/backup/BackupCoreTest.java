@@ -1,0 +1,78 @@
+package io.tidemark.internal.backup;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.archive.MemoryStore;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.catalog.BackupCatalog;
+import io.tidemark.internal.catalog.BackupCatalogProvider;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse.BackupTaskState;
+import io.tidemark.internal.protocol.metadata.BackupTask;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+
+/** A controller whose store answers only when the test says so. */
+class BackupCoreTest extends QuietPort {
+  private final Deque<Runnable> storeCalls = new ArrayDeque<>();
+  private final BackupCore core =
+      new BackupCore(new BackupSettings(true, 1_000, 1_000, 1_000, 200, 1_000, ""), this);
+
+  @Override
+  public <T> void offload(
+      Function<BackupCatalogProvider, T> work,
+      Consumer<T> done,
+      Consumer<RuntimeException> failed) {
+    storeCalls.add(() -> done.accept(work.apply(url -> new BackupCatalog(new MemoryStore()))));
+  }
+
+  private BackupTaskState ask(int call, BackupTask.Kind kind) {
+    BackupTask task = new BackupTask(kind, "", null, 0, "", "");
+    return (BackupTaskState)
+        core.asked(new ControllerRequest.RunBackupTask(new UUID(0, call), task, null));
+  }
+
+  @Test
+  void repeated_lists_take_one_thread_and_leave_room_for_a_backup() {
+    for (int call = 1; call <= 1_000; call++) {
+      ask(call, BackupTask.Kind.LIST);
+    }
+
+    assertEquals(1, storeCalls.size());
+    assertEquals(ErrorCode.NONE, ask(0, BackupTask.Kind.TAKE).error());
+  }
+
+  @Test
+  void calls_that_nobody_asks_for_any_more_make_room_for_lists() {
+    for (int call = 10; call < 50; call++) {
+      ask(call, BackupTask.Kind.TAKE);
+    }
+    nowMs += 5_000;
+    ask(1, BackupTask.Kind.LIST);
+    ask(2, BackupTask.Kind.LIST);
+
+    storeCalls.remove().run();
+
+    assertTrue(ask(1, BackupTask.Kind.LIST).done());
+  }
+
+  @Test
+  void a_list_is_answered_only_by_a_listing_that_began_after_it() {
+    ask(1, BackupTask.Kind.LIST);
+    ask(2, BackupTask.Kind.LIST);
+
+    storeCalls.remove().run();
+    assertTrue(ask(1, BackupTask.Kind.LIST).done());
+    assertFalse(ask(2, BackupTask.Kind.LIST).done());
+    storeCalls.remove().run();
+
+    assertTrue(ask(2, BackupTask.Kind.LIST).done());
+  }
+}

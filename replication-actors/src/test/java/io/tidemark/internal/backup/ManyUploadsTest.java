@@ -1,0 +1,235 @@
+package io.tidemark.internal.backup;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Backup;
+import io.tidemark.common.BackupCheck;
+import io.tidemark.common.Compression;
+import io.tidemark.internal.archive.ArchiveListing;
+import io.tidemark.internal.archive.MemoryStore;
+import io.tidemark.internal.archive.ObjectPrefetcher;
+import io.tidemark.internal.archive.ObjectUpload;
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.context.BackupHealth;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.backup.continuous.ObjectMergeScheduler;
+import io.tidemark.internal.catalog.BackupCatalog;
+import io.tidemark.internal.catalog.BackupCatalogProvider;
+import io.tidemark.internal.catalog.BackupLogReader;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.producer.ProducerStates;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A quiet log uploads one record at a time, and the controller merges the objects. */
+class ManyUploadsTest extends QuietPort {
+  private static final long INTERVAL_MS = 300_000;
+  private static final int UPLOADS_PER_LEADER = 288;
+  private static final UUID CLUSTER = new UUID(1, 1);
+  private static final PartitionId ID = new PartitionId(new UUID(2, 2), 0);
+
+  private final MemoryStore store = new MemoryStore();
+  private final PartitionFolder folder = new BackupCatalog(store).folder(CLUSTER, ID);
+  private final AtomicLong requests = new AtomicLong();
+  private long rewrittenBytes;
+  private long uploadedBytes;
+  private Runnable beforeRead = () -> {};
+  private final BackupCatalog counted =
+      new BackupCatalog(
+          new MemoryStore(store) {
+            @Override
+            public ByteBuffer get(String name, long position, int maxBytes) {
+              requests.incrementAndGet();
+              beforeRead.run();
+              return super.get(name, position, maxBytes);
+            }
+
+            @Override
+            public List<String> list(String in, String after, int limit) {
+              List<String> names = super.list(in, after, limit);
+              requests.addAndGet(1 + names.size() / 1_000);
+              return names;
+            }
+
+            @Override
+            public void put(String name, List<ByteBuffer> content) {
+              String file = name.substring(folder.path().length());
+              assertTrue(file.length() <= 255, file);
+              rewrittenBytes += ObjectName.parse(file).bytes();
+              super.put(name, content);
+            }
+          });
+  private final BackupSettings settings =
+      new BackupSettings(true, 60_000, Long.MAX_VALUE, 0, 200, INTERVAL_MS, "");
+  private final BackupHealth health = new BackupHealth(this, settings);
+  private final ObjectMergeScheduler merges =
+      new ObjectMergeScheduler(this, settings, health, Assertions::fail);
+  private LogState log = LogState.EMPTY;
+
+  ManyUploadsTest() {
+    image = image.apply(0, new MetadataRecord.TopicCreated("events", ID.topicId(), Map.of()));
+  }
+
+  @Override
+  public <T> void offload(
+      Function<BackupCatalogProvider, T> work,
+      Consumer<T> done,
+      Consumer<RuntimeException> failed) {
+    try {
+      done.accept(work.apply(url -> counted));
+    } catch (ObjectStoreException e) {
+      failed.accept(e);
+    }
+  }
+
+  private void upload() {
+    long offset = log.endOffset();
+    nowMs += INTERVAL_MS;
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
+    builder.append(nowMs, null, ByteBuffer.allocate(8), List.of());
+    ByteBuffer batch = builder.build(offset, (int) (offset / UPLOADS_PER_LEADER));
+    uploadedBytes += batch.remaining();
+    log = log.apply(new LogEvent.BatchesAppended(batch, offset + 1));
+    new ObjectUpload(log, offset, offset + 1, ProducerStates.EMPTY, null, 1 << 20)
+        .run((from, limit, bytes) -> batch, folder, nowMs);
+  }
+
+  private Cut cut() {
+    return new Cut(
+        new Backup(CLUSTER, nowMs, nowMs),
+        image,
+        Map.of(ID, new Cut.Part(LogRange.of(log, log.endOffset()), log.endOffset())));
+  }
+
+  private BackupLogReader restore(BackupCatalogProvider catalogs) {
+    new BackupCatalog(store).write(cut());
+    return new BackupLogReader(
+        catalogs,
+        new RestoreState(
+            RestoreState.Phase.FILLING, "", cut().backup(), 0, RestoreState.Copy.NONE, false, 0),
+        ID);
+  }
+
+  private BackupCheck finish(BackupVerification check) {
+    while (!check.step(counted, ObjectPrefetcher.Threads.NONE)) {
+      assertTrue(check.result().objects() <= 2 * log.endOffset());
+    }
+    return check.result();
+  }
+
+  /** One after the other at 30 ms, the requests would take 6 s. */
+  @Test
+  @Tag("long")
+  void a_year_of_100_000_uploads_with_a_new_leader_each_day_is_restored_with_200_requests() {
+    for (int i = 0; i < 100_000; i++) {
+      upload();
+      merges.step(null, cut());
+    }
+
+    requests.set(0);
+    BackupLogReader source = restore(url -> counted);
+    LogState restored = LogState.EMPTY;
+    for (LogEvent it = source.next(restored); it != null; it = source.next(restored)) {
+      restored = restored.apply(it);
+    }
+    long toRestore = requests.getAndSet(0);
+    BackupCheck check = finish(new BackupVerification());
+
+    String counts =
+        "%s requests to restore, %s to verify; %s bytes uploaded, %s rewritten"
+            .formatted(toRestore, requests, uploadedBytes, rewrittenBytes);
+    System.out.println(counts);
+    assertEquals(100_000, restored.endOffset());
+    assertEquals(log.epochs(), restored.epochs());
+    assertEquals(List.of(), check.problems());
+    assertTrue(
+        toRestore <= 200 && requests.get() <= 200 && rewrittenBytes <= 7 * uploadedBytes, counts);
+  }
+
+  @Test
+  void a_restore_reads_sixteen_small_objects_at_once_with_one_request_each_and_one_write() {
+    IntStream.range(0, 100).forEach(it -> upload());
+    BackupLogReader source =
+        restore(
+            new BackupCatalogProvider() {
+              @Override
+              public BackupCatalog at(String url) {
+                return counted;
+              }
+
+              @Override
+              public ObjectPrefetcher.Threads readers() {
+                return new ObjectPrefetcher.Threads(it -> new Thread(it).start());
+              }
+            });
+    source.remote();
+    requests.set(0);
+    CountDownLatch together = new CountDownLatch(16);
+    beforeRead =
+        () -> {
+          together.countDown();
+          assertTrue(assertDoesNotThrow(() -> together.await(30, TimeUnit.SECONDS)));
+        };
+
+    assertEquals(100, LogState.EMPTY.apply(source.next(LogState.EMPTY)).endOffset());
+    assertEquals(100, requests.get());
+  }
+
+  @Test
+  void a_check_follows_the_objects_that_are_merged_meanwhile_and_names_only_the_lost_one() {
+    IntStream.range(0, 20).forEach(it -> upload());
+    new BackupCatalog(store).write(cut());
+    BackupVerification check = new BackupVerification();
+    check.step(counted, ObjectPrefetcher.Threads.NONE);
+    check.step(counted, ObjectPrefetcher.Threads.NONE);
+
+    merges.step(null, cut());
+    assertEquals(21, ArchiveListing.list(folder).names().size());
+    nowMs += INTERVAL_MS;
+    merges.step(null, cut());
+    assertEquals(2, ArchiveListing.list(folder).names().size());
+    String lost = folder.path() + ArchiveListing.list(folder).names().get(0);
+    store.delete(lost);
+
+    assertEquals(List.of("the object memory:" + lost + " is missing"), finish(check).problems());
+  }
+
+  @Test
+  void a_failed_merge_is_in_the_status_until_its_retry_succeeds() {
+    IntStream.range(0, 20).forEach(it -> upload());
+    beforeRead =
+        () -> {
+          throw new ObjectStoreException("access denied", null);
+        };
+
+    merges.step(null, cut());
+    assertEquals("cannot merge or trim objects: access denied", health.status().problem());
+    beforeRead = () -> {};
+    nowMs += settings.intervalMs();
+    merges.step(null, cut());
+
+    assertEquals("", health.status().problem());
+  }
+}

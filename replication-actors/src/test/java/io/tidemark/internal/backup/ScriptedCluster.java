@@ -1,0 +1,233 @@
+package io.tidemark.internal.backup;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Backup;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.archive.store.ObjectStore;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.catalog.BackupCatalog;
+import io.tidemark.internal.catalog.BackupCatalogProvider;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.FencedObjectStore;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.controller.decision.MetadataDecision;
+import io.tidemark.internal.log.index.LeaderEpochs;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.BackupTask;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * A controller's work on backups in virtual time, with a store and with leaders that only answer.
+ */
+public final class ScriptedCluster extends QuietPort {
+  public static final BackupSettings SETTINGS =
+      new BackupSettings(true, 1_000, 10_000, 20_000, 200, 1_000, "moved:1");
+  private static final long TICK_MS = 50;
+  private static final AtomicLong IDS = new AtomicLong();
+
+  public final BackupCatalog catalog;
+  public final Map<PartitionId, Long> ends = new HashMap<>();
+  public final Map<Integer, Long> delays = new HashMap<>();
+  public final Map<Integer, Long> longestHold = new HashMap<>();
+  public BackupSettings settings = SETTINGS;
+  public int uploadRequests;
+  public long localStart;
+  public long clockAheadMs;
+  public FencedObjectStore fenced;
+  private final TreeMap<Long, List<Runnable>> events = new TreeMap<>();
+  private long process;
+  private BackupCore core;
+
+  public ScriptedCluster(ObjectStore store) {
+    catalog = new BackupCatalog(store);
+    apply(new MetadataRecord.ClusterNamed(new UUID(1, IDS.incrementAndGet())));
+    restartAt("production:1");
+  }
+
+  public ScriptedCluster copy() {
+    ScriptedCluster copy = new ScriptedCluster(catalog.store());
+    copy.image = image;
+    copy.nowMs = nowMs;
+    copy.restartAt("staging:1");
+    return copy;
+  }
+
+  public void restartAt(String address) {
+    process = IDS.incrementAndGet();
+    apply(
+        new MetadataRecord.BrokerRegistered(
+            1, new UUID(0, process), new UUID(0, 1), address, 0, "", 1 << 20, "", 0, "", 1, 2));
+    apply(new MetadataRecord.BrokerUnfenced(1, image.brokers().get(1).epoch()));
+    fenced = new FencedObjectStore(catalog.store(), new Host());
+    newController();
+  }
+
+  public void newController() {
+    events.clear();
+    core = new BackupCore(settings, this);
+  }
+
+  public void apply(MetadataRecord record) {
+    image = image.apply(image.nextOffset(), record);
+  }
+
+  public PartitionId create(String topic, int leader) {
+    PartitionId id = new PartitionId(new UUID(2, IDS.incrementAndGet()), 0);
+    apply(new MetadataRecord.TopicCreated(topic, id.topicId(), Map.of()));
+    lead(id, leader);
+    return id;
+  }
+
+  public void lead(PartitionId id, int leader) {
+    List<Integer> replicas = List.of(Math.max(1, leader));
+    apply(
+        new MetadataRecord.PartitionChanged(
+            id, new PartitionState(replicas, replicas, List.of(), leader, 0, 0, false)));
+  }
+
+  public static void run(long ms, ScriptedCluster... clusters) {
+    for (long passed = 0; passed < ms; passed += TICK_MS) {
+      Stream.of(clusters).forEach(ScriptedCluster::tick);
+    }
+  }
+
+  private void tick() {
+    nowMs += TICK_MS;
+    core.step();
+    while (!events.isEmpty() && events.firstKey() <= nowMs) {
+      events.pollFirstEntry().getValue().forEach(Runnable::run);
+      core.step();
+    }
+  }
+
+  /** The answer when the task has ended, or after 20 s. */
+  public ControllerResponse await(BackupTask task) {
+    UUID id = new UUID(3, IDS.incrementAndGet());
+    long end = nowMs + 20_000;
+    while (ask(id, task) instanceof ControllerResponse.BackupTaskState it
+        && !it.done()
+        && nowMs < end) {
+      tick();
+    }
+    return ask(id, task);
+  }
+
+  public ControllerResponse ask(UUID id, BackupTask task) {
+    return core.asked(new ControllerRequest.RunBackupTask(id, task, null));
+  }
+
+  public List<Backup> backups() {
+    return catalog.list(image.clusterId());
+  }
+
+  public String problem() {
+    return image.backups().status().problem();
+  }
+
+  public static void assertHas(String part, Object text) {
+    assertTrue(text.toString().contains(part), text::toString);
+  }
+
+  private void after(long ms, Runnable event) {
+    events.computeIfAbsent(nowMs + ms, it -> new ArrayList<>()).add(event);
+  }
+
+  @Override
+  public long process() {
+    return process;
+  }
+
+  @Override
+  public long wallClockMs() {
+    return nowMs + clockAheadMs;
+  }
+
+  /** No replica ever completes a restore. */
+  @Override
+  public void send(int broker, long requestId, ReplicaRequest<?> request) {
+    BackupRequest asked = (BackupRequest) request;
+    if (asked.kind() == BackupRequest.Kind.HOLD) {
+      longestHold.merge(broker, asked.value(), Math::max);
+    } else if (asked.kind() == BackupRequest.Kind.UPLOAD) {
+      uploadRequests++;
+    }
+    long end = ends.getOrDefault(asked.partition(), 0L);
+    var answer =
+        new BackupResponse(
+            asked.kind() == BackupRequest.Kind.RESTORED
+                ? ErrorCode.OFFSET_NOT_AVAILABLE
+                : ErrorCode.NONE,
+            "",
+            asked.kind() == BackupRequest.Kind.UPLOAD ? localStart : 0,
+            end,
+            end,
+            end,
+            true,
+            Cut.encode(LeaderEpochs.EMPTY.assign(0, 0)));
+    after(delays.getOrDefault(broker, 0L), () -> core.answered(requestId, answer));
+  }
+
+  @Override
+  public void decide(MetadataDecision decision, Consumer<ControllerResponse> answer) {
+    after(
+        0,
+        () -> {
+          MetadataBatchBuilder changes = new MetadataBatchBuilder(image);
+          ControllerResponse response = decision.decide(changes);
+          image = changes.image();
+          answer.accept(response);
+        });
+  }
+
+  @Override
+  public <T> void offload(
+      Function<BackupCatalogProvider, T> work,
+      Consumer<T> done,
+      Consumer<RuntimeException> failed) {
+    after(
+        0,
+        () -> {
+          try {
+            T result = work.apply(url -> new BackupCatalog(fenced));
+            after(0, () -> done.accept(result));
+          } catch (ObjectStoreException | IllegalArgumentException e) {
+            failed.accept(e);
+          }
+        });
+  }
+
+  private final class Host implements FencedObjectStore.Host {
+    @Override
+    public MetadataImage image() {
+      return image;
+    }
+
+    @Override
+    public long process() {
+      return process;
+    }
+
+    @Override
+    public void await(BooleanSupplier condition) {}
+  }
+}

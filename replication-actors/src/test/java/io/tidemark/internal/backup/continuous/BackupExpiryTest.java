@@ -1,0 +1,83 @@
+package io.tidemark.internal.backup.continuous;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.common.Backup;
+import io.tidemark.internal.archive.MemoryStore;
+import io.tidemark.internal.archive.store.ObjectStore;
+import io.tidemark.internal.backup.ScriptedCluster;
+import io.tidemark.internal.catalog.BackupCatalog;
+import io.tidemark.internal.catalog.BackupExpiryConstraints;
+import io.tidemark.internal.catalog.Cut;
+import java.time.Duration;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class BackupExpiryTest {
+  private static final UUID CLUSTER = new UUID(1, 1);
+  private static final UUID READER = new UUID(2, 2);
+
+  private final MemoryStore store = new MemoryStore();
+  private final BackupCatalog catalog = new BackupCatalog(store);
+  private final BackupExpiryConstraints holds = new BackupExpiryConstraints(catalog, CLUSTER);
+  private Cut newest;
+
+  BackupExpiryTest() {
+    LongStream.of(100, 200, 300, 400, 500).forEach(this::take);
+  }
+
+  private void take(long ms) {
+    newest = new Cut(new Backup(CLUSTER, ms, ms), new ScriptedCluster(store).image, Map.of());
+    catalog.write(newest);
+  }
+
+  private long oldestAfterExpiry(ObjectStore used) {
+    BackupExpiry.run(new BackupCatalog(used), newest, Long.MAX_VALUE, 150);
+    return catalog.list(CLUSTER).get(0).id();
+  }
+
+  @Test
+  void backups_do_not_expire_while_no_new_one_completes() {
+    assertEquals(300, oldestAfterExpiry(store));
+  }
+
+  @Test
+  void the_longest_retention_of_the_registered_nodes_counts() {
+    holds.setRetention(1, 250);
+    holds.setRetention(9, 1_000);
+
+    assertEquals(200, oldestAfterExpiry(store));
+  }
+
+  @Test
+  void a_damaged_cut_does_not_become_the_oldest() {
+    store.bytesOf(store.list(CLUSTER + "/cuts/", "", 3).get(2))[9] ^= 1;
+
+    assertEquals(200, oldestAfterExpiry(store));
+  }
+
+  @Test
+  void a_pin_keeps_its_backup_until_it_is_a_day_old() {
+    holds.pin(READER, catalog.list(CLUSTER).get(1));
+    assertEquals(200, oldestAfterExpiry(store));
+
+    take(Duration.ofHours(25).toMillis());
+    assertEquals(500, oldestAfterExpiry(store));
+  }
+
+  @Test
+  void a_restore_that_begins_during_the_expiry_keeps_its_backup() {
+    MemoryStore racing =
+        new MemoryStore(store) {
+          @Override
+          public void delete(String name) {
+            holds.pin(READER, catalog.list(CLUSTER).get(0));
+            super.delete(name);
+          }
+        };
+
+    assertEquals(100, oldestAfterExpiry(racing));
+  }
+}

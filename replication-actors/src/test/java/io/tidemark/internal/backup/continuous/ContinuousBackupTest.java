@@ -1,0 +1,215 @@
+package io.tidemark.internal.backup.continuous;
+
+import static io.tidemark.internal.backup.ScriptedCluster.assertHas;
+import static io.tidemark.internal.backup.ScriptedCluster.run;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Backup;
+import io.tidemark.common.Compression;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.archive.MemoryStore;
+import io.tidemark.internal.archive.ObjectUpload;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.ScriptedCluster;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.coordinator.transaction.TransactionRecord;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.producer.ProducerStates;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.TransactionState;
+import io.tidemark.internal.protocol.metadata.BackupTask;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.replication.leader.PendingBatches;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class ContinuousBackupTest {
+  private static final BackupTask TAKE = new BackupTask(BackupTask.Kind.TAKE, "");
+
+  private final MemoryStore store = new MemoryStore();
+  private final ScriptedCluster cluster = new ScriptedCluster(store);
+  private final PartitionId orders = cluster.create("orders", 1);
+  private final PartitionId scratch = cluster.create("scratch", 2);
+  private LogState transactions = LogState.EMPTY;
+
+  ContinuousBackupTest() {
+    run(3_000, cluster);
+  }
+
+  private String uploadGarbage() {
+    String name =
+        cluster.catalog.folder(cluster.image.clusterId(), orders).path()
+            + new ObjectName(1, 0, 0, 0, 0, 9, null);
+    store.put(name, List.of(ByteBuffer.allocate(20)));
+    cluster.ends.put(orders, 1L);
+    return name;
+  }
+
+  private void commit(PartitionId coordinator, PartitionId written) {
+    var producer = new TransactionRecord.Identity(1, (short) 0);
+    var record =
+        new TransactionRecord.Changed(
+            0,
+            "id",
+            new TransactionRecord.Owner(new UUID(0, 0), "", 0, 1),
+            producer,
+            producer,
+            producer,
+            false,
+            1,
+            TransactionState.PREPARE_COMMIT,
+            List.of(written),
+            0,
+            0);
+    long from = transactions.endOffset();
+    PendingBatches pending = new PendingBatches(0, from);
+    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
+    batch.append(0, null, ByteBuffer.wrap(TransactionRecord.CODEC.encode(record)), List.of());
+    pending.add(RecordBatch.at(batch.build(0, -1), 0));
+    ParsedBatches batches = pending.take();
+    transactions = transactions.apply(new LogEvent.BatchesAppended(batches, from + 1));
+    new ObjectUpload(transactions, from, from + 1, ProducerStates.EMPTY, null, 1_024)
+        .run(
+            (start, limit, bytes) -> RecordBatches.join(batches.list()),
+            cluster.catalog.folder(cluster.image.clusterId(), coordinator),
+            0);
+    cluster.ends.put(coordinator, from + 1);
+  }
+
+  private void assertOnlySingleTopicsAreBackedUp() {
+    List<Backup> before = cluster.backups();
+    run(20_000, cluster);
+
+    List<Backup> partial = cluster.catalog.listPartial(cluster.image.clusterId());
+    Cut last = cluster.catalog.read(partial.get(partial.size() - 1));
+    assertEquals(before, cluster.backups());
+    assertTrue(last.partitions().containsKey(orders));
+    assertFalse(last.partitions().containsKey(scratch));
+  }
+
+  @Test
+  void an_offline_partition_is_named_as_older_until_it_is_back() {
+    cluster.lead(scratch, PartitionState.NO_LEADER);
+
+    assertHas("done, but partition 0 of topic 'scratch' was unavailable", cluster.await(TAKE));
+    run(30_000, cluster);
+    assertHas("as of 1970-01-01T00:00:03Z", cluster.problem());
+    assertEquals(Map.of(scratch, 3_000L), cluster.catalog.read(cluster.backups().get(0)).older());
+
+    cluster.lead(scratch, 2);
+    run(2_000, cluster);
+    assertEquals("", cluster.problem());
+  }
+
+  @Test
+  void an_older_partition_is_mixed_only_with_transactions_that_have_not_written_to_it() {
+    PartitionId coordinator = cluster.create(TopicName.TRANSACTIONS, 1);
+    cluster.lead(scratch, PartitionState.NO_LEADER);
+    commit(coordinator, orders);
+    assertHas("done, but", cluster.await(TAKE));
+
+    commit(coordinator, scratch);
+
+    assertOnlySingleTopicsAreBackedUp();
+    assertHas("'scratch' is unavailable", cluster.problem());
+  }
+
+  @Test
+  void records_that_are_never_uploaded_do_not_stop_the_other_topics() {
+    cluster.ends.put(scratch, 1L);
+
+    assertOnlySingleTopicsAreBackedUp();
+  }
+
+  @Test
+  void a_slow_leader_is_in_the_backup_and_the_others_hold_no_longer() {
+    cluster.delays.put(2, 3_000L);
+
+    assertHas("step=done, done=2", cluster.await(TAKE));
+    assertEquals(Map.of(1, 200L, 2, 6_200L), cluster.longestHold);
+  }
+
+  @Test
+  void a_damaged_object_is_found_without_verify_and_makes_room_for_a_new_upload() {
+    String object = uploadGarbage();
+
+    run(12_000, cluster);
+
+    assertThrows(ObjectStoreException.class, () -> store.bytesOf(object));
+    assertHas("is missing", cluster.problem());
+  }
+
+  @Test
+  void a_store_that_was_emptied_gets_no_backup_that_relies_on_its_old_objects() {
+    commit(orders, orders);
+    run(2_000, cluster);
+    store.list("", "", Integer.MAX_VALUE).forEach(store::delete);
+
+    run(4_000, cluster);
+
+    assertEquals(List.of(), cluster.backups());
+    assertHas("missing", cluster.problem());
+  }
+
+  @Test
+  void a_store_that_went_back_in_time_is_noticed_before_the_scrub_comes() {
+    List<String> old = store.list("", "", Integer.MAX_VALUE);
+    commit(orders, orders);
+    run(3_000, cluster);
+
+    store.list("", "", Integer.MAX_VALUE).stream()
+        .filter(it -> !old.contains(it) && !it.contains("/cuts/"))
+        .forEach(store::delete);
+    run(4_000, cluster);
+
+    assertHas("missing", cluster.problem());
+  }
+
+  @Test
+  void another_store_is_reported_until_it_has_a_backup() {
+    cluster.ends.put(orders, 1L);
+    store.list("", "", Integer.MAX_VALUE).forEach(store::delete);
+    cluster.restartAt("production:1");
+
+    run(3_000, cluster);
+
+    assertHas("lacks the last backup", cluster.problem());
+  }
+
+  @Test
+  void a_damaged_only_copy_stays_and_the_next_controller_knows_it() {
+    String object = uploadGarbage();
+    cluster.localStart = 1;
+    run(12_000, cluster);
+    cluster.newController();
+
+    assertHas("is damaged, and its records are on no disk", cluster.await(TAKE));
+    assertEquals(20, store.bytesOf(object).length);
+  }
+
+  @Test
+  void a_single_node_with_a_wrong_clock_deletes_backups_neither_early_nor_late() {
+    List<Backup> before = cluster.backups();
+    cluster.clockAheadMs = Duration.ofDays(8).toMillis();
+    cluster.restartAt("production:1");
+    run(9_000, cluster);
+    assertTrue(cluster.backups().size() > before.size() && cluster.backups().containsAll(before));
+
+    cluster.clockAheadMs = 0;
+    run(15_000, cluster);
+    assertTrue(cluster.backups().stream().allMatch(it -> it.timeMs() <= cluster.nowMs));
+  }
+}

@@ -1,0 +1,178 @@
+package io.tidemark.internal.backup.continuous;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Backup;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.archive.MemoryStore;
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.backup.QuietPort;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.backup.context.ReplicaRequestRounds;
+import io.tidemark.internal.backup.restore.EmptyClusterCheck;
+import io.tidemark.internal.catalog.BackupCatalog;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.log.index.LeaderEpochs;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.BackupRequest.Kind;
+import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** A controller with two partitions, whose leaders answer as the test says. */
+class ManifestCaptureAttemptTest extends QuietPort {
+
+  private static final UUID TOPIC = new UUID(1, 1);
+
+  private final ReplicaRequestRounds rounds = new ReplicaRequestRounds(this);
+  private final Map<Long, BackupRequest> asked = new LinkedHashMap<>();
+  private Cut cut;
+  private String failure;
+
+  ManifestCaptureAttemptTest() {
+    apply(new MetadataRecord.TopicCreated("orders", TOPIC, Map.of()));
+    lead(0, 0);
+    lead(1, 0);
+    new ManifestCaptureAttempt(
+            this,
+            rounds,
+            new BackupSettings(true, 1_000, 1_000, 1_000, 200, 1_000, ""),
+            new ManifestCaptureAttempt.AttemptHistory(),
+            why -> failure = why)
+        .start(() -> 1, (taken, holdMs) -> cut = taken);
+  }
+
+  private void apply(MetadataRecord record) {
+    image = image.apply(image.nextOffset(), record);
+  }
+
+  private void lead(int partition, int epoch) {
+    apply(
+        new MetadataRecord.PartitionChanged(
+            new PartitionId(TOPIC, partition),
+            new PartitionState(List.of(1), List.of(1), List.of(), 1, epoch, epoch, false)));
+  }
+
+  /** The leaders without a high watermark here stay silent until their time is up. */
+  private void answer(Kind kind, long... highWatermarks) {
+    assertEquals(List.of(kind, kind), asked.values().stream().map(BackupRequest::kind).toList());
+    List<Long> ids = List.copyOf(asked.keySet());
+    asked.clear();
+    for (int i = 0; i < highWatermarks.length; i++) {
+      long end = highWatermarks[i];
+      rounds.answered(
+          ids.get(i),
+          new BackupResponse(ErrorCode.NONE, "", 0, end, end, end, false, ByteBuffer.allocate(0)));
+    }
+    if (highWatermarks.length < ids.size()) {
+      nowMs += 10_000;
+      rounds.endRounds();
+    }
+  }
+
+  private void assertFailed(String reason) {
+    assertNull(cut);
+    assertTrue(failure.contains(reason), failure);
+  }
+
+  @Test
+  void a_cut_has_the_high_watermarks_that_were_held() {
+    answer(Kind.DESCRIBE, 1, 2);
+    answer(Kind.HOLD, 3, 4);
+    answer(Kind.RELEASE, 3, 4);
+
+    assertEquals(
+        List.of(3L, 4L), cut.partitions().values().stream().map(it -> it.range().end()).toList());
+  }
+
+  @Test
+  void a_dead_leader_makes_no_other_leader_hold() {
+    answer(Kind.DESCRIBE, 1);
+
+    assertFailed("partition 1 of topic 'orders': broker 1 does not answer");
+    assertEquals(Map.of(), asked);
+  }
+
+  @Test
+  void a03_a_leader_that_is_cut_off_during_a_hold_fails_the_cut_and_the_others_are_released() {
+    answer(Kind.DESCRIBE, 1, 2);
+    answer(Kind.HOLD, 3);
+    answer(Kind.RELEASE, 3, 4);
+
+    assertFailed("does not answer");
+  }
+
+  @Test
+  void a03_a_leader_that_has_released_itself_and_committed_more_fails_the_cut() {
+    answer(Kind.DESCRIBE, 1, 2);
+    answer(Kind.HOLD, 3, 4);
+    answer(Kind.RELEASE, 3, 5);
+
+    assertFailed("within 200 ms");
+  }
+
+  @Test
+  void a03_a_leader_that_is_replaced_during_a_hold_fails_the_cut() {
+    answer(Kind.DESCRIBE, 1, 2);
+    answer(Kind.HOLD, 3, 4);
+    lead(1, 1);
+    answer(Kind.RELEASE, 3, 4);
+
+    assertFailed("has just changed");
+  }
+
+  @Test
+  void a_deleted_topic_without_uploads_is_left_out_only_if_no_backup_has_it() {
+    apply(new MetadataRecord.ClusterNamed(new UUID(2, 2)));
+    LogRange range = new LogRange(0, 1, LeaderEpochs.EMPTY.assign(0, 0));
+    LogRange empty = new LogRange(0, 0, LeaderEpochs.EMPTY);
+    Cut waiting =
+        new Cut(
+            new Backup(image.clusterId(), 1, 1),
+            image,
+            Map.of(
+                new PartitionId(TOPIC, 0),
+                new Cut.Part(range, 1),
+                new PartitionId(TOPIC, 1),
+                new Cut.Part(empty, 0)));
+    BackupCatalog catalog = new BackupCatalog(new MemoryStore());
+    assertFalse(new PendingManifest(waiting, 1, 0).complete(catalog, null, image));
+    Cut earlier = new Cut(waiting.backup(), image, Map.of());
+
+    apply(new MetadataRecord.TopicDeleted(TOPIC));
+
+    assertFalse(new PendingManifest(waiting, 1, 0).complete(catalog, earlier, image));
+    assertTrue(new PendingManifest(waiting, 1, 0).complete(catalog, null, image));
+    assertEquals(List.of(), catalog.read(waiting.backup()).topics());
+  }
+
+  @Override
+  public void send(int broker, long requestId, ReplicaRequest<?> request) {
+    asked.put(requestId, (BackupRequest) request);
+  }
+
+  @Test
+  void unlike_a_cut_the_check_before_a_restore_takes_late_answers() {
+    asked.clear();
+    List<String> results = new ArrayList<>();
+    new EmptyClusterCheck(image, false, results::add, results::add).start(rounds, 1_000);
+
+    answer(Kind.DESCRIBE);
+    assertEquals(List.of(), results);
+    answer(Kind.DESCRIBE, 1, 2);
+
+    assertEquals(List.of("topic 'orders' has records"), results);
+  }
+}

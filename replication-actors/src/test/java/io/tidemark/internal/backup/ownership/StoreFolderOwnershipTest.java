@@ -1,0 +1,170 @@
+package io.tidemark.internal.backup.ownership;
+
+import static io.tidemark.internal.backup.ScriptedCluster.assertHas;
+import static io.tidemark.internal.backup.ScriptedCluster.run;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Backup;
+import io.tidemark.internal.archive.MemoryStore;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.ScriptedCluster;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.metadata.BackupTask;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class StoreFolderOwnershipTest {
+  private final MemoryStore store = new MemoryStore();
+  private final ScriptedCluster production = new ScriptedCluster(store);
+
+  StoreFolderOwnershipTest() {
+    run(3_000, production);
+  }
+
+  private static boolean writes(ScriptedCluster cluster) {
+    try {
+      cluster.fenced.delete(cluster.image.clusterId() + "/any");
+      return true;
+    } catch (ObjectStoreException e) {
+      return false;
+    }
+  }
+
+  private static ScriptedCluster recovered(ScriptedCluster cluster) {
+    List<Integer> registered = RegisteredBroker.addressHashes(cluster.image.brokers().values());
+    cluster.apply(
+        new MetadataRecord.StoreWriterChanged(
+            cluster.image.backups().writer().recovered(registered)));
+    return cluster;
+  }
+
+  private void assertNeverWrites(ScriptedCluster staging) {
+    for (int i = 0; i < 300; i++) {
+      assertFalse(writes(staging));
+      run(100, staging, production);
+    }
+    assertTrue(writes(production));
+    assertHas("this one is fenced", staging.problem());
+    assertHas("another cluster with the same ID, at ", production.problem());
+  }
+
+  @Test
+  void an_old_copy_is_fenced_even_while_its_original_is_down() {
+    ScriptedCluster staging = production.copy();
+    run(2_000, production);
+    run(60_000, staging);
+
+    assertNeverWrites(staging);
+    assertHas("quorum fork", staging.await(new BackupTask(BackupTask.Kind.TAKE, "")));
+  }
+
+  @Test
+  void a_fresh_copy_at_the_same_address_is_fenced_by_an_original_that_takes_no_cuts() {
+    production.create("silent", 2);
+    production.delays.put(2, 1_000_000L);
+    ScriptedCluster staging = production.copy();
+    staging.restartAt("production:1");
+
+    assertNeverWrites(staging);
+  }
+
+  @Test
+  void an_original_that_starts_a_little_after_its_copy_keeps_the_folder() {
+    ScriptedCluster staging = production.copy();
+    production.restartAt("production:1");
+    run(10_000, staging);
+
+    assertNeverWrites(staging);
+  }
+
+  @Test
+  void a_recovered_copy_stays_fenced_when_its_original_stops() {
+    ScriptedCluster staging = recovered(production.copy());
+    run(5_000, production);
+    assertNeverWrites(staging);
+
+    recovered(staging).restartAt("staging:1");
+    run(60_000, staging);
+
+    assertFalse(writes(staging));
+  }
+
+  @Test
+  void a_survivor_that_has_missed_the_last_backups_continues_after_them() {
+    ScriptedCluster survivor = recovered(production.copy());
+    survivor.restartAt("production:1");
+    run(60_000, production);
+    List<Backup> before = production.backups();
+
+    run(25_000, survivor);
+
+    List<Backup> after = survivor.backups();
+    assertFalse(before.contains(after.get(after.size() - 1)));
+    assertEquals("", survivor.problem());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"production:1", "staging:1"})
+  void a_survivor_that_has_missed_the_first_mark_continues_only_at_home(String address) {
+    ScriptedCluster original = new ScriptedCluster(store);
+    ScriptedCluster survivor = original.copy();
+    survivor.restartAt("production:1");
+    recovered(survivor).restartAt(address);
+    run(3_000, original);
+
+    run(25_000, survivor);
+
+    assertEquals(address.equals("production:1"), writes(survivor));
+  }
+
+  @Test
+  void a_recovery_does_not_count_as_a_use_of_a_store() {
+    assertFalse(recovered(new ScriptedCluster(store)).image.backups().hasHadStore());
+  }
+
+  @Test
+  void a_paused_owner_writes_nothing_after_a_takeover_and_the_winner_deletes_nothing() {
+    ScriptedCluster staging = production.copy();
+    staging.restartAt(ScriptedCluster.SETTINGS.movedTo());
+    run(22_000, staging);
+    production.nowMs += 22_000;
+    assertFalse(writes(production));
+    run(3_000, production, staging);
+    List<Backup> before = staging.backups();
+
+    run(60_000, production, staging);
+
+    assertTrue(staging.backups().containsAll(before));
+    assertHas("production:1", staging.problem());
+    run(60_000, staging);
+    assertEquals("", staging.problem());
+    assertFalse(staging.backups().contains(before.get(0)));
+  }
+
+  @Test
+  void a_new_controller_in_a_running_cluster_does_not_wait() {
+    int before = production.backups().size();
+    production.newController();
+
+    run(1_100, production);
+
+    assertEquals(before + 1, production.backups().size());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_current_copy_never_takes_the_folder_of_an_original_that_is_down(boolean isRecovered) {
+    ScriptedCluster staging = isRecovered ? recovered(production.copy()) : production.copy();
+    run(120_000, staging);
+    assertFalse(writes(staging));
+    assertHas("moved-to = \"staging:1\"", staging.problem());
+
+    production.restartAt("production:1");
+    assertNeverWrites(staging);
+  }
+}

@@ -1,0 +1,189 @@
+package io.tidemark.internal.backup.restore;
+
+import static io.tidemark.internal.backup.ScriptedCluster.assertHas;
+import static io.tidemark.internal.backup.ScriptedCluster.run;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Backup;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.archive.MemoryStore;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.ScriptedCluster;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.protocol.metadata.BackupTask;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.Origin;
+import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class RestoreOrchestratorTest {
+  private static final BackupTask CANCEL = new BackupTask(BackupTask.Kind.CANCEL_RESTORE, "");
+  private static final UUID CALL = new UUID(4, 4);
+  private static final long LATEST = Long.MAX_VALUE;
+
+  private final MemoryStore store = new MemoryStore();
+  private final ScriptedCluster production = new ScriptedCluster(store);
+  private final ScriptedCluster other = new ScriptedCluster(store);
+
+  RestoreOrchestratorTest() {
+    production.create("orders", 1);
+    run(3_000, production, other);
+  }
+
+  private static BackupTask restore(String topic, long timeMs) {
+    return new BackupTask(
+        BackupTask.Kind.RESTORE, "shared", null, timeMs, topic, topic.isEmpty() ? "" : "copy");
+  }
+
+  private Backup chosen(BackupTask task) {
+    return SelectedBackup.of(task, production.image.clusterId(), true, url -> production.catalog)
+        .cut()
+        .backup();
+  }
+
+  @Test
+  void an_expired_time_never_gives_the_backup_of_another_cluster() {
+    other.create("orders", 1);
+    run(3_000, other);
+    run(30_000, production);
+
+    assertHas(
+        "no backup of cluster " + production.image.clusterId(),
+        production.await(restore("orders", 6_000)));
+    assertHas("several clusters", new ScriptedCluster(store).await(restore("", 6_000)));
+  }
+
+  @Test
+  void a_later_backup_with_a_slow_clock_is_the_latest_but_replaces_no_earlier_time() {
+    Backup wanted = chosen(restore("orders", LATEST));
+    production.clockAheadMs = -2_500;
+    run(1_000, production);
+
+    assertEquals(wanted, chosen(restore("orders", wanted.timeMs())));
+    assertTrue(chosen(restore("orders", LATEST)).id() > wanted.id());
+  }
+
+  @Test
+  void a_topic_is_restored_from_a_newer_partial_cut() {
+    production.create("never-backed-up", PartitionState.NO_LEADER);
+    run(20_000, production);
+
+    assertTrue(chosen(restore("orders", LATEST)).timeMs() > 20_000);
+  }
+
+  @Test
+  void another_clusters_restore_keeps_its_backup_until_it_is_cancelled() {
+    other.ask(CALL, restore("", LATEST));
+    run(30_000, other, production);
+    Backup used = other.image.backups().restore().backup();
+    assertEquals(used, production.backups().get(0));
+
+    other.newController();
+    other.await(CANCEL);
+    run(2_000, other, production);
+
+    assertFalse(production.backups().contains(used));
+    assertTrue(other.image.backups().isClosed());
+    assertHas("empty directories", other.ask(CALL, restore("", LATEST)));
+  }
+
+  @Test
+  void a_cancelled_copy_is_deleted_and_only_a_new_call_begins_it_again() {
+    production.ask(CALL, restore("orders", LATEST));
+    run(1_000, production);
+
+    production.await(CANCEL);
+
+    assertHas("was cancelled", production.ask(CALL, restore("orders", LATEST)));
+    run(1_000, production);
+    assertEquals(Set.of("orders"), production.image.topicsByName().keySet());
+    production.await(restore("orders", LATEST));
+    assertEquals(Set.of("orders", "copy"), production.image.topicsByName().keySet());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+  void a_cluster_that_restores_itself_is_a_rehearsal_if_its_original_runs(
+      boolean runs, boolean mayWrite) {
+    ScriptedCluster copy =
+        new ScriptedCluster(
+            new MemoryStore(store) {
+              @Override
+              public void put(String name, List<ByteBuffer> content) {
+                if (!mayWrite) {
+                  throw new ObjectStoreException("access denied", null);
+                }
+                super.put(name, content);
+              }
+            });
+    copy.apply(
+        new MetadataRecord.RestoreOrdered(
+            1, new RestoreOrder("shared", RestoreOrder.NO_CLUSTER, LATEST, false)));
+    // Each backup would move the mark.
+    production.settings = new BackupSettings(true, 3_600_000, 7_200_000, 7_200_000, 200, 1_000, "");
+    production.newController();
+    run(5_000, production);
+
+    run(mayWrite ? 15_000 : 80_000, copy, runs ? production : other);
+
+    assertTrue(copy.image.backups().restore().running());
+    assertEquals(runs, copy.image.backups().origin().rehearsal());
+  }
+
+  private MetadataRecord restoredFromProduction(boolean isRehearsal) {
+    UUID id = production.image.clusterId();
+    var order = new RestoreOrder("shared", RestoreOrder.NO_CLUSTER, LATEST, false);
+    return new MetadataRecord.OriginChanged(
+        new Origin(id, id, 3_000, List.of(), order, isRehearsal));
+  }
+
+  @Test
+  void the_end_of_a_rehearsal_is_backed_up_at_once() {
+    other.settings = new BackupSettings(true, 3_600_000, 7_200_000, 7_200_000, 200, 1_000, "");
+    other.apply(restoredFromProduction(true));
+    other.newController();
+    run(5_000, other);
+    int before = other.backups().size();
+
+    other.apply(restoredFromProduction(false));
+    run(5_000, other);
+
+    assertEquals(before + 1, other.backups().size());
+  }
+
+  @Test
+  void a_new_controller_hurries_the_uploads_if_the_last_backup_is_still_of_the_rehearsal() {
+    var orders = other.create("orders", 1);
+    other.apply(restoredFromProduction(true));
+    run(5_000, other);
+
+    other.ends.put(orders, 1L);
+    other.apply(restoredFromProduction(false));
+    other.newController();
+    run(5_000, other);
+
+    assertTrue(other.uploadRequests > 0);
+  }
+
+  @Test
+  void an_original_that_returns_after_the_restore_is_reported_while_it_runs() {
+    other.apply(restoredFromProduction(false));
+    run(5_000, other);
+    assertNull(other.failure);
+
+    run(5_000, other, production);
+    assertHas("runs again", String.valueOf(other.failure));
+
+    run(130_000, other);
+    assertNull(other.failure);
+  }
+}

@@ -1,0 +1,297 @@
+package io.tidemark.internal.backup.restore;
+
+import static io.tidemark.internal.protocol.metadata.RestoreOrder.NO_CLUSTER;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Backup;
+import io.tidemark.internal.archive.MemoryStore;
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.BackupCore;
+import io.tidemark.internal.backup.QuietPort;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.catalog.BackupCatalog;
+import io.tidemark.internal.catalog.BackupCatalogProvider;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.controller.ControllerFixture;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.controller.decision.MetadataDecision;
+import io.tidemark.internal.log.index.LeaderEpochs;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.Origin;
+import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+
+/** Which backup {@code tidemark.restore.from} takes, and when it waits for an operator. */
+class StartupRestoreTest extends QuietPort {
+  private static final RestoreOrder LATEST = order(NO_CLUSTER, Long.MAX_VALUE);
+
+  private final BackupCatalog store = new BackupCatalog(new MemoryStore());
+  private BackupCatalog own = store;
+  private boolean isAway;
+  private long clusters;
+  private BackupCore core;
+
+  private static RestoreOrder order(UUID cluster, long timeMs) {
+    return new RestoreOrder("/store", cluster, timeMs, false);
+  }
+
+  @Override
+  public <T> void offload(
+      Function<BackupCatalogProvider, T> work,
+      Consumer<T> done,
+      Consumer<RuntimeException> failed) {
+    try {
+      if (isAway) {
+        throw new ObjectStoreException("the store is away", null);
+      }
+      done.accept(work.apply(url -> url.isEmpty() ? own : store));
+    } catch (IllegalArgumentException | ObjectStoreException e) {
+      failed.accept(e);
+    }
+  }
+
+  @Override
+  public void decide(MetadataDecision decision, Consumer<ControllerResponse> answer) {
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(image);
+    ControllerResponse response = decision.decide(changes);
+    image = changes.image();
+    answer.accept(response);
+  }
+
+  private void add(MetadataRecord record) {
+    image = image.apply(image.nextOffset(), record);
+  }
+
+  private void found() {
+    image = ControllerFixture.withBrokers(1).image;
+    add(new MetadataRecord.ClusterNamed(new UUID(9, ++clusters)));
+  }
+
+  /** Starts a new cluster, and returns the backup that it restores; null for none. */
+  private Backup start(RestoreOrder... orders) {
+    found();
+    for (int i = 0; i < orders.length; i++) {
+      add(new MetadataRecord.RestoreOrdered(i + 1, orders[i]));
+    }
+    failure = null;
+    core = new BackupCore(new BackupSettings(true, 1_000, 1_000, 1_000, 200, 1_000, ""), this);
+    return run();
+  }
+
+  private Backup run() {
+    for (int i = 0; i < 200 && !image.backups().restore().running(); i++) {
+      nowMs += 100;
+      core.step();
+    }
+    return image.backups().restore().running() ? image.backups().restore().backup() : null;
+  }
+
+  private Backup backUp() {
+    return backUp(image.clusterId(), image.backups().origin());
+  }
+
+  private Backup backUp(UUID cluster, Origin origin) {
+    ControllerFixture source = ControllerFixture.withBrokers(1);
+    PartitionId orders = source.create("orders", 1, Map.of());
+    image = source.image;
+    add(new MetadataRecord.ClusterNamed(cluster));
+    add(new MetadataRecord.OriginChanged(origin));
+    nowMs += 1_000;
+    Backup backup = new Backup(cluster, nowMs, nowMs);
+    own.write(
+        new Cut(
+            backup,
+            image,
+            Map.of(orders, new Cut.Part(new LogRange(0, 0, LeaderEpochs.of(List.of())), 0))));
+    return backup;
+  }
+
+  private Backup backUpNewCluster() {
+    found();
+    return backUp();
+  }
+
+  private void assertWaits(String reason, RestoreOrder... orders) {
+    assertNull(start(orders));
+    assertTrue(failure.contains(reason), failure);
+  }
+
+  @Test
+  void an_empty_store_gives_no_empty_cluster() {
+    assertWaits("/store has no backup", LATEST);
+  }
+
+  @Test
+  void it_waits_for_a_store_that_is_away() {
+    Backup backup = backUpNewCluster();
+    isAway = true;
+    assertWaits("the store is away", LATEST);
+
+    isAway = false;
+
+    assertEquals(backup, run());
+    core.step();
+    assertNull(failure);
+  }
+
+  @Test
+  void nodes_must_not_contradict_each_other() {
+    assertWaits(
+        "restart those that are wrong: nodes [",
+        LATEST,
+        order(NO_CLUSTER, backUpNewCluster().timeMs()));
+  }
+
+  @Test
+  void a_time_before_the_first_backup_is_reported() {
+    backUpNewCluster();
+
+    assertWaits("1970", order(NO_CLUSTER, 1));
+  }
+
+  @Test
+  void each_further_disaster_takes_the_cluster_that_ran_last() {
+    Backup last = backUpNewCluster();
+    for (int disaster = 0; disaster < 3; disaster++) {
+      assertEquals(last, start(LATEST));
+      last = backUp();
+    }
+  }
+
+  @Test
+  void one_of_several_clusters_must_be_named_and_its_successors_keep_that_name() {
+    Backup ours = backUpNewCluster();
+    backUpNewCluster();
+    RestoreOrder named = order(ours.clusterId(), Long.MAX_VALUE);
+
+    assertWaits("several clusters", LATEST);
+    assertEquals(ours, start(named));
+    assertEquals(backUp(), start(named));
+  }
+
+  @Test
+  void a_copy_does_not_replace_a_cluster_that_went_on() {
+    Backup production = backUpNewCluster();
+    start(LATEST);
+    Backup staging = backUp();
+    Origin ofStaging = image.backups().origin();
+    backUp(production.clusterId(), Origin.NONE);
+    backUp(staging.clusterId(), ofStaging);
+
+    assertWaits("several clusters", LATEST);
+  }
+
+  @Test
+  void a_restore_replaces_no_rehearsal_and_so_holds_no_work_while_one_runs() {
+    Backup first = backUpNewCluster();
+    start(LATEST);
+    UUID staging = image.clusterId();
+    Origin ofStaging = image.backups().origin().with(LATEST, true);
+    Backup last = backUp(first.clusterId(), Origin.NONE);
+    backUp(staging, ofStaging);
+
+    assertEquals(last, start(order(last.clusterId(), Long.MAX_VALUE)));
+    assertEquals(List.of(last), image.backups().origin().replaced());
+  }
+
+  @Test
+  void the_restore_of_an_unfinished_fork_can_be_rehearsed() {
+    Backup fork = backUp(new UUID(8, 8), Origin.NONE.with(RestoreOrder.NONE, true));
+
+    assertEquals(fork, start(new RestoreOrder("/store", NO_CLUSTER, Long.MAX_VALUE, true)));
+  }
+
+  @Test
+  void a_rehearsal_is_never_restored() {
+    Backup production = backUpNewCluster();
+    start(new RestoreOrder("/store", NO_CLUSTER, Long.MAX_VALUE, true));
+    backUp();
+
+    assertEquals(production, start(LATEST));
+  }
+
+  @Test
+  void a_forgotten_time_does_not_undo_later_work_but_another_time_does() {
+    Backup first = backUpNewCluster();
+    Backup second = backUp();
+    assertEquals(second, start(order(NO_CLUSTER, second.timeMs())));
+    backUp();
+
+    assertWaits("used before", order(NO_CLUSTER, second.timeMs()));
+    assertEquals(first, start(order(NO_CLUSTER, first.timeMs())));
+    assertEquals(backUp(), start(LATEST));
+  }
+
+  @Test
+  void a_store_that_the_cluster_has_left_serves_only_its_own_times() {
+    Backup old = backUpNewCluster();
+    own = new BackupCatalog(new MemoryStore());
+    Backup newer = backUp();
+
+    assertWaits("to tidemark.backup.url", LATEST);
+    assertWaits("to tidemark.backup.url", order(NO_CLUSTER, newer.timeMs()));
+    assertEquals(old, start(order(NO_CLUSTER, old.timeMs())));
+  }
+
+  @Test
+  void a_store_that_outlasts_the_time_in_the_settings_does_not_undo_later_work() {
+    Backup old = backUpNewCluster();
+    own = new BackupCatalog(new MemoryStore());
+    start(order(NO_CLUSTER, old.timeMs()));
+    backUp();
+
+    assertWaits("to tidemark.backup.url", LATEST);
+  }
+
+  @Test
+  void a_name_that_outlasts_the_time_in_the_settings_does_not_undo_later_work() {
+    Backup old = backUpNewCluster();
+    start(order(old.clusterId(), old.timeMs()));
+    Backup newer = backUp();
+
+    assertWaits("name it in", order(old.clusterId(), Long.MAX_VALUE));
+    assertEquals(newer, start(order(newer.clusterId(), Long.MAX_VALUE)));
+  }
+
+  @Test
+  void a_damaged_last_cut_is_not_skipped_but_an_earlier_time_works() {
+    Backup first = backUpNewCluster();
+    backUp();
+    store.store().put(store.store().list(first.clusterId() + "/cuts/", "", 2).get(1), List.of());
+
+    assertWaits("damaged", LATEST);
+    assertEquals(first, start(order(NO_CLUSTER, first.timeMs())));
+  }
+
+  @Test
+  void a_forgotten_store_does_not_undo_later_work() {
+    backUpNewCluster();
+    own = new BackupCatalog(new MemoryStore());
+    start(LATEST);
+    backUp();
+
+    assertWaits("used before", LATEST);
+  }
+
+  @Test
+  void an_unplanned_rehearsal_that_has_outlived_its_original_is_not_dropped_unasked() {
+    Backup original = backUpNewCluster();
+    start(LATEST);
+    Backup moved = backUp(image.clusterId(), image.backups().origin().with(LATEST, true));
+
+    assertWaits("several clusters", LATEST);
+    assertEquals(moved, start(order(moved.clusterId(), Long.MAX_VALUE)));
+    assertEquals(original, start(new RestoreOrder("/store", NO_CLUSTER, Long.MAX_VALUE, true)));
+    assertEquals(backUp(original.clusterId(), Origin.NONE), start(LATEST));
+  }
+}

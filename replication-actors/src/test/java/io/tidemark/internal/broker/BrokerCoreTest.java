@@ -1,0 +1,394 @@
+package io.tidemark.internal.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.log.repair.RepairProgress;
+import io.tidemark.internal.metadata.BrokerFixtures;
+import io.tidemark.internal.metadata.MetadataChange;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ReportReplicas;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.ControllerResponse.BrokerRegistered;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.replica.model.ReplicaNotice;
+import io.tidemark.internal.version.FeatureLevel;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Broker 3 leads two partitions alone; the log of one of them fails. */
+class BrokerCoreTest {
+  private static final int SELF = 3;
+  private static final long MS = 1_000_000;
+  private static final UUID TOPIC = new UUID(7, 7);
+  private static final PartitionId BAD = new PartitionId(TOPIC, 0);
+  private static final PartitionId GOOD = new PartitionId(TOPIC, 1);
+
+  private final RegisterBroker registration =
+      BrokerFixtures.registration(
+          SELF, new UUID(1, 1), new UUID(2, 2), null, "host:1", 0, "", 1 << 20, true, List.of());
+  private final BrokerCore core =
+      new BrokerCore(
+          new BrokerCore.Setup(registration, List.of(), List.of(), 1, 5_000, () -> new UUID(5, 5)));
+  private final List<BrokerEffect> effects = new ArrayList<>();
+  private MetadataImage image = MetadataImage.EMPTY;
+  private long now;
+
+  @BeforeEach
+  void inService() {
+    give(new BrokerInput.ControllerMoved(1, true));
+    BrokerEffect.AskController ask = (BrokerEffect.AskController) effects.get(0);
+    apply(
+        BrokerFixtures.registered(
+            SELF, registration.incarnation(), new UUID(2, 2), "host:1", 0, "", 1 << 20),
+        new MetadataRecord.BrokerUnfenced(SELF, 0),
+        new MetadataRecord.TopicCreated("orders", TOPIC, Map.of()),
+        led(BAD, 1, List.of()),
+        led(GOOD, 1, List.of()));
+    give(
+        new BrokerInput.ControllerAnswered(
+            ask.requestId(), new BrokerRegistered(ErrorCode.NONE, 0)));
+    assertEquals(List.of(BAD, GOOD), views());
+    give(new ReplicaNotice.ReplicaRecovered(BAD));
+    give(new ReplicaNotice.ReplicaRecovered(GOOD));
+    confirmViews();
+    effects.clear();
+  }
+
+  private static MetadataRecord led(PartitionId partition, int epoch, List<Integer> offline) {
+    List<Integer> isr = offline.isEmpty() ? List.of(SELF) : List.of();
+    List<Integer> elr = offline.isEmpty() ? List.of() : List.of(SELF);
+    int leader = offline.isEmpty() ? SELF : PartitionState.NO_LEADER;
+    return new MetadataRecord.PartitionChanged(
+        partition,
+        new PartitionState(
+            List.of(SELF), isr, elr, leader, epoch, epoch, false, List.of(), List.of(), offline));
+  }
+
+  private void apply(MetadataRecord... records) {
+    for (MetadataRecord record : records) {
+      image = image.apply(image.nextOffset(), record);
+    }
+    give(new BrokerInput.MetadataChanged(MetadataChange.to(image)));
+  }
+
+  private void give(BrokerInput input) {
+    effects.addAll(core.on(input, now));
+  }
+
+  private void give(ReplicaNotice notice) {
+    effects.addAll(core.noticed(notice, now));
+  }
+
+  /** Every tick until then. */
+  private void passTo(long ms) {
+    for (; now < ms * MS; now += BrokerCore.TICK_NANOS) {
+      give(new BrokerInput.TimePassed());
+    }
+  }
+
+  @Test
+  void an_idle_broker_ticks_seldom_until_its_disk_works() {
+    passTo(4_500);
+    assertEquals(4 * BrokerCore.TICK_NANOS, core.nanosToTick(now));
+
+    give(new BrokerInput.DiskChecked(1, false, 1 << 30));
+
+    assertEquals(BrokerCore.TICK_NANOS, core.nanosToTick(now));
+  }
+
+  @Test
+  void a_request_of_a_new_level_is_refused_here_while_an_older_node_may_be_the_controller() {
+    apply(new MetadataRecord.FeatureLevelSet(FeatureLevel.of(1)));
+
+    give(new BrokerInput.Requested(7, ControllerRequest.AlterSettings.pauseMoves(true)));
+
+    assertEquals(List.of(), asked(ControllerRequest.AlterSettings.class));
+    assertEquals(
+        ErrorCode.UNSUPPORTED_VERSION, ((BrokerEffect.Answer) effects.get(0)).response().error());
+  }
+
+  @Test
+  void a_failed_log_is_retried_as_soon_as_a_full_disk_has_more_space() {
+    give(new BrokerInput.DiskChecked(0, true, 0));
+    give(new ReplicaNotice.ReplicaFailed(BAD, -1, "No space left on device", false));
+    passTo(100);
+    assertEquals(List.of(), views());
+
+    give(new BrokerInput.DiskChecked(0, true, 2 << 20));
+    give(new BrokerInput.TimePassed());
+
+    assertEquals(List.of(BAD), views());
+  }
+
+  @Test
+  void a_broker_says_that_its_disk_hangs_unless_its_process_was_paused() {
+    give(new BrokerInput.DiskChecked(6_000 * MS, false, 1 << 30));
+    assertEquals(
+        List.of(), effects.stream().filter(BrokerEffect.Report.class::isInstance).toList());
+
+    give(new BrokerInput.DiskChecked(6_050 * MS, false, 1 << 30));
+
+    assertTrue(effects.toString().contains("hangs: a write or flush has not ended for 5000 ms"));
+  }
+
+  @Test
+  void a_broker_blames_its_disk_for_late_writes_only_if_the_disk_itself_takes_long() {
+    give(new BrokerInput.DiskChecked(20 * MS, false, 1 << 30));
+    give(new ReplicaNotice.DiskIsSlow());
+    give(new BrokerInput.DiskChecked(150 * MS, false, 1 << 30));
+    assertFalse(effects.toString().contains("is slow"));
+
+    give(new ReplicaNotice.DiskIsSlow());
+    give(new BrokerInput.DiskChecked(0, false, 1 << 30));
+    assertTrue(effects.toString().contains("is slow"));
+  }
+
+  private List<PartitionId> views() {
+    return effects.stream()
+        .filter(BrokerEffect.TakeView.class::isInstance)
+        .map(it -> ((BrokerEffect.TakeView) it).view().partition())
+        .sorted(java.util.Comparator.comparingInt(PartitionId::partition))
+        .toList();
+  }
+
+  private void confirmViews() {
+    for (BrokerEffect effect : List.copyOf(effects)) {
+      if (effect instanceof BrokerEffect.TakeView take) {
+        give(new ReplicaNotice.ViewTaken(take.view().partition(), take.view()));
+      }
+    }
+  }
+
+  private <T extends ControllerRequest> List<T> asked(Class<T> kind) {
+    return effects.stream()
+        .filter(BrokerEffect.AskController.class::isInstance)
+        .map(it -> ((BrokerEffect.AskController) it).request())
+        .filter(kind::isInstance)
+        .map(kind::cast)
+        .toList();
+  }
+
+  @Test
+  void s38_one_failed_log_is_reported_at_once_and_the_broker_keeps_its_incarnation() {
+    give(new ReplicaNotice.ReplicaFailed(BAD, 1, "a bit flipped", false));
+
+    assertEquals(
+        List.of(new ReportReplicas(SELF, 0, List.of(BAD), List.of(), List.of())),
+        asked(ReportReplicas.class));
+    assertEquals("a bit flipped", core.failureOf(BAD));
+    assertNull(core.failureOf(GOOD));
+    passTo(3_000);
+    assertTrue(asked(Heartbeat.class).size() > 1);
+    assertEquals(List.of(), asked(RegisterBroker.class));
+  }
+
+  @Test
+  void a_leader_whose_log_failed_never_leads_that_epoch_again() {
+    give(new ReplicaNotice.ReplicaFailed(BAD, 1, "a write failed", false));
+
+    passTo(10_000);
+    assertEquals(List.of(), views());
+    apply(led(BAD, 2, List.of(SELF)));
+
+    assertEquals(List.of(BAD), views());
+  }
+
+  @Test
+  void a_log_that_never_recovers_is_retried_with_backoff_and_reported_once() {
+    give(new ReplicaNotice.ReplicaFailed(BAD, 1, "a bit flipped", false));
+    apply(led(BAD, 2, List.of(SELF)));
+    int tries = 0;
+    while (now < 600_000 * MS) {
+      passTo(now / MS + 50);
+      if (!views().isEmpty()) {
+        confirmViews();
+        effects.removeIf(BrokerEffect.TakeView.class::isInstance);
+        tries++;
+        give(new ReplicaNotice.ReplicaFailed(BAD, -1, "a bit flipped", false));
+      }
+    }
+
+    assertTrue(tries >= 12 && tries <= 16, "tries: " + tries);
+    assertEquals(1, effects.stream().filter(BrokerEffect.Report.class::isInstance).count());
+    assertEquals(1, asked(ReportReplicas.class).size());
+  }
+
+  @Test
+  void a_replica_that_comes_back_starts_only_after_its_old_log_is_deleted() {
+    PartitionState elsewhere =
+        new PartitionState(List.of(4), List.of(4), List.of(), 4, 2, 2, false);
+    apply(new MetadataRecord.PartitionChanged(BAD, elsewhere));
+    give(new ReplicaNotice.ReplicaRemoved(BAD));
+
+    apply(led(BAD, 3, List.of()));
+    passTo(3_000);
+    assertEquals(List.of(), views());
+    assertTrue(effects.stream().filter(new BrokerEffect.EraseLog(BAD)::equals).count() > 1);
+
+    give(new BrokerInput.ReplicaErased(BAD));
+    passTo(4_100);
+    assertTrue(views().contains(BAD));
+  }
+
+  @Test
+  void a_damaged_log_that_is_not_wanted_any_more_is_deleted() {
+    PartitionState elsewhere =
+        new PartitionState(List.of(4), List.of(4), List.of(), 4, 2, 2, false);
+    give(new ReplicaNotice.ReplicaFailed(BAD, -1, "a bit flipped", true));
+    apply(new MetadataRecord.PartitionChanged(BAD, elsewhere));
+    assertTrue(effects.contains(new BrokerEffect.Remove(BAD)));
+
+    give(new ReplicaNotice.ReplicaRemoved(BAD));
+    assertTrue(effects.contains(new BrokerEffect.EraseLog(BAD)));
+    give(new BrokerInput.ReplicaErased(BAD));
+
+    assertFalse(core.isDamaged(BAD));
+    effects.clear();
+    passTo(5_000);
+
+    assertEquals(List.of(), effects.stream().filter(it -> !(isRequest(it))).toList());
+  }
+
+  private void cannotBeMended() {
+    give(new BrokerInput.TimePassed());
+    give(
+        new BrokerInput.RepairProgressed(
+            BAD, new RepairProgress.Impossible("its records are unknown")));
+  }
+
+  private static boolean isRequest(BrokerEffect effect) {
+    return effect instanceof BrokerEffect.AskController;
+  }
+
+  @Test
+  void the_only_log_of_a_partition_goes_offline_when_it_is_damaged_during_a_restore() {
+    apply(
+        new MetadataRecord.TopicRestored(BAD.topicId(), true),
+        new MetadataRecord.PartitionChanged(
+            BAD,
+            new PartitionState(
+                List.of(SELF), List.of(), List.of(), PartitionState.NO_LEADER, 2, 2, false)));
+    effects.clear();
+
+    give(new ReplicaNotice.DamageFound(BAD, "a bit flipped"));
+
+    assertEquals(
+        List.of(new ReportReplicas(SELF, 0, List.of(BAD), List.of(), List.of())),
+        asked(ReportReplicas.class));
+  }
+
+  @Test
+  void damage_that_is_found_again_and_again_is_repaired_and_logged_once() {
+    List<Integer> both = List.of(SELF, 4);
+    apply(
+        BrokerFixtures.registered(4, new UUID(4, 4), new UUID(4, 5), "host:4", 0, "", 1 << 20),
+        new MetadataRecord.BrokerUnfenced(4, image.nextOffset()),
+        new MetadataRecord.PartitionChanged(
+            BAD, new PartitionState(both, both, List.of(), SELF, 2, 2, false)));
+    effects.clear();
+
+    give(new ReplicaNotice.DamageFound(BAD, "a bit flipped"));
+    give(new ReplicaNotice.DamageFound(BAD, "a bit flipped"));
+
+    assertEquals(
+        List.of(new ReportReplicas(SELF, 0, List.of(BAD), List.of(), List.of())),
+        asked(ReportReplicas.class));
+    cannotBeMended();
+    passTo(1_050);
+    assertEquals(
+        new ReportReplicas(SELF, 0, List.of(), List.of(BAD), List.of()),
+        asked(ReportReplicas.class).get(1));
+    apply(
+        new MetadataRecord.PartitionChanged(
+            BAD,
+            new PartitionState(
+                both, List.of(4), List.of(), 4, 3, 3, false, List.of(), List.of(), List.of(SELF))));
+    cannotBeMended();
+    give(new BrokerInput.TimePassed());
+    give(new ReplicaNotice.DamageFound(BAD, "a bit flipped"));
+    give(new BrokerInput.LogQuarantined(BAD));
+
+    List<BrokerEffect> repair =
+        effects.stream()
+            .filter(it -> !isRequest(it) && !(it instanceof BrokerEffect.TakeView))
+            .filter(it -> !(it instanceof BrokerEffect.RepairLog))
+            .filter(it -> !it.equals(new BrokerEffect.Report(false, "2 of 2 nodes are running")))
+            .toList();
+    assertEquals(4, repair.size(), repair.toString());
+    assertTrue(
+        ((BrokerEffect.Report) repair.get(0)).message().contains("partition 0 of topic 'orders'"));
+    assertEquals(new BrokerEffect.QuarantineLog(BAD), repair.get(2));
+    assertTrue(
+        ((BrokerEffect.Report) repair.get(3)).message().contains("partition 0 of topic 'orders'"));
+    assertEquals(BAD, views().get(views().size() - 1));
+  }
+
+  @Test
+  void a_damaged_log_is_not_quarantined_by_metadata_that_are_older_than_the_newest() {
+    List<Integer> both = List.of(SELF, 4);
+    PartitionState abandoned =
+        new PartitionState(
+            both, List.of(4), List.of(), 4, 2, 2, false, List.of(), List.of(), List.of(SELF));
+    apply(new MetadataRecord.PartitionChanged(BAD, abandoned));
+    MetadataImage older = image;
+    apply(led(BAD, 3, List.of()));
+
+    give(new ReplicaNotice.ReplicaFailed(BAD, 3, "a bit flipped", true));
+    cannotBeMended();
+    give(new BrokerInput.MetadataChanged(MetadataChange.to(older)));
+    passTo(10_000);
+    assertTrue(effects.stream().noneMatch(BrokerEffect.QuarantineLog.class::isInstance));
+
+    apply(new MetadataRecord.PartitionChanged(BAD, abandoned));
+    passTo(12_000);
+    assertTrue(effects.contains(new BrokerEffect.QuarantineLog(BAD)));
+  }
+
+  @Test
+  void a_replica_is_reported_online_until_the_metadata_says_so() {
+    give(new ReplicaNotice.ReplicaFailed(BAD, 1, "disk full", false));
+    apply(led(BAD, 2, List.of(SELF)));
+    passTo(1_100);
+    give(new ReplicaNotice.ReplicaRecovered(BAD));
+    effects.clear();
+
+    passTo(3_500);
+    int reports = asked(ReportReplicas.class).size();
+    assertEquals(
+        new ReportReplicas(SELF, 0, List.of(), List.of(), List.of(BAD)),
+        asked(ReportReplicas.class).get(0));
+    assertTrue(reports > 1);
+    apply(led(BAD, 3, List.of()));
+    passTo(9_000);
+
+    assertEquals(reports, asked(ReportReplicas.class).size());
+    assertTrue(views().contains(BAD));
+  }
+
+  @Test
+  void a_late_answer_to_a_report_lets_the_next_report_go() {
+    give(new ReplicaNotice.ReplicaFailed(BAD, 1, "disk full", false));
+    long first = ((BrokerEffect.AskController) effects.get(1)).requestId();
+    passTo(1_200);
+    effects.clear();
+    give(new ReplicaNotice.ReplicaFailed(GOOD, 1, "disk full", false));
+
+    give(new BrokerInput.ControllerAnswered(first, new ControllerResponse.Done(ErrorCode.NONE)));
+    passTo(1_400);
+
+    assertEquals(1, asked(ReportReplicas.class).size());
+  }
+}

@@ -1,0 +1,122 @@
+package io.tidemark.internal.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartitionReassignment;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartitions;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.ControllerResponse.Failed;
+import io.tidemark.internal.protocol.controller.ControllerResponse.PartitionsAltered;
+import io.tidemark.internal.retry.RequestIdGenerator;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class ControllerRequestForwarderTest {
+  private static final long SECOND = 1_000_000_000;
+
+  private final ControllerRequestForwarder link =
+      new ControllerRequestForwarder(new RequestIdGenerator(1));
+  private final List<BrokerEffect> out = new ArrayList<>();
+
+  @BeforeEach
+  void controllerKnown() {
+    link.controllerMoved(true, 0, out);
+  }
+
+  @Test
+  void a_request_is_repeated_for_another_controller_but_not_for_an_unknown_topic() {
+    AlterPartitionReassignment request = new AlterPartitionReassignment("none", 0, List.of(1));
+    ControllerResponse unknown = new Failed(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "");
+    link.ask(7, request, 0, out);
+
+    link.answered(1, new Failed(ErrorCode.NOT_CONTROLLER, ""), 0, out);
+    link.timePassed(SECOND, out);
+    link.answered(1, unknown, SECOND, out);
+
+    assertEquals(
+        List.of(
+            new BrokerEffect.AskController(1, request),
+            new BrokerEffect.AskController(1, request),
+            new BrokerEffect.Answer(7, unknown)),
+        out);
+  }
+
+  @Test
+  void the_outcome_is_unknown_if_only_a_deposed_controller_answers() {
+    link.ask(7, new AlterPartitionReassignment("orders", 0, List.of(1)), 0, out);
+    link.timePassed(3 * SECOND, out);
+    link.answered(1, new Failed(ErrorCode.NOT_CONTROLLER, "it did nothing"), 3 * SECOND, out);
+    out.clear();
+
+    link.timePassed(31 * SECOND, out);
+
+    assertEquals(
+        ErrorCode.REQUEST_TIMED_OUT, ((BrokerEffect.Answer) out.get(0)).response().error());
+  }
+
+  private static AlterPartition proposal(int partition) {
+    return new AlterPartition(
+        new PartitionId(new UUID(1, 1), partition), 3, 5, 1, 1, List.of(), false);
+  }
+
+  private static BrokerEffect asks(long requestId, AlterPartition... proposals) {
+    return new BrokerEffect.AskController(requestId, new AlterPartitions(List.of(proposals)));
+  }
+
+  @Test
+  void a_proposal_without_an_answer_is_repeated_and_then_given_back_to_its_leader_as_unknown() {
+    link.ask(7, proposal(0), 0, out);
+
+    link.timePassed(2 * SECOND, out);
+    link.timePassed(40 * SECOND, out);
+
+    assertEquals(List.of(asks(1, proposal(0)), asks(1, proposal(0))), out.subList(0, 2));
+    BrokerEffect.Answer answer = (BrokerEffect.Answer) out.get(2);
+    assertEquals(7, answer.token());
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, answer.response().error());
+  }
+
+  @Test
+  void proposals_wait_for_the_batch_in_flight_and_each_gets_its_own_answer() {
+    ControllerResponse first = new Failed(ErrorCode.INELIGIBLE_REPLICA, "");
+    ControllerResponse second = new Failed(ErrorCode.FENCED_LEADER_EPOCH, "");
+    link.ask(7, proposal(0), 0, out);
+    link.ask(8, proposal(1), 0, out);
+    link.ask(9, proposal(2), 0, out);
+
+    link.answered(1, new PartitionsAltered(ErrorCode.NONE, List.of(first)), 0, out);
+    link.answered(2, new PartitionsAltered(ErrorCode.NONE, List.of(first, second)), 0, out);
+
+    assertEquals(
+        List.of(
+            asks(1, proposal(0)),
+            new BrokerEffect.Answer(7, first),
+            asks(2, proposal(1), proposal(2)),
+            new BrokerEffect.Answer(8, first),
+            new BrokerEffect.Answer(9, second)),
+        out);
+    assertTrue(link.isIdle());
+  }
+
+  @Test
+  void leaders_that_repeat_their_proposals_cause_no_further_requests_and_get_the_late_answer() {
+    ControllerResponse answer = new Failed(ErrorCode.INELIGIBLE_REPLICA, "");
+    for (int token = 0; token < 6; token++) {
+      link.ask(token, proposal(token % 2), 0, out);
+    }
+    assertEquals(1, out.stream().filter(BrokerEffect.AskController.class::isInstance).count());
+    assertEquals(4, out.stream().filter(BrokerEffect.Answer.class::isInstance).count());
+    out.clear();
+
+    link.answered(1, new PartitionsAltered(ErrorCode.NONE, List.of(answer)), SECOND, out);
+
+    assertEquals(List.of(new BrokerEffect.Answer(4, answer), asks(2, proposal(1))), out);
+  }
+}

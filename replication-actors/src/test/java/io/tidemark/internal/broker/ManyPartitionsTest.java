@@ -1,0 +1,94 @@
+package io.tidemark.internal.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.sun.management.ThreadMXBean;
+import java.lang.management.ManagementFactory;
+import java.util.function.ToLongFunction;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The same story with 1,000 and with 10,000 partitions, compared by counts. */
+@Tag("long")
+class ManyPartitionsTest {
+  private record Counts(long messages, long controllerRequests, long steps) {}
+
+  /**
+   * @param bytesOfAChange allocated by all cores while one ISR shrinks and grows again
+   */
+  private record Story(Counts idleMinute, long bytesOfAChange, Counts kill, Counts restart) {}
+
+  private static Story small;
+  private static Story large;
+
+  @BeforeAll
+  static void run() {
+    small = storyOf(1_000);
+    large = storyOf(10_000);
+  }
+
+  private static Story storyOf(int partitions) {
+    CountedCluster cluster = new CountedCluster(partitions);
+    return new Story(
+        count(cluster, () -> cluster.pass(60 * CountedCluster.SECOND)),
+        bytesOfAChange(cluster),
+        count(cluster, () -> cluster.kill(3)),
+        count(cluster, () -> cluster.restart(3)));
+  }
+
+  private static Counts count(CountedCluster cluster, Runnable event) {
+    Counts before = new Counts(cluster.messages, cluster.controllerRequests, cluster.steps);
+    event.run();
+    cluster.settle();
+    return new Counts(
+        cluster.messages - before.messages(),
+        cluster.controllerRequests - before.controllerRequests(),
+        cluster.steps - before.steps());
+  }
+
+  private static long bytesOfAChange(CountedCluster cluster) {
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long least = Long.MAX_VALUE;
+    for (var partition : cluster.image.partitionsOf("t0").subList(0, 10)) {
+      long before = threads.getCurrentThreadAllocatedBytes();
+      cluster.shrinkIsr(partition);
+      least = Math.min(least, threads.getCurrentThreadAllocatedBytes() - before);
+    }
+    return least;
+  }
+
+  private static void assertGrowsAtMost(double factor, ToLongFunction<Story> count) {
+    assertTrue(
+        count.applyAsLong(large) <= factor * count.applyAsLong(small),
+        () -> "with 1,000: %s; with 10,000: %s".formatted(small, large));
+  }
+
+  @Test
+  void messages_and_steps_of_a_fail_over_grow_linearly() {
+    assertGrowsAtMost(11, it -> it.kill().messages());
+    assertGrowsAtMost(11, it -> it.kill().steps());
+  }
+
+  @Test
+  void messages_and_steps_of_a_restart_grow_linearly() {
+    assertGrowsAtMost(11, it -> it.restart().messages());
+    assertGrowsAtMost(11, it -> it.restart().steps());
+  }
+
+  @Test
+  void a_node_returns_to_10000_isrs_with_far_fewer_requests_to_the_controller() {
+    assertTrue(large.restart().controllerRequests() < 2_500, large::toString);
+  }
+
+  @Test
+  void the_cost_of_one_changed_partition_does_not_grow() {
+    assertGrowsAtMost(1.5, Story::bytesOfAChange);
+  }
+
+  @Test
+  void idle_replicas_do_nothing_for_a_minute() {
+    assertEquals(new Counts(0, 0, 0), large.idleMinute());
+  }
+}

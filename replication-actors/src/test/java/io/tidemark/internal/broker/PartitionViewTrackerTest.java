@@ -1,0 +1,212 @@
+package io.tidemark.internal.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.metadata.BrokerFixtures;
+import io.tidemark.internal.metadata.MetadataChange;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerUnfenced;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
+import io.tidemark.internal.replica.model.PartitionView;
+import io.tidemark.internal.replica.model.PartitionView.Peer;
+import io.tidemark.internal.wire.WireSerializer;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class PartitionViewTrackerTest {
+  private static final UUID TOPIC = new UUID(3, 3);
+  private static final PartitionId PARTITION = new PartitionId(TOPIC, 0);
+  private static final PartitionId STORED = new PartitionId(TOPIC, 7);
+  private static final PartitionId FOREIGN = new PartitionId(new UUID(9, 9), 0);
+  private static final int FRAME = 1 << 20;
+
+  private final PartitionViewTracker views =
+      new PartitionViewTracker(1, List.of(STORED, FOREIGN), view -> true);
+  private MetadataImage image = MetadataImage.EMPTY;
+
+  private void apply(MetadataRecord record) {
+    MetadataImage before = image;
+    image = image.apply(image.nextOffset(), record);
+    views.changed(MetadataChange.between(before, image));
+  }
+
+  private void register(int broker, int frame) {
+    apply(
+        BrokerFixtures.registered(
+            broker,
+            new UUID(broker, image.nextOffset()),
+            new UUID(broker, 0),
+            "h:1",
+            0,
+            "",
+            frame));
+  }
+
+  private void topic() {
+    register(1, FRAME);
+    register(2, 2 * FRAME);
+    apply(new BrokerUnfenced(2, 1));
+    apply(new TopicCreated("orders", TOPIC, Map.of()));
+    apply(state(0));
+  }
+
+  private static PartitionChanged state(int partitionEpoch) {
+    return new PartitionChanged(
+        PARTITION,
+        new PartitionState(List.of(1, 2), List.of(1, 2), List.of(), 1, 0, partitionEpoch, false));
+  }
+
+  @Test
+  void a_replica_receives_its_metadata_state_once() {
+    topic();
+
+    PartitionView view = views.due(image, 0, 0).get(PARTITION);
+    views.confirmed(PARTITION, view);
+
+    assertEquals(Map.of(2, new Peer(1, true, "")), view.peers());
+    assertEquals(0, view.brokerEpoch());
+    assertTrue(views.due(image, 0, PartitionViewTracker.RESEND_NANOS * 5).isEmpty());
+  }
+
+  @Test
+  void an_unconfirmed_update_is_resent() {
+    topic();
+    views.due(image, 0, 0);
+
+    assertTrue(views.due(image, 0, PartitionViewTracker.RESEND_NANOS - 1).isEmpty());
+    assertFalse(views.due(image, 0, PartitionViewTracker.RESEND_NANOS).isEmpty());
+  }
+
+  @Test
+  void every_metadata_change_is_sent_to_the_replica() {
+    topic();
+    views.confirmed(PARTITION, views.due(image, 0, 0).get(PARTITION));
+
+    apply(state(1));
+
+    assertEquals(1, views.due(image, 0, 1).get(PARTITION).state().partitionEpoch());
+  }
+
+  @Test
+  void no_update_is_sent_before_the_metadata_contains_this_incarnation() {
+    topic();
+
+    assertTrue(views.due(image, 9, 0).isEmpty());
+  }
+
+  @Test
+  void a_failed_replica_receives_its_state_again() {
+    topic();
+    views.confirmed(PARTITION, views.due(image, 0, 0).get(PARTITION));
+
+    views.forget(PARTITION);
+
+    assertFalse(views.due(image, 0, 1).isEmpty());
+  }
+
+  @Test
+  void a_batch_fits_the_smallest_frame_of_all_brokers() {
+    topic();
+
+    int largest = views.due(image, 0, 0).get(PARTITION).topic().maxBatchBytes();
+
+    assertEquals(FRAME - WireSerializer.OVERHEAD_BYTES, largest);
+  }
+
+  @Test
+  void views_beyond_the_limit_wait_for_confirmations_and_silent_replicas_starve_no_other() {
+    topic();
+    for (int i = 1; i < PartitionViewTracker.MAX_UNCONFIRMED + 2; i++) {
+      apply(new PartitionChanged(new PartitionId(TOPIC, i), state(0).state()));
+    }
+
+    Map<PartitionId, PartitionView> first = views.due(image, 0, 0);
+    assertEquals(PartitionViewTracker.MAX_UNCONFIRMED, first.size());
+    assertEquals(Map.of(), views.due(image, 0, 0));
+    views.confirmed(PARTITION, first.get(PARTITION));
+    assertEquals(1, views.due(image, 0, 0).size());
+
+    PartitionId last = new PartitionId(TOPIC, PartitionViewTracker.MAX_UNCONFIRMED + 1);
+    assertTrue(views.due(image, 0, PartitionViewTracker.RESEND_NANOS).containsKey(last));
+  }
+
+  private void moveAway(int partitionEpoch) {
+    PartitionState elsewhere =
+        new PartitionState(List.of(2), List.of(2), List.of(), 2, 1, partitionEpoch, false);
+    apply(new PartitionChanged(PARTITION, elsewhere));
+  }
+
+  @Test
+  void removal_of_an_unassigned_replica_is_retried_until_it_is_confirmed() {
+    topic();
+    views.due(image, 0, 0);
+    views.obsolete(image, 0, 0).forEach(views::removed);
+
+    moveAway(1);
+
+    assertTrue(views.due(image, 0, 1).isEmpty());
+    assertEquals(List.of(PARTITION), views.obsolete(image, 0, 1));
+    assertEquals(List.of(), views.obsolete(image, 0, 2));
+    assertEquals(
+        List.of(PARTITION), views.obsolete(image, 0, 1 + PartitionViewTracker.RESEND_NANOS));
+    views.removed(PARTITION);
+    assertEquals(List.of(), views.obsolete(image, 0, 5 * PartitionViewTracker.RESEND_NANOS));
+  }
+
+  @Test
+  void a_replica_that_comes_back_is_started_and_not_removed() {
+    topic();
+    views.due(image, 0, 0);
+    moveAway(1);
+    views.obsolete(image, 0, 1);
+
+    apply(state(2));
+
+    assertFalse(
+        views.obsolete(image, 0, 5 * PartitionViewTracker.RESEND_NANOS).contains(PARTITION));
+    assertEquals(2, views.due(image, 0, 2).get(PARTITION).state().partitionEpoch());
+  }
+
+  @Test
+  void data_of_a_replica_reassigned_while_this_broker_was_down_is_deleted() {
+    topic();
+
+    assertEquals(List.of(STORED), views.obsolete(image, 0, 0));
+  }
+
+  @Test
+  void data_of_a_topic_unknown_to_this_cluster_is_kept() {
+    topic();
+
+    assertFalse(views.obsolete(image, 0, 0).contains(FOREIGN));
+  }
+
+  @Test
+  void no_replica_is_removed_before_the_metadata_contains_this_incarnation() {
+    topic();
+
+    assertEquals(List.of(), views.obsolete(image, 9, 0));
+  }
+
+  @Test
+  void stale_metadata_causes_no_removal_and_no_update() {
+    register(1, FRAME);
+    MetadataImage older = image;
+    register(2, FRAME);
+    apply(new TopicCreated("orders", TOPIC, Map.of()));
+    apply(state(0));
+    views.due(image, 0, 0);
+    views.obsolete(image, 0, 0).forEach(views::removed);
+
+    assertEquals(Map.of(), views.due(older, 0, 5 * PartitionViewTracker.RESEND_NANOS));
+    assertEquals(List.of(), views.obsolete(older, 0, 5 * PartitionViewTracker.RESEND_NANOS));
+  }
+}

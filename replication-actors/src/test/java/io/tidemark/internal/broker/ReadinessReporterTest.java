@@ -1,0 +1,116 @@
+package io.tidemark.internal.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.metadata.BrokerFixtures;
+import io.tidemark.internal.metadata.MetadataChange;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerFenced;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerUnfenced;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class ReadinessReporterTest {
+  private static final long SECOND = 1_000_000_000L;
+  private static final UUID TOPIC = new UUID(7, 7);
+
+  private final ReadinessReporter readiness = new ReadinessReporter(1, 3);
+  private MetadataImage image = MetadataImage.EMPTY;
+
+  @Test
+  void a_node_is_ready_once_when_its_replicas_are_in_sync_and_all_nodes_run() {
+    long epoch = starts(1);
+    starts(2);
+    partition(0, List.of(1, 2));
+    partition(1, List.of(2));
+
+    assertEquals(Optional.empty(), readiness.report(image, epoch, 0));
+    partition(1, List.of(1, 2));
+    assertEquals(Optional.empty(), readiness.report(image, epoch, SECOND));
+    starts(3);
+    Optional<String> ready = Optional.of("Node 1 ready: 3 of 3 nodes, 2 of its 2 replicas in sync");
+    assertEquals(ready, readiness.report(image, epoch, 2 * SECOND));
+    assertEquals(Optional.empty(), readiness.report(image, epoch, 3 * SECOND));
+  }
+
+  @Test
+  void a_node_that_is_down_delays_the_report_of_the_others_by_5_s_only() {
+    long epoch = starts(1);
+    starts(2);
+
+    assertEquals(Optional.empty(), readiness.report(image, epoch, 0));
+    Optional<String> ready = Optional.of("Node 1 ready: 2 of 3 nodes, 0 of its 0 replicas in sync");
+    assertEquals(ready, readiness.report(image, epoch, 5 * SECOND));
+  }
+
+  @Test
+  void a_node_that_the_controller_has_fenced_reports_that_and_its_return() {
+    long epoch = starts(1);
+    starts(2);
+    starts(3);
+    Optional<String> ready = Optional.of("Node 1 ready: 3 of 3 nodes, 0 of its 0 replicas in sync");
+    assertEquals(ready, readiness.report(image, epoch, 0));
+
+    apply(new BrokerFenced(1, epoch, false));
+
+    assertEquals(
+        Optional.of(
+            "Node 1 is out of service, because the controller received no heartbeat in time. It returns"
+                + " to service automatically"),
+        readiness.report(image, epoch, SECOND));
+    assertEquals(Optional.empty(), readiness.report(image, epoch, SECOND));
+    apply(new BrokerUnfenced(1, epoch));
+    assertEquals(ready, readiness.report(image, epoch, 2 * SECOND));
+  }
+
+  @Test
+  void a_node_reports_when_others_go_down_and_come_back() {
+    long epoch = starts(1);
+    starts(2);
+    long other = starts(3);
+    readiness.report(image, epoch, 0);
+
+    apply(new BrokerFenced(3, other, false));
+
+    assertEquals(
+        Optional.of("2 of 3 nodes are running, not running: [3]"),
+        readiness.report(image, epoch, SECOND));
+    assertEquals(Optional.empty(), readiness.report(image, epoch, SECOND));
+    apply(new BrokerUnfenced(3, other));
+    assertEquals(Optional.of("3 of 3 nodes are running"), readiness.report(image, epoch, SECOND));
+  }
+
+  /** Returns the broker's epoch. */
+  private long starts(int broker) {
+    long epoch = image.nextOffset();
+    apply(
+        BrokerFixtures.registered(
+            broker, new UUID(1, broker), new UUID(2, broker), "host:" + broker, 0, "", 1 << 20));
+    apply(new BrokerUnfenced(broker, epoch));
+    return epoch;
+  }
+
+  private void partition(int number, List<Integer> isr) {
+    if (!image.topicsById().containsKey(TOPIC)) {
+      apply(new TopicCreated("orders", TOPIC, Map.of()));
+    }
+    apply(
+        new PartitionChanged(
+            new PartitionId(TOPIC, number),
+            new PartitionState(List.of(1, 2), isr, List.of(), 2, 0, 0, false)));
+  }
+
+  private void apply(MetadataRecord record) {
+    MetadataImage before = image;
+    image = image.apply(image.nextOffset(), record);
+    readiness.changed(MetadataChange.between(before, image));
+  }
+}

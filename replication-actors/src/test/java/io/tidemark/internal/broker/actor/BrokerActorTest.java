@@ -1,0 +1,222 @@
+package io.tidemark.internal.broker.actor;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.FishingOutcomes;
+import akka.actor.testkit.typed.javadsl.TestProbe;
+import akka.actor.typed.ActorRef;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.broker.BrokerInput;
+import io.tidemark.internal.controller.actor.ControllerReplica.ControllerMoved;
+import io.tidemark.internal.controller.actor.ControllerReplica.ImageChanged;
+import io.tidemark.internal.coordinator.group.GroupSettings;
+import io.tidemark.internal.metadata.BrokerFixtures;
+import io.tidemark.internal.metadata.MetadataChange;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.replica.actor.LocalReplicas;
+import io.tidemark.internal.replica.model.ReplicaNotice.ReplicaFailed;
+import io.tidemark.internal.security.Authorizer;
+import io.tidemark.internal.security.RequestGate;
+import io.tidemark.internal.wire.BrokerMessage;
+import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.internal.wire.ReplicaMessage;
+import io.tidemark.internal.wire.ReplicaMessage.ControllerAsk;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/** A broker as an actor, between its replicas and a controller. */
+class BrokerActorTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final UUID INCARNATION = new UUID(1, 1);
+  private static final PartitionId PARTITION = new PartitionId(new UUID(7, 7), 0);
+
+  private static final LogFileOperations EMPTY =
+      (LogFileOperations)
+          Proxy.newProxyInstance(
+              LogFileOperations.class.getClassLoader(),
+              new Class<?>[] {LogFileOperations.class},
+              (disk, method, arguments) ->
+                  switch (method.getName()) {
+                    case "quarantined" -> List.of();
+                    case "check" -> new BrokerInput.DiskChecked(0, false, 1 << 30);
+                    default -> new CompletableFuture<>();
+                  });
+
+  private final Queue<ReplicaMessage> toReplicas = new ConcurrentLinkedQueue<>();
+  private ActorTestKit kit;
+  private TestProbe<ReplicaMessage> controller;
+  private ActorRef<BrokerMessage> broker;
+
+  @BeforeEach
+  void registered() {
+    kit = ActorTestKit.create("broker", ConfigFactory.load());
+    controller = kit.createTestProbe();
+    RegisterBroker registration =
+        BrokerFixtures.registration(
+            3,
+            INCARNATION,
+            new UUID(2, 2),
+            new UUID(9, 9),
+            "host:1",
+            0,
+            "",
+            1 << 20,
+            true,
+            List.of());
+    broker =
+        kit.spawn(
+            BrokerActor.create(
+                new BrokerActor.Setup(
+                    registration,
+                    (partition, message) -> toReplicas.add(message),
+                    new LocalReplicas(),
+                    List.of(),
+                    EMPTY,
+                    5_000,
+                    image -> {},
+                    moved -> {},
+                    1,
+                    GroupSettings.DEFAULT,
+                    (broker, request) -> {},
+                    new RequestGate(Authorizer.ALL, partition -> ""),
+                    refused -> {})));
+    broker.tell(new ControllerMoved(1, "host:1", controller.getRef()::tell));
+    ControllerAsk ask = asked(RegisterBroker.class);
+    ask.replyTo()
+        .tell(
+            new ReplicaMessage.ControllerAnswered(
+                ask.requestId(), new ControllerResponse.BrokerRegistered(ErrorCode.NONE, 5)));
+    asked(ControllerRequest.Heartbeat.class);
+  }
+
+  @AfterEach
+  void stop() {
+    kit.shutdownTestKit();
+  }
+
+  /** The next such request at the controller; others are passed over. */
+  private ControllerAsk asked(Class<? extends ControllerRequest> kind) {
+    return (ControllerAsk)
+        controller
+            .fishForMessage(
+                TIMEOUT,
+                message ->
+                    message instanceof ControllerAsk ask && kind.isInstance(ask.request())
+                        ? FishingOutcomes.complete()
+                        : FishingOutcomes.continueAndIgnore())
+            .get(0);
+  }
+
+  @Test
+  void a_proposal_goes_to_the_controller_in_a_batch_and_its_leader_gets_its_own_answer() {
+    TestProbe<ReplicaMessage.ControllerAnswered> leader = kit.createTestProbe();
+    AlterPartition proposal = new AlterPartition(PARTITION, 3, 5, 1, 1, List.of(), false);
+    ControllerResponse answer = new ControllerResponse.Failed(ErrorCode.INELIGIBLE_REPLICA, "");
+    broker.tell(new BrokerMessage.AskController(1, proposal, leader.getRef()));
+
+    ControllerAsk ask = asked(ControllerRequest.AlterPartitions.class);
+    var answers = new ControllerResponse.PartitionsAltered(ErrorCode.NONE, List.of(answer));
+    ask.replyTo().tell(new ReplicaMessage.ControllerAnswered(ask.requestId(), answers));
+
+    assertEquals(new ControllerRequest.AlterPartitions(List.of(proposal)), ask.request());
+    leader.expectMessage(TIMEOUT, new ReplicaMessage.ControllerAnswered(1, answer));
+  }
+
+  @Test
+  void topics_are_described_only_from_metadata_that_contains_this_incarnation() {
+    List<MetadataRecord> before =
+        List.of(
+            registration(new UUID(0, 8)),
+            new MetadataRecord.BrokerUnfenced(3, 0),
+            new MetadataRecord.TopicCreated("orders", PARTITION.topicId(), Map.of()),
+            new MetadataRecord.PartitionChanged(
+                PARTITION, new PartitionState(List.of(3), List.of(3), List.of(), 3, 1, 1, false)));
+    MetadataImage image = MetadataImage.EMPTY;
+    for (MetadataRecord record : before) {
+      image = image.apply(image.nextOffset(), record);
+    }
+    broker.tell(new ImageChanged(MetadataChange.to(image)));
+    assertEquals(ErrorCode.BROKER_NOT_AVAILABLE, describe("orders").error());
+
+    MetadataImage current = image.apply(image.nextOffset(), registration(INCARNATION));
+    broker.tell(new ImageChanged(MetadataChange.to(current)));
+
+    assertEquals(Map.of(3, "host:1"), describe("orders").brokers());
+    assertEquals(List.of(), describe("orders").unfenced());
+  }
+
+  @Test
+  void a_failed_replica_is_described_with_its_error_and_the_question_does_not_start_it() {
+    broker.tell(new ReplicaFailed(PARTITION, 1, "a bit flipped", true));
+    TestProbe<ReplicaMessage.Described> described = kit.createTestProbe();
+
+    broker.tell(new BrokerMessage.DescribeReplica(PARTITION, described.getRef()));
+
+    assertEquals("a bit flipped", described.receiveMessage(TIMEOUT).failure());
+    assertEquals(List.of(), List.copyOf(toReplicas));
+  }
+
+  @Test
+  void heartbeats_continue_while_the_log_file_hangs() throws InterruptedException {
+    Semaphore blocked = new Semaphore(0);
+    CompletableFuture<Void> disk = new CompletableFuture<>();
+    AppenderBase<ILoggingEvent> file =
+        new AppenderBase<>() {
+          @Override
+          protected void append(ILoggingEvent line) {
+            blocked.release();
+            disk.join();
+          }
+        };
+    file.start();
+    Logger log = (Logger) LoggerFactory.getLogger(BrokerActor.class);
+    log.addAppender(file);
+    try {
+      broker.tell(new ReplicaFailed(PARTITION, 1, "the disk failed", false));
+      assertTrue(blocked.tryAcquire(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+
+      controller = kit.createTestProbe();
+      broker.tell(new ControllerMoved(2, "host:2", controller.getRef()::tell));
+
+      asked(ControllerRequest.Heartbeat.class);
+    } finally {
+      disk.complete(null);
+      log.detachAppender(file);
+    }
+  }
+
+  private static MetadataRecord registration(UUID incarnation) {
+    return BrokerFixtures.registered(3, incarnation, new UUID(2, 2), "host:1", 0, "", 1 << 20);
+  }
+
+  private TopicDescribed describe(String topic) {
+    TestProbe<TopicDescribed> requester = kit.createTestProbe();
+    broker.tell(new BrokerMessage.DescribeTopic(topic, requester.getRef()));
+    return requester.receiveMessage(TIMEOUT);
+  }
+}

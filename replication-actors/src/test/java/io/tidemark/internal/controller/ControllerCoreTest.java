@@ -1,0 +1,389 @@
+package io.tidemark.internal.controller;
+
+import static io.tidemark.internal.controller.ControllerFixture.SECOND;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.controller.decision.ControllerInput;
+import io.tidemark.internal.controller.decision.ControllerInput.Activated;
+import io.tidemark.internal.controller.decision.ControllerInput.Deactivated;
+import io.tidemark.internal.metadata.BrokerFixtures;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ClockReading;
+import io.tidemark.internal.protocol.controller.ControllerRequest.BrokerDied;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmSession;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
+import io.tidemark.internal.protocol.controller.ControllerRequest.InitProducerId;
+import io.tidemark.internal.protocol.controller.ControllerResponse.BrokerRegistered;
+import io.tidemark.internal.protocol.controller.ControllerResponse.HeartbeatAnswered;
+import io.tidemark.internal.protocol.controller.ControllerResponse.ProducerIdGiven;
+import io.tidemark.internal.protocol.controller.ControllerResponse.SessionConfirmed;
+import io.tidemark.internal.protocol.controller.MedianTime;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.LeaderStarted;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class ControllerCoreTest {
+
+  @Test
+  void a_quorum_control_record_takes_an_offset_and_changes_nothing_else() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    long offset = controller.image.nextOffset();
+    controller.image = controller.image.apply(offset, new LeaderStarted(-1, 1));
+
+    controller.send(new ControllerInput.ControlRecordAppended(offset));
+    controller.start(2);
+
+    assertEquals(offset + 1, controller.epoch(2), "a broker's epoch is its record's offset");
+  }
+
+  @Test
+  void an_inactive_controller_rejects_everything() {
+    ControllerFixture controller = new ControllerFixture();
+    controller.send(new Deactivated());
+    assertEquals(ErrorCode.NOT_CONTROLLER, controller.error(new InitProducerId()));
+    assertEquals(ErrorCode.NOT_CONTROLLER, controller.register(1, 1, true).error());
+  }
+
+  @Test
+  void a_directory_of_another_cluster_is_rejected_and_one_of_this_cluster_is_not() {
+    ControllerFixture controller = new ControllerFixture();
+    UUID foreign = new UUID(9, 9);
+    assertEquals(
+        ErrorCode.INCONSISTENT_CLUSTER_ID,
+        controller.error(ControllerFixture.registration(1, 1, true, 1, foreign)));
+    assertNull(controller.image.clusterId());
+
+    controller.register(1, 1, true);
+    UUID own = controller.image.clusterId();
+
+    assertEquals(new UUID(1, 1), own);
+    assertEquals(
+        ErrorCode.INCONSISTENT_CLUSTER_ID,
+        controller.error(ControllerFixture.registration(2, 1, true, 2, foreign)));
+    assertEquals(
+        ErrorCode.NONE, controller.error(ControllerFixture.registration(2, 1, true, 2, own)));
+    controller.register(1, 2, true);
+    assertEquals(own, controller.image.clusterId());
+  }
+
+  @Test
+  void an_answer_waits_for_its_records_to_be_committed() {
+    ControllerFixture controller = new ControllerFixture();
+    controller.holdCommits();
+    long token = controller.post(new InitProducerId());
+    assertNull(controller.replies.get(token));
+    controller.commitAll();
+    assertEquals(new ProducerIdGiven(ErrorCode.NONE, 0), controller.replies.get(token));
+  }
+
+  @Test
+  void a_response_without_a_change_waits_until_the_state_it_reports_is_committed() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    controller.holdCommits();
+    controller.post(new CreateTopic(controller.topicId(), "orders", 1, 1, Map.of()));
+    long again = controller.post(new CreateTopic(controller.topicId(), "orders", 1, 1, Map.of()));
+    assertNull(controller.replies.get(again));
+    controller.commitAll();
+    assertEquals(ErrorCode.TOPIC_ALREADY_EXISTS, controller.replies.get(again).error());
+  }
+
+  @Test
+  void a_heartbeat_is_answered_at_once_unless_it_reports_an_uncommitted_change() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1, 2);
+    controller.holdCommits();
+    controller.post(new InitProducerId());
+    assertEquals(answered(false, false), controller.beat(1));
+    assertNull(controller.leave(1));
+    assertNull(controller.leave(1), "the repeated one tells of the same record");
+    assertEquals(answered(false, false), controller.beat(2));
+  }
+
+  @Test
+  void a_session_is_confirmed_by_a_record_that_the_quorum_commits() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    controller.holdCommits();
+    long token = controller.post(new ConfirmSession(1, new UUID(1, 1)));
+    assertNull(controller.replies.get(token), "a controller that was replaced must not answer");
+    controller.commitAll();
+    assertEquals(new SessionConfirmed(ErrorCode.NONE, 2_000), controller.replies.get(token));
+  }
+
+  @Test
+  void a_session_timeout_restarts_at_the_confirmation() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    controller.now += SECOND;
+    controller.ask(new ConfirmSession(1, new UUID(1, 1)));
+    controller.tickAt(controller.now + 2 * SECOND);
+    assertFalse(controller.image.brokers().get(1).fenced());
+    controller.tickAt(controller.now + 1);
+    assertTrue(controller.image.brokers().get(1).fenced());
+  }
+
+  @Test
+  void no_session_is_confirmed_for_a_fenced_broker_or_another_incarnation() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    assertEquals(
+        ErrorCode.BROKER_ID_NOT_REGISTERED,
+        controller.error(new ConfirmSession(1, new UUID(1, 2))));
+    assertEquals(
+        ErrorCode.BROKER_ID_NOT_REGISTERED,
+        controller.error(new ConfirmSession(2, new UUID(2, 1))));
+    controller.die(1);
+    assertEquals(
+        ErrorCode.STALE_BROKER_EPOCH, controller.error(new ConfirmSession(1, new UUID(1, 1))));
+    controller.beat(1);
+    assertEquals(
+        ErrorCode.NONE,
+        controller.error(new ConfirmSession(1, new UUID(1, 1))),
+        "nobody has taken over");
+  }
+
+  @Test
+  void the_metadata_says_whether_a_broker_was_fenced_for_missed_heartbeats() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1, 2);
+    controller.die(1);
+    assertTrue(controller.image.brokers().get(1).interrupted());
+    assertFalse(controller.image.brokers().get(1).expired());
+    controller.tickAt(controller.now + 3 * SECOND);
+    assertTrue(controller.image.brokers().get(2).expired());
+    controller.beat(2);
+    assertFalse(controller.image.brokers().get(2).fenced());
+    assertTrue(controller.image.brokers().get(2).expired(), "until it registers again");
+    controller.start(1);
+    assertTrue(controller.image.brokers().get(1).interrupted(), "the same incarnation");
+    controller.restart(1, 2, true);
+    assertFalse(controller.image.brokers().get(1).interrupted());
+  }
+
+  @Test
+  void a_deposed_controller_fails_pending_requests() {
+    ControllerFixture controller = new ControllerFixture();
+    controller.holdCommits();
+    long token = controller.post(new InitProducerId());
+    controller.send(new Deactivated());
+    assertEquals(ErrorCode.NOT_CONTROLLER, controller.replies.get(token).error());
+    controller.commitAll();
+  }
+
+  @Test
+  void pending_answers_are_bounded_and_brokers_keep_their_sessions_at_the_bound() {
+    ControllerFixture controller =
+        new ControllerFixture(
+            new ControllerSettings(Duration.ofSeconds(2), 2, Duration.ofSeconds(30), Map.of()));
+    controller.start(1);
+    controller.holdCommits();
+    controller.post(new InitProducerId());
+    controller.post(new InitProducerId());
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, controller.error(new InitProducerId()));
+    controller.now += SECOND;
+    assertEquals(
+        ErrorCode.REQUEST_TIMED_OUT, controller.error(heartbeat(1, controller.epoch(1), 0)));
+    controller.tickAt(controller.now + 2 * SECOND);
+    assertEquals(false, controller.image.brokers().get(1).fenced());
+  }
+
+  @Test
+  void a_controller_with_a_full_queue_unfences_a_healthy_node_before_it_is_ended() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    controller.tickAt(controller.now + 60 * SECOND);
+    controller.holdCommits();
+    for (int i = 0; i < ControllerSettings.DEFAULT.maxPendingReplies(); i++) {
+      controller.post(new InitProducerId());
+    }
+    assertTrue(controller.image.brokers().get(1).fenced());
+
+    var heartbeat = heartbeat(1, controller.epoch(1), controller.image.nextOffset());
+
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, controller.error(heartbeat));
+    assertFalse(controller.image.brokers().get(1).fenced());
+  }
+
+  @Test
+  void the_same_incarnation_registers_once() {
+    ControllerFixture controller = new ControllerFixture();
+    BrokerRegistered first = (BrokerRegistered) controller.register(1, 1, true);
+    assertEquals(first, controller.register(1, 1, true));
+    assertEquals(1, controller.batches.size());
+    assertEquals(1, first.brokerEpoch());
+  }
+
+  @Test
+  void a_registration_with_another_directory_is_rejected_while_the_broker_is_alive() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    assertEquals(
+        ErrorCode.DUPLICATE_BROKER_REGISTRATION, controller.register(1, 2, true, 9).error());
+    controller.now += 3 * SECOND;
+    assertEquals(ErrorCode.NONE, controller.register(1, 2, true, 9).error());
+  }
+
+  @Test
+  void a_new_node_is_refused_for_good_when_the_owner_of_its_id_goes_on_for_a_session() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    var copy =
+        BrokerFixtures.registration(
+            1, new UUID(1, 2), new UUID(9, 0), null, "other:1", 0, "", 1 << 20, true, List.of());
+
+    for (int tenths = 0; tenths <= 20; tenths++) {
+      assertEquals(ErrorCode.DUPLICATE_BROKER_REGISTRATION, controller.register(copy).error());
+      controller.now += SECOND / 10;
+      controller.beat(1);
+    }
+
+    assertEquals(ErrorCode.FENCED_INSTANCE_ID, controller.register(copy).error());
+  }
+
+  @Test
+  void a_registration_with_another_directory_is_never_a_clean_restart() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    PartitionId partition = controller.create("orders", 1, Map.of());
+    controller.die(1);
+    assertEquals(List.of(1), controller.state(partition).elr());
+    controller.register(1, 2, true, 9);
+    assertEquals(List.of(), controller.state(partition).elr());
+  }
+
+  @Test
+  void a_new_incarnation_never_leads_in_an_old_epoch() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    PartitionId partition = controller.create("orders", 1, Map.of());
+    PartitionState before = controller.state(partition);
+    controller.register(1, 2, true);
+    List<MetadataRecord> batch = controller.batches.get(controller.batches.size() - 1);
+    assertEquals(3, batch.size(), "fenced, partition changed and registered in one batch");
+    assertEquals(PartitionState.NO_LEADER, controller.state(partition).leader());
+    controller.beat(1);
+    assertEquals(1, controller.state(partition).leader());
+    assertEquals(before.leaderEpoch() + 2, controller.state(partition).leaderEpoch());
+  }
+
+  @Test
+  void heartbeats_of_unknown_and_old_incarnations_are_rejected() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    assertEquals(ErrorCode.BROKER_ID_NOT_REGISTERED, controller.error(heartbeat(7, 0, 99)));
+    long old = controller.epoch(1);
+    controller.register(1, 2, true);
+    assertEquals(ErrorCode.STALE_BROKER_EPOCH, controller.error(heartbeat(1, old, 99)));
+  }
+
+  @Test
+  void a_broker_stays_fenced_until_it_has_read_its_registration() {
+    ControllerFixture controller = new ControllerFixture();
+    controller.register(1, 1, true);
+    long epoch = controller.epoch(1);
+    assertEquals(answered(true, false), controller.ask(heartbeat(1, epoch, epoch)));
+    assertEquals(answered(false, false), controller.ask(heartbeat(1, epoch, epoch + 1)));
+  }
+
+  @Test
+  void a_silent_broker_is_fenced_and_its_partitions_move() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
+    PartitionId partition = controller.create("orders", 3, Map.of());
+    int leader = controller.state(partition).leader();
+    controller.now += SECOND;
+    List.of(1, 2, 3).stream().filter(id -> id != leader).forEach(controller::beat);
+    controller.tickAt(controller.now + 3 * SECOND / 2);
+    assertTrue(controller.image.brokers().get(leader).fenced());
+    assertNotEquals(leader, controller.state(partition).leader());
+    assertEquals(2, controller.state(partition).isr().size());
+  }
+
+  @Test
+  void brokers_whose_sessions_expire_together_are_fenced_in_one_step() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
+    PartitionId partition = controller.create("orders", 3, Map.of());
+    int epoch = controller.state(partition).partitionEpoch();
+    controller.tickAt(controller.now + 3 * SECOND);
+    assertEquals(List.of(), controller.state(partition).isr());
+    assertEquals(3, controller.state(partition).elr().size());
+    assertEquals(epoch + 1, controller.state(partition).partitionEpoch());
+  }
+
+  @Test
+  void a_new_controller_gives_every_broker_a_full_session() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    controller.now += 10 * SECOND;
+    controller.send(new Activated(2, controller.image, controller.image.nextOffset()));
+    controller.tickAt(controller.now + 2 * SECOND);
+    assertEquals(false, controller.image.brokers().get(1).fenced());
+    controller.tickAt(controller.now + 1);
+    assertEquals(true, controller.image.brokers().get(1).fenced());
+  }
+
+  @Test
+  void the_death_of_an_older_incarnation_is_ignored() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    UUID old = controller.image.brokers().get(1).incarnation();
+    controller.restart(1, 2, true);
+    assertEquals(ErrorCode.NONE, controller.error(new BrokerDied(1, old)));
+    assertEquals(false, controller.image.brokers().get(1).fenced());
+  }
+
+  @Test
+  void a_late_heartbeat_does_not_unfence_a_dead_broker() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    Heartbeat underWay = heartbeat(1, controller.epoch(1), controller.image.nextOffset());
+    controller.die(1);
+    controller.ask(underWay);
+    assertEquals(true, controller.image.brokers().get(1).fenced());
+    controller.beat(1);
+    assertEquals(false, controller.image.brokers().get(1).fenced());
+  }
+
+  @Test
+  void a_stopping_broker_hands_over_its_leaderships_and_then_may_shut_down() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
+    PartitionId partition = controller.create("orders", 3, Map.of());
+    int leader = controller.state(partition).leader();
+    assertEquals(answered(false, true), controller.leave(leader));
+    assertNotEquals(leader, controller.state(partition).leader());
+    assertEquals(false, controller.state(partition).isr().contains(leader));
+    controller.beat(leader);
+    assertEquals(true, controller.image.brokers().get(leader).shuttingDown());
+    assertEquals(ErrorCode.INELIGIBLE_REPLICA, controller.propose(partition, List.of(1, 2, 3)));
+  }
+
+  @Test
+  void the_only_isr_member_may_shut_down_and_is_eligible_once_it_is_fenced() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    PartitionId partition = controller.create("orders", 1, Map.of());
+    assertEquals(answered(false, true), controller.leave(1));
+    assertEquals(List.of(1), controller.state(partition).isr());
+    assertEquals(1, controller.state(partition).leader());
+    controller.die(1);
+    assertEquals(List.of(1), controller.state(partition).elr());
+    controller.restart(1, 2, true);
+    assertEquals(1, controller.state(partition).leader());
+  }
+
+  @Test
+  void producer_ids_are_never_given_twice_across_controllers() {
+    ControllerFixture controller = new ControllerFixture();
+    assertEquals(new ProducerIdGiven(ErrorCode.NONE, 0), controller.ask(new InitProducerId()));
+    assertEquals(new ProducerIdGiven(ErrorCode.NONE, 1), controller.ask(new InitProducerId()));
+    assertEquals(1, controller.batches.size());
+    controller.send(new Activated(2, controller.image, controller.image.nextOffset()));
+    for (int id = 1_000; id <= 2_000; id++) {
+      assertEquals(new ProducerIdGiven(ErrorCode.NONE, id), controller.ask(new InitProducerId()));
+    }
+    assertEquals(3, controller.batches.size());
+  }
+
+  private static Heartbeat heartbeat(int broker, long epoch, long offset) {
+    return new Heartbeat(broker, epoch, offset, false, List.of(), ClockReading.NONE);
+  }
+
+  private static HeartbeatAnswered answered(boolean fenced, boolean mayStop) {
+    return new HeartbeatAnswered(ErrorCode.NONE, fenced, mayStop, MedianTime.NONE);
+  }
+}

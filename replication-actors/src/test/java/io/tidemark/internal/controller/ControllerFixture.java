@@ -1,0 +1,359 @@
+package io.tidemark.internal.controller;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.common.QuorumDescription;
+import io.tidemark.internal.controller.decision.ControllerEffect;
+import io.tidemark.internal.controller.decision.ControllerEffect.Append;
+import io.tidemark.internal.controller.decision.ControllerEffect.AskLogEnd;
+import io.tidemark.internal.controller.decision.ControllerEffect.Reply;
+import io.tidemark.internal.controller.decision.ControllerEffect.Warn;
+import io.tidemark.internal.controller.decision.ControllerInput;
+import io.tidemark.internal.controller.decision.ControllerInput.Activated;
+import io.tidemark.internal.controller.decision.ControllerInput.Committed;
+import io.tidemark.internal.controller.decision.ControllerInput.LogEndReported;
+import io.tidemark.internal.controller.decision.ControllerInput.Requested;
+import io.tidemark.internal.controller.decision.ControllerInput.Tick;
+import io.tidemark.internal.controller.decision.MetadataDecision;
+import io.tidemark.internal.controller.placement.ReassignmentPlan;
+import io.tidemark.internal.controller.placement.ReassignmentPlanner;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.BrokerFixtures;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ClockReading;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
+import io.tidemark.internal.protocol.controller.ControllerRequest.BrokerDied;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
+import io.tidemark.internal.protocol.controller.ControllerRequest.IsrMember;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.ControllerResponse.BrokerRegistered;
+import io.tidemark.internal.protocol.controller.ControllerResponse.Failed;
+import io.tidemark.internal.protocol.controller.ControllerResponse.HeartbeatAnswered;
+import io.tidemark.internal.protocol.controller.ControllerResponse.TopicCreated;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.LeaderStarted;
+import io.tidemark.internal.quorum.model.VoterChange;
+import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.internal.version.FeatureLevel;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** A controller with its log; everything commits at once unless {@link #holdCommits} was called. */
+public final class ControllerFixture {
+  public static final long SECOND = Duration.ofSeconds(1).toNanos();
+
+  /** A voter without which the quorum would have no working majority; −1 for none. */
+  public int refusesRemovalOf = -1;
+
+  public final Map<Long, ControllerResponse> replies = new HashMap<>();
+  public final List<List<MetadataRecord>> batches = new ArrayList<>();
+  public final List<AskLogEnd> asked = new ArrayList<>();
+  public final List<String> warnings = new ArrayList<>();
+  public final List<Voter> voters = new ArrayList<>();
+  public final List<String> lateVoters = new ArrayList<>();
+  private final Map<Integer, LogEndReported> logEnds = new HashMap<>();
+  public final ControllerCore core;
+  public Function<MetadataImage, ReassignmentPlan> planner = ReassignmentPlanner::plan;
+  public Consumer<RuntimeException> onFault =
+      cause -> {
+        throw cause;
+      };
+  private long topics;
+  public MetadataImage image;
+  public long now = 100 * SECOND;
+  private long ranAt = now;
+  private final Map<Integer, Long> epochs = new HashMap<>();
+  private boolean commits = true;
+  private long token;
+
+  ControllerFixture() {
+    this(withRetention());
+  }
+
+  /** Without a warning of topics that keep their records for ever. */
+  private static ControllerSettings withRetention() {
+    ControllerSettings settings = ControllerSettings.DEFAULT;
+    return new ControllerSettings(
+        settings.sessionTimeout(),
+        settings.maxPendingReplies(),
+        settings.leaderBalanceInterval(),
+        Map.of(TopicConfig.RETENTION_TIME, "36500 d"));
+  }
+
+  public ControllerFixture(ControllerSettings settings) {
+    this(settings, BuildVersion.CURRENT, BuildVersion.CURRENT.maxLevel());
+  }
+
+  /**
+   * @param level of the cluster; 0 for a new one
+   */
+  public ControllerFixture(ControllerSettings settings, BuildVersion own, int level) {
+    image =
+        MetadataImage.EMPTY.apply(
+            0,
+            level == 0
+                ? new LeaderStarted(1, 1)
+                : new MetadataRecord.FeatureLevelSet(FeatureLevel.of(level)));
+    core = new ControllerCore(settings, own, it -> planner.apply(it));
+    send(new Activated(1, image, image.nextOffset()));
+  }
+
+  /** Registered and unfenced brokers with these ids. */
+  public static ControllerFixture withBrokers(int... ids) {
+    ControllerFixture fixture = new ControllerFixture();
+    for (int id : ids) {
+      fixture.start(id);
+    }
+    return fixture;
+  }
+
+  void holdCommits() {
+    commits = false;
+  }
+
+  void commitAll() {
+    commits = true;
+    send(new Committed(image.nextOffset()));
+  }
+
+  /** The controller's process stands still for so long. */
+  public void pause(long nanos) {
+    now += nanos;
+    ranAt = now;
+  }
+
+  public void send(ControllerInput input) {
+    // Inputs without an effect, so that the controller does not take the time for its own pause.
+    for (; ranAt + SECOND / 10 < now; ranAt += SECOND / 10) {
+      core.on(new Committed(0), ranAt + SECOND / 10);
+    }
+    ranAt = now;
+    for (ControllerEffect effect : core.on(input, now)) {
+      if (effect instanceof Append append) {
+        assertEquals(image.nextOffset(), append.baseOffset());
+        batches.add(append.records());
+        append.records().forEach(r -> image = image.apply(image.nextOffset(), r));
+      } else if (effect instanceof Reply reply) {
+        assertEquals(null, replies.put(reply.token(), reply.response()), "answered twice");
+      } else if (effect instanceof AskLogEnd ask) {
+        asked.add(ask);
+        answer(ask);
+      } else if (effect instanceof ControllerEffect.ChangeVoters change) {
+        if (change.change() instanceof VoterChange.Add add) {
+          voters.add(add.voter());
+        } else if (change.change() instanceof VoterChange.Remove remove) {
+          voters.removeIf(it -> it.id() == remove.id() && it.id() != refusesRemovalOf);
+        }
+      } else if (effect instanceof Warn warning) {
+        warnings.add(warning.message());
+      } else if (effect instanceof ControllerEffect.Fault fault) {
+        onFault.accept(fault.cause());
+      }
+    }
+    if (commits && !(input instanceof Committed)) {
+      send(new Committed(image.nextOffset()));
+    }
+  }
+
+  private void answer(AskLogEnd ask) {
+    LogEndReported end = logEnds.get(ask.broker().id());
+    if (end != null) {
+      core.on(ask.answer(end.lastEpoch(), end.endOffset()), now);
+    }
+  }
+
+  /** What that broker's replicas answer from now on; those of others are silent. */
+  public void logEnds(int broker, int lastEpoch, long endOffset) {
+    logEnds.put(broker, new LogEndReported(null, -1, broker, -1, lastEpoch, endOffset));
+  }
+
+  /** Two ticks: the answers to what the first one asks are there at the second. */
+  public void tick() {
+    send(new Tick());
+    send(new Tick());
+  }
+
+  /** The registered brokers with these ids vote with their present directories. */
+  public void vote(int... ids) {
+    for (int id : ids) {
+      RegisteredBroker broker = image.brokers().get(id);
+      voters.add(new Voter(id, broker.directoryId(), broker.address()));
+    }
+  }
+
+  /** One step of healing. The quorum makes each change of the voters at once. */
+  public void heal() {
+    var quorum = new QuorumDescription(1, 1, image.nextOffset(), List.of(), List.of());
+    send(new ControllerInput.Heal(List.copyOf(voters), quorum, lateVoters));
+  }
+
+  long post(ControllerRequest request) {
+    long sent = ++token;
+    send(new Requested(sent, request));
+    return sent;
+  }
+
+  public ControllerResponse ask(ControllerRequest request) {
+    return replies.get(post(request));
+  }
+
+  public void decide(MetadataDecision decision) {
+    send(new ControllerInput.Decide(++token, decision));
+  }
+
+  public ErrorCode error(ControllerRequest request) {
+    return ask(request).error();
+  }
+
+  public String message(ControllerRequest request) {
+    return ((Failed) ask(request)).message();
+  }
+
+  public void tickAt(long nanos) {
+    now = nanos;
+    send(new Tick());
+  }
+
+  /** Registers an incarnation; the same number is the same incarnation. */
+  public ControllerResponse register(int id, int incarnation, boolean clean) {
+    return register(id, incarnation, clean, id);
+  }
+
+  public ControllerResponse register(int id, int incarnation, boolean clean, int directory) {
+    return register(registration(id, incarnation, clean, directory));
+  }
+
+  public ControllerResponse register(RegisterBroker request) {
+    int id = request.brokerId();
+    ControllerResponse response = ask(request);
+    if (response instanceof BrokerRegistered registered) {
+      epochs.put(id, registered.brokerEpoch());
+    }
+    return response;
+  }
+
+  public static RegisterBroker registration(int id, int incarnation, boolean clean, int directory) {
+    return registration(id, incarnation, clean, directory, null);
+  }
+
+  static RegisterBroker registration(
+      int id, int incarnation, boolean clean, int directory, UUID clusterId) {
+    return registration(id, incarnation, clean, directory, clusterId, List.of());
+  }
+
+  private static RegisterBroker registration(
+      int id,
+      int incarnation,
+      boolean clean,
+      int directory,
+      UUID clusterId,
+      List<PartitionId> lost) {
+    return BrokerFixtures.registration(
+        id,
+        new UUID(id, incarnation),
+        new UUID(directory, 0),
+        clusterId,
+        "host" + id + ":1",
+        0,
+        "",
+        1 << 20,
+        clean,
+        lost);
+  }
+
+  public void start(int id) {
+    restart(id, 1, true);
+  }
+
+  public void restart(int id, int incarnation, boolean clean) {
+    register(id, incarnation, clean);
+    beat(id);
+  }
+
+  /** The logs of these partitions were removed from its directory meanwhile. */
+  public void restartWithout(int id, int incarnation, List<PartitionId> lost) {
+    register(registration(id, incarnation, true, id, null, lost));
+    beat(id);
+  }
+
+  public long epoch(int id) {
+    return epochs.getOrDefault(id, -1L);
+  }
+
+  public HeartbeatAnswered beat(int id) {
+    return (HeartbeatAnswered)
+        ask(new Heartbeat(id, epoch(id), image.nextOffset(), false, List.of(), ClockReading.NONE));
+  }
+
+  public HeartbeatAnswered leave(int id) {
+    return (HeartbeatAnswered)
+        ask(new Heartbeat(id, epoch(id), image.nextOffset(), true, List.of(), ClockReading.NONE));
+  }
+
+  public void die(int id) {
+    ask(new BrokerDied(id, image.brokers().get(id).incarnation()));
+  }
+
+  public PartitionId create(String name, int replicationFactor, Map<String, String> configs) {
+    TopicCreated created =
+        (TopicCreated) ask(new CreateTopic(topicId(), name, 1, replicationFactor, configs));
+    return new PartitionId(created.topicId(), 0);
+  }
+
+  /** Another one each time. */
+  public UUID topicId() {
+    topics++;
+    return new UUID(topics, topics);
+  }
+
+  public PartitionState state(PartitionId partition) {
+    return image.partition(partition);
+  }
+
+  /** What the leader would propose now. */
+  public AlterPartition proposal(PartitionId partition, List<Integer> isr) {
+    PartitionState state = state(partition);
+    return new AlterPartition(
+        partition,
+        state.leader(),
+        epoch(state.leader()),
+        state.leaderEpoch(),
+        state.partitionEpoch(),
+        isr.stream().map(id -> new IsrMember(id, epoch(id))).toList(),
+        false);
+  }
+
+  public ErrorCode propose(PartitionId partition, List<Integer> isr) {
+    return error(proposal(partition, isr));
+  }
+
+  /** All running replicas catch up. */
+  public void catchUp() {
+    image
+        .partitions()
+        .forEach(
+            (id, state) -> {
+              List<Integer> running =
+                  state.replicas().stream()
+                      .filter(it -> image.brokers().get(it).eligible())
+                      .toList();
+              if (state.leader() >= 0 && !state.isr().containsAll(running)) {
+                assertEquals(ErrorCode.NONE, propose(id, running));
+              }
+            });
+  }
+}

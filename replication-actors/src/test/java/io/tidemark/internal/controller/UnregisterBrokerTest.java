@@ -1,0 +1,47 @@
+package io.tidemark.internal.controller;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.controller.ControllerRequest.UnregisterBroker;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class UnregisterBrokerTest {
+  private final ControllerFixture cluster = ControllerFixture.withBrokers(1, 2);
+  private final UnregisterBroker request = new UnregisterBroker(2);
+
+  private void stopForLong() {
+    cluster.die(2);
+    cluster.now += 600 * ControllerFixture.SECOND;
+  }
+
+  @Test
+  void a_stopped_broker_is_forgotten_and_may_register_again() {
+    stopForLong();
+
+    assertEquals(ErrorCode.NONE, cluster.error(request));
+    assertEquals(ErrorCode.NONE, cluster.error(request));
+    assertEquals(Set.of(1), cluster.image.brokers().keySet());
+
+    cluster.restart(2, 2, true);
+    assertTrue(cluster.image.brokers().get(2).eligible());
+  }
+
+  @Test
+  void a_broker_stays_until_its_session_has_ended() {
+    assertTrue(cluster.message(request).contains("may still run"));
+    cluster.die(2);
+    assertTrue(cluster.message(request).contains("may still run"));
+  }
+
+  @Test
+  void a_broker_with_replicas_stays() {
+    cluster.create("orders", 2, Map.of());
+    stopForLong();
+
+    assertTrue(cluster.message(request).contains("partition 0 of topic 'orders'"));
+  }
+}

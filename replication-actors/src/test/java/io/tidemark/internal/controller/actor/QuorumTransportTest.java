@@ -1,0 +1,156 @@
+package io.tidemark.internal.controller.actor;
+
+import akka.actor.DeadLetter;
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.FishingOutcomes;
+import akka.actor.testkit.typed.javadsl.TestProbe;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.Props;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.cluster.typed.Cluster;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.internal.controller.decision.ControllerEffect.AskLogEnd;
+import io.tidemark.internal.controller.decision.ControllerInput.LogEndReported;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
+import io.tidemark.internal.wire.BrokerMessage;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.time.Duration;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+class QuorumTransportTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration EACH = Duration.ofMillis(2);
+
+  /** So many messages take longer than several times the transport's interval. */
+  private static final int MANY = 100;
+
+  private static final String REMOTE =
+      """
+      akka.actor.provider = cluster
+      akka.loglevel = WARNING
+      akka.log-dead-letters = off
+      akka.remote.artery.canonical { hostname = 127.0.0.1, port = 0 }
+      akka.remote.artery.advanced.compression.actor-refs.advertisement-interval = 100 ms
+      """;
+
+  private final ActorTestKit early = start();
+  private final ActorTestKit late = start();
+
+  private static ActorTestKit start() {
+    return ActorTestKit.create(
+        "mail", ConfigFactory.parseString(REMOTE).withFallback(ConfigFactory.load()));
+  }
+
+  @AfterEach
+  void stop() {
+    early.shutdownTestKit();
+    late.shutdownTestKit();
+  }
+
+  private static String addressOf(ActorSystem<?> system) {
+    return Cluster.get(system).selfMember().address().hostPort().replaceFirst(".*@", "");
+  }
+
+  /** The transport gives the refs that it sees often numbers, also that of an actor not there. */
+  @Test
+  @Tag("long")
+  void a_member_that_was_not_there_at_the_first_message_gets_all_the_later_ones() {
+    TestProbe<DeadLetter> lost = late.createDeadLetterProbe();
+    TestProbe<Integer> epochs = late.createTestProbe();
+    early.spawn(writer(addressOf(late.system())));
+    lost.receiveSeveralMessages(50, TIMEOUT);
+
+    late.system().systemActorOf(member(epochs), "tidemark", Props.empty());
+
+    int first = epochs.receiveMessage(TIMEOUT);
+    epochs.fishForMessage(
+        TIMEOUT,
+        epoch ->
+            epoch < first + MANY
+                ? FishingOutcomes.continueAndIgnore()
+                : FishingOutcomes.complete());
+  }
+
+  @Test
+  void the_log_end_of_a_slow_replica_is_reported() {
+    PartitionId partition = new PartitionId(new UUID(1, 1), 0);
+    var end = new ReplicaMessage.Described(partition, 2, false, 4, 3, 0, 70, 70, 0, 0, "", 0);
+    var slow =
+        early.spawn(
+            Behaviors.<BrokerMessage.DescribeReplica>receive(
+                (context, ask) -> {
+                  context.scheduleOnce(Duration.ofMillis(1_500), ask.replyTo(), end);
+                  return Behaviors.same();
+                }));
+    String address = addressOf(early.system());
+    RegisteredBroker broker =
+        new RegisteredBroker(
+            2,
+            9,
+            new UUID(2, 2),
+            new UUID(3, 3),
+            address,
+            0,
+            "",
+            1 << 20,
+            false,
+            false,
+            false,
+            false,
+            "",
+            0,
+            false);
+    TestProbe<ReplicaMessage> reports = early.createTestProbe();
+
+    early.spawn(
+        Behaviors.<ReplicaMessage>setup(
+            context -> {
+              new QuorumTransport(context, slow, null)
+                  .askLogEnd(new AskLogEnd(partition, 4, broker));
+              return Behaviors.monitor(ReplicaMessage.class, reports.getRef(), Behaviors.ignore());
+            }));
+
+    reports.expectMessage(
+        TIMEOUT, new QuorumTransport.LogEnd(new LogEndReported(partition, 4, 2, 9, 3, 70)));
+  }
+
+  /** Tells a new epoch, again and again. */
+  private static Behavior<ReplicaMessage> writer(String address) {
+    return Behaviors.setup(
+        context ->
+            Behaviors.withTimers(
+                timers -> {
+                  QuorumTransport mail =
+                      new QuorumTransport(context, null, () -> NodeIdentity.UNKNOWN);
+                  int[] epoch = {0};
+                  ReplicaMessage tick = new ControllerReplica.Resign();
+                  timers.startTimerWithFixedDelay(tick, EACH);
+                  return Behaviors.receiveMessage(
+                      message -> {
+                        mail.begin(address, new BeginQuorumEpoch(++epoch[0], 1, null));
+                        return Behaviors.same();
+                      });
+                }));
+  }
+
+  private static Behavior<Void> member(TestProbe<Integer> epochs) {
+    return Behaviors.setup(
+        context -> {
+          context.spawn(
+              Behaviors.<ReplicaMessage>receiveMessage(
+                  message -> {
+                    epochs.getRef().tell(((ReplicaMessage.Begin) message).message().epoch());
+                    return Behaviors.same();
+                  }),
+              "controller");
+          return Behaviors.empty();
+        });
+  }
+}

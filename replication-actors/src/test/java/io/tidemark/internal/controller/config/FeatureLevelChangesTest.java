@@ -1,0 +1,218 @@
+package io.tidemark.internal.controller.config;
+
+import static io.tidemark.internal.controller.ControllerFixture.SECOND;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.ControllerFixture;
+import io.tidemark.internal.controller.ControllerSettings;
+import io.tidemark.internal.controller.decision.ControllerInput;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.BrokerFixtures;
+import io.tidemark.internal.metadata.MetadataBatchCodec;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.MetadataRecordCodec;
+import io.tidemark.internal.metadata.MetadataSnapshotCodec;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterSettings;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RaiseLevel;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.SettingsOwner;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.internal.version.FeatureLevel;
+import io.tidemark.internal.version.UnsupportedFeatureLevelException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class FeatureLevelChangesTest {
+  private static final BuildVersion OLD = new BuildVersion("1.0", 1, 1);
+  private static final BuildVersion NEW = new BuildVersion("2.0", 1, 2);
+  private static final List<Voter> VOTERS =
+      Stream.of(1, 2, 3).map(id -> new Voter(id, new UUID(id, 0), "host" + id + ":1")).toList();
+
+  private ControllerFixture controller = new ControllerFixture(ControllerSettings.DEFAULT, NEW, 1);
+  private int starts;
+
+  private ControllerResponse register(int id, BuildVersion build) {
+    return controller.register(
+        BrokerFixtures.running(build, ControllerFixture.registration(id, ++starts, true, id)));
+  }
+
+  private void run(BuildVersion build, int... ids) {
+    for (int id : ids) {
+      assertEquals(ErrorCode.NONE, register(id, build).error());
+      controller.beat(id);
+    }
+  }
+
+  private int levelAfter(long nanos) {
+    controller.now += nanos;
+    controller.send(new ControllerInput.CheckLevel(VOTERS));
+    return controller.image.versions().level().number();
+  }
+
+  @Test
+  void a_new_cluster_starts_at_the_highest_level_of_all_its_voters() {
+    for (BuildVersion last : List.of(OLD, NEW)) {
+      controller = new ControllerFixture(ControllerSettings.DEFAULT, NEW, 0);
+      run(NEW, 1, 2);
+      assertEquals(0, levelAfter(SECOND));
+      assertTrue(controller.error(AlterSettings.pauseMoves(true)).isRetriable());
+
+      run(last, 3);
+      assertEquals(last.maxLevel(), levelAfter(0));
+    }
+  }
+
+  @Test
+  void a_new_cluster_does_not_wait_for_ever_for_a_voter() {
+    controller = new ControllerFixture(ControllerSettings.DEFAULT, NEW, 0);
+    run(NEW, 1, 2);
+
+    assertEquals(2, levelAfter(FeatureLevelChanges.FIRST_NODES_NANOS));
+  }
+
+  @Test
+  void upgraded_nodes_write_no_new_record_and_can_roll_back_until_the_level_is_raised() {
+    run(NEW, 1, 2, 3);
+    assertEquals(1, levelAfter(100 * SECOND));
+    int batches = controller.batches.size();
+
+    assertEquals(
+        "this AlterSettings needs feature level 2, but the cluster is at level 1; upgrade all nodes, and then run 'tidemark raise-level'",
+        controller.message(AlterSettings.pauseMoves(true)));
+    assertEquals(batches, controller.batches.size());
+    run(OLD, 2);
+  }
+
+  @Test
+  void a_restore_writes_no_record_before_its_level() {
+    controller.send(
+        new ControllerInput.Decide(
+            -7,
+            changes -> {
+              changes.add(new MetadataRecord.SettingsChanged(SettingsOwner.ALL_USERS, Map.of()));
+              return new ControllerResponse.Done(ErrorCode.NONE);
+            }));
+
+    assertEquals(ErrorCode.UNSUPPORTED_VERSION, controller.replies.get(-7L).error());
+    assertEquals(List.of(), controller.batches);
+  }
+
+  @Test
+  void a_raised_level_allows_the_new_record_and_keeps_the_old_build_out() {
+    run(NEW, 1, 2, 3);
+    ControllerResponse raised = new ControllerResponse.LevelRaised(ErrorCode.NONE, 2);
+
+    assertEquals(raised, controller.ask(new RaiseLevel()));
+    assertEquals(raised, controller.ask(new RaiseLevel()));
+    assertEquals(ErrorCode.NONE, controller.error(AlterSettings.pauseMoves(true)));
+    assertEquals(
+        new ControllerResponse.Failed(
+            ErrorCode.UNSUPPORTED_VERSION,
+            "Tidemark 1.0 supports only level 1, but the cluster is at feature level 2. Run Tidemark 0.1.0, or a later version that supports level 2"),
+        register(2, OLD));
+    assertEquals(NEW, controller.image.versions().of(2));
+  }
+
+  @Test
+  void a_build_that_has_dropped_the_clusters_level_learns_which_level_to_raise_to() {
+    ControllerResponse refusal = register(1, new BuildVersion("3.0", 2, 3));
+
+    assertTrue(
+        refusal.toString().contains("raise the level to 2 before you upgrade"), refusal::toString);
+  }
+
+  @Test
+  void an_old_node_holds_the_level_back_until_it_is_unregistered() {
+    run(NEW, 1, 2);
+    run(OLD, 3);
+    controller.die(3);
+    assertTrue(controller.message(new RaiseLevel()).contains("node 3 runs Tidemark 1.0"));
+
+    controller.now += 10 * SECOND;
+    assertEquals(ErrorCode.NONE, controller.error(new ControllerRequest.UnregisterBroker(3)));
+    assertEquals(ErrorCode.NONE, controller.error(new RaiseLevel()));
+  }
+
+  @Test
+  void a_node_that_stops_or_is_down_holds_the_level_back_because_it_may_be_rolling_back() {
+    run(NEW, 1, 2, 3);
+    controller.leave(3);
+    assertTrue(controller.message(new RaiseLevel()).contains("node 3 is not in service"));
+
+    controller.die(3);
+    assertTrue(controller.message(new RaiseLevel()).contains("node 3 is not in service"));
+  }
+
+  @Test
+  void a_controller_that_was_rolled_back_does_not_trust_its_last_registration() {
+    controller = new ControllerFixture(ControllerSettings.DEFAULT, OLD, 1);
+    run(NEW, 1, 2, 3);
+
+    assertTrue(controller.message(new RaiseLevel()).contains("the controller runs Tidemark 1.0"));
+  }
+
+  @Test
+  void the_level_rises_by_itself_after_the_set_time_without_a_roll_back_or_an_absent_node() {
+    ControllerSettings usual = ControllerSettings.DEFAULT;
+    controller =
+        new ControllerFixture(
+            new ControllerSettings(
+                usual.sessionTimeout(),
+                10,
+                usual.leaderBalanceInterval(),
+                Map.of(),
+                usual.healing(),
+                Duration.ofSeconds(10)),
+            NEW,
+            1);
+    run(NEW, 1, 2, 3);
+    assertEquals(1, levelAfter(0));
+    run(OLD, 3);
+    assertEquals(1, levelAfter(9 * SECOND));
+    run(NEW, 3);
+    assertEquals(1, levelAfter(0));
+    assertEquals(1, levelAfter(9 * SECOND));
+    controller.die(2);
+    assertEquals(1, levelAfter(SECOND));
+
+    run(NEW, 2);
+    assertEquals(2, levelAfter(0));
+  }
+
+  @Test
+  void a_snapshot_begins_with_the_level_and_keeps_the_builds() {
+    run(NEW, 1);
+    run(OLD, 2);
+    ByteBuffer snapshot = MetadataSnapshotCodec.of(controller.image);
+
+    assertEquals(controller.image.versions(), MetadataSnapshotCodec.load(snapshot, 9).versions());
+    assertEquals(
+        ByteBuffer.wrap(
+            MetadataRecordCodec.encode(new MetadataRecord.FeatureLevelSet(FeatureLevel.of(1)))),
+        RecordBatch.at(snapshot, snapshot.position()).records().iterator().next().value());
+  }
+
+  @Test
+  void a_node_stops_reading_the_metadata_at_a_level_above_its_own() {
+    FeatureLevel later = new FeatureLevel(BuildVersion.CURRENT.maxLevel() + 1, "99.0.0");
+    ByteBuffer batch =
+        MetadataBatchCodec.batchOf(List.of(new MetadataRecord.FeatureLevelSet(later)), 0);
+
+    Exception refusal =
+        assertThrows(
+            UnsupportedFeatureLevelException.class,
+            () -> MetadataBatchCodec.change(MetadataImage.EMPTY, batch, 1));
+    assertTrue(refusal.getMessage().contains("Run Tidemark 99.0.0"), refusal::getMessage);
+  }
+}

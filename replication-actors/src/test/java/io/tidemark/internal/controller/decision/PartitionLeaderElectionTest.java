@@ -1,0 +1,181 @@
+package io.tidemark.internal.controller.decision;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.metadata.BrokerFixtures;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.metadata.TopicConfig;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class PartitionLeaderElectionTest {
+  private static final TopicConfig SAFE = new TopicConfig(2, false, 1 << 20, -1, -1, -1);
+  private static final TopicConfig UNCLEAN = new TopicConfig(2, true, 1 << 20, -1, -1, -1);
+
+  @Test
+  void the_first_live_member_of_the_isr_in_assignment_order_leads() {
+    PartitionState before = state(List.of(1, 2, 3), List.of(1, 2, 3), List.of(), 1);
+    PartitionState after = election(SAFE, 2, 3).leave(before, Set.of(1), true).orElseThrow();
+    assertEquals(2, after.leader());
+    assertEquals(List.of(2, 3), after.isr());
+    assertEquals(List.of(), after.elr());
+    assertEquals(6, after.leaderEpoch());
+    assertEquals(9, after.partitionEpoch());
+  }
+
+  @Test
+  void a_replica_that_leaves_an_isr_below_min_isr_stays_eligible() {
+    PartitionState before = state(List.of(1, 2, 3), List.of(1, 2), List.of(), 1);
+    PartitionState after = election(SAFE, 1, 3).leave(before, Set.of(2), true).orElseThrow();
+    assertEquals(List.of(1), after.isr());
+    assertEquals(List.of(2), after.elr());
+    assertEquals(5, after.leaderEpoch(), "the leader stays, so does its epoch");
+  }
+
+  @Test
+  void the_last_member_of_the_isr_becomes_eligible_and_the_partition_leaderless() {
+    PartitionState before = state(List.of(1, 2, 3), List.of(1), List.of(2), 1);
+    PartitionState after = election(SAFE, 3).leave(before, Set.of(1), true).orElseThrow();
+    assertEquals(List.of(), after.isr());
+    assertEquals(List.of(1, 2), after.elr());
+    assertEquals(PartitionState.NO_LEADER, after.leader());
+    assertEquals(6, after.leaderEpoch());
+  }
+
+  @Test
+  void an_eligible_replica_leads_when_the_isr_is_empty() {
+    PartitionState before = state(List.of(1, 2, 3), List.of(), List.of(1, 2), -1);
+    PartitionState after = election(SAFE, 2, 3).elect(before).orElseThrow();
+    assertEquals(2, after.leader());
+    assertEquals(List.of(2), after.isr());
+    assertEquals(List.of(1), after.elr());
+  }
+
+  @Test
+  void a_min_isr_of_one_empties_the_elr_as_soon_as_a_leader_is_elected() {
+    PartitionState before = state(List.of(1, 2), List.of(), List.of(1, 2), -1);
+    PartitionState after =
+        election(new TopicConfig(1, false, 1 << 20, -1, -1, -1), 2).elect(before).orElseThrow();
+    assertEquals(List.of(2), after.isr());
+    assertEquals(List.of(), after.elr());
+  }
+
+  @Test
+  void the_elr_is_emptied_when_the_isr_has_min_isr_members_again() {
+    PartitionState before = state(List.of(1, 2, 3), List.of(1), List.of(2), 1);
+    PartitionState after = election(SAFE, 1, 3).alter(before, Set.of(1, 3), false);
+    assertEquals(List.of(1, 3), after.isr());
+    assertEquals(List.of(), after.elr());
+  }
+
+  @Test
+  void no_leader_is_elected_without_a_live_member_of_the_isr_or_elr() {
+    PartitionState before = state(List.of(1, 2, 3), List.of(), List.of(1), -1);
+    assertEquals(Optional.empty(), election(SAFE, 2, 3).elect(before));
+  }
+
+  @Test
+  void an_unclean_election_forgets_the_elr_and_marks_recovery() {
+    PartitionState before = state(List.of(1, 2, 3), List.of(), List.of(1), -1);
+    assertEquals(Optional.empty(), election(UNCLEAN, 2, 3).elect(before), "not without asking");
+    assertEquals(List.of(2, 3), election(UNCLEAN, 2, 3).uncleanCandidates(before));
+    assertEquals(List.of(), election(SAFE, 2, 3).uncleanCandidates(before));
+    PartitionState after = election(UNCLEAN, 2, 3).electUncleanly(before, 2);
+    assertEquals(2, after.leader());
+    assertEquals(List.of(2), after.isr());
+    assertEquals(List.of(), after.elr());
+    assertEquals(true, after.recovering());
+  }
+
+  @Test
+  void a_clean_candidate_is_preferred_to_an_unclean_election() {
+    PartitionState before = state(List.of(1, 2, 3), List.of(), List.of(3), -1);
+    PartitionState after = election(UNCLEAN, 1, 2, 3).elect(before).orElseThrow();
+    assertEquals(3, after.leader());
+    assertEquals(false, after.recovering());
+  }
+
+  @Test
+  void a_replica_leaves_isr_and_elr_after_an_unclean_restart() {
+    PartitionState before = state(List.of(1, 2, 3), List.of(1), List.of(2), 1);
+    PartitionState leader = election(SAFE, 3).leave(before, Set.of(1), false).orElseThrow();
+    assertEquals(List.of(), leader.isr());
+    assertEquals(List.of(2), leader.elr());
+    PartitionState both = election(SAFE, 3).leave(leader, Set.of(2), false).orElseThrow();
+    assertEquals(List.of(), both.elr());
+    assertEquals(leader.leaderEpoch(), both.leaderEpoch(), "it was leaderless before");
+  }
+
+  @Test
+  void the_last_member_keeps_leading_while_it_shuts_down() {
+    PartitionState before = state(List.of(1, 2), List.of(1), List.of(), 1);
+    Map<Integer, RegisteredBroker> brokers = brokers(2);
+    brokers.put(1, broker(1, false).withShuttingDown());
+    assertEquals(
+        Optional.empty(), new PartitionLeaderElection(brokers, UNCLEAN).handOver(before, 1));
+  }
+
+  @Test
+  void a_last_member_that_shuts_down_hands_over_to_a_live_eligible_replica() {
+    PartitionState before = state(List.of(1, 2), List.of(1), List.of(2), 1);
+    Map<Integer, RegisteredBroker> brokers = brokers(2);
+    brokers.put(1, broker(1, false).withShuttingDown());
+    PartitionState after =
+        new PartitionLeaderElection(brokers, SAFE).handOver(before, 1).orElseThrow();
+    assertEquals(2, after.leader());
+    assertEquals(List.of(2), after.isr());
+    assertEquals(List.of(1), after.elr());
+  }
+
+  @Test
+  void the_replication_factor_caps_min_isr() {
+    PartitionState before = state(List.of(1), List.of(1), List.of(), 1);
+    PartitionState after = election(SAFE).leave(before, Set.of(1), true).orElseThrow();
+    assertEquals(List.of(1), after.elr());
+    PartitionState back = election(SAFE, 1).elect(after).orElseThrow();
+    assertEquals(List.of(1), back.isr());
+    assertEquals(List.of(), back.elr());
+  }
+
+  private static PartitionState state(
+      List<Integer> replicas, List<Integer> isr, List<Integer> elr, int leader) {
+    return new PartitionState(replicas, isr, elr, leader, 5, 8, false);
+  }
+
+  private static PartitionLeaderElection election(TopicConfig config, int... live) {
+    return new PartitionLeaderElection(brokers(live), config);
+  }
+
+  private static Map<Integer, RegisteredBroker> brokers(int... live) {
+    Map<Integer, RegisteredBroker> brokers = new HashMap<>();
+    for (int id = 1; id <= 3; id++) {
+      brokers.put(id, broker(id, true));
+    }
+    for (int id : live) {
+      brokers.put(id, broker(id, false));
+    }
+    return brokers;
+  }
+
+  private static RegisteredBroker broker(int id, boolean fenced) {
+    return BrokerFixtures.broker(
+        id,
+        id,
+        new UUID(id, 1),
+        new UUID(id, 0),
+        "h:1",
+        0,
+        "",
+        1 << 20,
+        fenced,
+        false,
+        false,
+        false);
+  }
+}

@@ -1,0 +1,661 @@
+package io.tidemark.internal.controller.healing;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.sun.management.ThreadMXBean;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.controller.ControllerFixture;
+import io.tidemark.internal.controller.ControllerSettings;
+import io.tidemark.internal.controller.decision.ControllerInput;
+import io.tidemark.internal.controller.decision.PlannerMutant;
+import io.tidemark.internal.controller.placement.ReassignmentPlan;
+import io.tidemark.internal.controller.placement.ReassignmentPlan.Obstacle;
+import io.tidemark.internal.controller.placement.ReassignmentPlanner;
+import io.tidemark.internal.controller.recovery.BackupChanges;
+import io.tidemark.internal.controller.recovery.ForcedQuorumRecovery;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.BrokerFixtures;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.MetadataSnapshotCodec;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterSettings;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.DrainBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ReportDisk;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicRestored;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.function.Executable;
+
+class SelfHealingTest {
+  private static final Duration HEAL_AFTER = HealingSettings.DEFAULT.healAfter();
+  private static final Duration BALANCE_AFTER = HealingSettings.DEFAULT.balanceAfter();
+
+  private final ControllerFixture cluster = ControllerFixture.withBrokers(1, 2, 3);
+
+  private void succeeds(ControllerRequest request) {
+    assertEquals(ErrorCode.NONE, cluster.error(request));
+  }
+
+  private void create(String name, int partitions, int replicas) {
+    succeeds(new CreateTopic(cluster.topicId(), name, partitions, replicas, Map.of()));
+  }
+
+  private void healAfter(Duration time) {
+    cluster.heal();
+    cluster.now += time.toNanos();
+    cluster.heal();
+  }
+
+  /** Fails if the moves never end. */
+  private void settle() {
+    for (int round = 0; round < 100; round++) {
+      cluster.catchUp();
+      healAfter(BALANCE_AFTER);
+      ReassignmentPlan plan = plan();
+      if (round > 3 && plan.moves().isEmpty() && plan.running() == 0) {
+        return;
+      }
+    }
+    throw new AssertionError("not at rest: " + plan());
+  }
+
+  private List<Integer> replicasOn(int... nodes) {
+    return IntStream.of(nodes).mapToObj(it -> cluster.image.partitionsOn(it).size()).toList();
+  }
+
+  private List<Integer> voters() {
+    return cluster.voters.stream().map(Voter::id).sorted().toList();
+  }
+
+  private ReassignmentPlan plan() {
+    return cluster.planner.apply(cluster.image);
+  }
+
+  private Map<Obstacle, Integer> waiting() {
+    return plan().waiting();
+  }
+
+  private void startInRack(int id, String rack) {
+    cluster.register(
+        BrokerFixtures.registration(
+            id,
+            new UUID(id, 7),
+            new UUID(id, 0),
+            null,
+            "host" + id + ":1",
+            0,
+            rack,
+            1 << 20,
+            true,
+            List.of()));
+    cluster.beat(id);
+  }
+
+  @Test
+  void any_cluster_that_grows_ends_with_replicas_and_leaders_even_within_one() {
+    growsEvenly(Long.getLong("tidemark.healing.seed", System.nanoTime()));
+  }
+
+  private void growsEvenly(long seed) {
+    Random random = new Random(seed);
+    for (int topic = 1 + random.nextInt(6); topic > 0; topic--) {
+      create("t" + topic, 1 + random.nextInt(40), 3);
+    }
+    IntStream.rangeClosed(4, 4 + random.nextInt(3)).forEach(cluster::start);
+
+    settle();
+
+    Set<Integer> nodes = cluster.image.brokers().keySet();
+    var replicas =
+        nodes.stream().mapToInt(it -> cluster.image.partitionsOn(it).size()).summaryStatistics();
+    var leaders =
+        nodes.stream()
+            .mapToLong(
+                node ->
+                    cluster.image.partitions().values().stream()
+                        .filter(it -> it.replicas().get(0).equals(node))
+                        .count())
+            .summaryStatistics();
+    assertTrue(replicas.getMax() - replicas.getMin() <= 1, replicas + ", seed " + seed);
+    assertTrue(leaders.getMax() - leaders.getMin() <= 1, leaders + ", seed " + seed);
+  }
+
+  @Test
+  void a_node_in_a_crash_loop_is_replaced_and_gets_replicas_only_after_the_loop() {
+    cluster.start(4);
+    create("orders", 8, 3);
+    for (int start = 2; start < 8; start++) {
+      cluster.die(4);
+      healAfter(Duration.ofMinutes(5));
+      cluster.restart(4, start, true);
+      healAfter(Duration.ofMinutes(1));
+      cluster.catchUp();
+    }
+    assertEquals(List.of(0), replicasOn(4));
+
+    healAfter(HEAL_AFTER);
+    settle();
+    assertEquals(List.of(6), replicasOn(4));
+  }
+
+  @Test
+  void absences_with_long_runs_between_them_do_not_add_up() {
+    for (int start = 2; start < 5; start++) {
+      cluster.die(3);
+      healAfter(HEAL_AFTER.minusSeconds(1));
+      assertEquals(List.of(), cluster.warnings);
+      cluster.restart(3, start, true);
+      healAfter(HEAL_AFTER.dividedBy(2));
+    }
+  }
+
+  @Test
+  void a_new_controller_of_a_large_cluster_pauses_before_its_first_plan() {
+    create("orders", 1_000, 3);
+    List<MetadataImage> planned = new ArrayList<>();
+    cluster.planner =
+        image -> {
+          planned.add(image);
+          return ReassignmentPlanner.plan(image);
+        };
+
+    cluster.heal();
+    assertEquals(0, planned.size());
+
+    healAfter(Duration.ofSeconds(1));
+    assertEquals(1, planned.size());
+  }
+
+  @Test
+  void a_plan_for_a_cluster_at_rest_allocates_little_for_each_partition() {
+    create("orders", 999, 3);
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    plan();
+
+    long before = threads.getCurrentThreadAllocatedBytes();
+    plan();
+
+    long each = (threads.getCurrentThreadAllocatedBytes() - before) / 999;
+    assertTrue(each < 1_000, each + " bytes");
+  }
+
+  @Test
+  void balance_waits_until_the_nodes_are_stable_and_runs_a_limited_number_of_moves() {
+    create("orders", 200, 3);
+    cluster.start(4);
+
+    healAfter(BALANCE_AFTER.minusSeconds(1));
+    assertEquals(List.of(0), replicasOn(4));
+    healAfter(Duration.ofSeconds(1));
+    cluster.heal();
+
+    assertEquals(List.of(ReassignmentPlan.MAX_MOVES), replicasOn(4));
+    assertEquals(Map.of(Obstacle.LIMIT, 100), waiting());
+  }
+
+  @Test
+  void paused_moves_start_when_they_are_resumed() {
+    create("orders", 4, 3);
+    cluster.start(4);
+    succeeds(AlterSettings.pauseMoves(true));
+    succeeds(new DrainBroker(1));
+
+    healAfter(BALANCE_AFTER);
+    assertEquals(List.of(0), replicasOn(4));
+    assertEquals(Set.of(Obstacle.PAUSED), waiting().keySet());
+
+    succeeds(AlterSettings.pauseMoves(false));
+    settle();
+    assertEquals(List.of(0, 4), replicasOn(1, 4));
+  }
+
+  @Test
+  void replicas_that_an_operator_chose_stay_until_the_topic_is_unpinned() {
+    succeeds(
+        new CreateTopic(
+            cluster.topicId(), "own", 2, 1, Map.of(), List.of(List.of(1), List.of(1)), false));
+    create("moved", 1, 1);
+    succeeds(new ControllerRequest.AlterPartitionReassignment("moved", 0, List.of(1)));
+    settle();
+    assertEquals(List.of(3, 0, 0), replicasOn(1, 2, 3));
+
+    succeeds(new ControllerRequest.UnpinTopic("own"));
+    settle();
+    assertEquals(List.of(2), replicasOn(1));
+  }
+
+  @Test
+  void drained_nodes_get_no_replicas_from_another_drain_a_new_topic_or_a_restart() {
+    cluster.start(4);
+    cluster.start(5);
+    create("orders", 30, 3);
+
+    succeeds(new DrainBroker(5));
+    settle();
+    cluster.restart(5, 2, true);
+    succeeds(new DrainBroker(4));
+    settle();
+    create("later", 30, 3);
+
+    assertEquals(List.of(60, 60, 60, 0, 0), replicasOn(1, 2, 3, 4, 5));
+    assertEquals(
+        ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+        cluster.error(new ControllerRequest.AlterPartitionReassignment("later", 0, List.of(4))));
+    succeeds(new ControllerRequest.ActivateBroker(4));
+    settle();
+    assertEquals(List.of(45, 0), replicasOn(4, 5));
+  }
+
+  @Test
+  void a_node_that_stays_away_loses_its_replicas_and_its_vote_and_is_then_forgotten() {
+    create("orders", 6, 3);
+    cluster.vote(1, 2, 3);
+    cluster.start(4);
+    cluster.die(3);
+
+    healAfter(HEAL_AFTER.minusSeconds(1));
+    assertEquals(List.of(6, 0), replicasOn(3, 4));
+    healAfter(Duration.ofSeconds(1));
+    assertEquals(List.of(6, 6), replicasOn(3, 4));
+    settle();
+
+    assertEquals(List.of(1, 2, 4), voters());
+    assertEquals(Set.of(1, 2, 4), cluster.image.brokers().keySet());
+    assertEquals(Map.of(), cluster.image.nodes().states());
+  }
+
+  @Test
+  void a_lost_node_that_returns_first_keeps_its_share() {
+    create("orders", 8, 3);
+    cluster.start(4);
+    cluster.die(3);
+    healAfter(HEAL_AFTER);
+
+    cluster.restart(3, 2, true);
+    cluster.image.partitions().keySet().forEach(id -> cluster.propose(id, List.of(1, 2, 3)));
+    cluster.heal();
+
+    assertEquals(4, plan().running());
+  }
+
+  @Test
+  void nothing_is_healed_while_half_of_the_nodes_are_down_unless_they_are_drained() {
+    create("orders", 6, 2);
+    cluster.start(4);
+    cluster.die(2);
+    cluster.die(3);
+
+    healAfter(HEAL_AFTER);
+    assertEquals(List.of(0), replicasOn(4));
+    assertEquals(Map.of(Obstacle.MANY_DOWN, 4, Obstacle.NO_LEADER, 2), waiting());
+
+    succeeds(new DrainBroker(2));
+    cluster.heal();
+    assertEquals(List.of(4), replicasOn(4));
+  }
+
+  @Test
+  void a_drain_keeps_the_old_replica_until_the_new_one_is_in_sync_even_if_that_one_drains_too() {
+    PartitionId orders = cluster.create("orders", 3, Map.of());
+    cluster.start(4);
+    cluster.start(5);
+    cluster.die(2);
+    succeeds(new DrainBroker(1));
+    cluster.heal();
+    cluster.catchUp();
+
+    succeeds(new DrainBroker(4));
+    cluster.heal();
+
+    assertEquals(Set.of(1, 3, 4), Set.copyOf(cluster.state(orders).isr()));
+  }
+
+  @Test
+  void a_crowded_disk_gets_no_replicas_and_a_full_one_loses_them_one_at_a_time() {
+    create("orders", 4, 3);
+    cluster.start(4);
+    succeeds(new ReportDisk(4, NodeState.Disk.of(81, 80)));
+    succeeds(new ReportDisk(1, NodeState.Disk.of(91, 80)));
+    settle();
+    assertEquals(List.of(4, 0), replicasOn(1, 4));
+
+    succeeds(new ReportDisk(4, NodeState.Disk.of(80, 80)));
+    cluster.heal();
+    cluster.heal();
+    assertEquals(List.of(1), replicasOn(4));
+  }
+
+  @Test
+  void a_full_node_that_has_fallen_out_of_sync_loses_its_replica_and_gets_no_vote() {
+    PartitionId orders = cluster.create("orders", 3, Map.of());
+    int leader = cluster.state(orders).leader();
+    int full = leader % 3 + 1;
+    cluster.start(4);
+    cluster.propose(orders, List.of(leader, 6 - leader - full));
+    succeeds(new ReportDisk(full, NodeState.Disk.FULL));
+    cluster.heal();
+    assertEquals(List.of(full), cluster.state(orders).removing());
+
+    succeeds(new ReportDisk(6 - leader - full, NodeState.Disk.FULL));
+    cluster.vote(leader);
+    succeeds(new DrainBroker(leader));
+    settle();
+    assertEquals(List.of(4), voters());
+  }
+
+  @Test
+  void copies_that_fill_a_disk_go_back_one_at_a_time_until_it_has_room() {
+    create("orders", 200, 3);
+    cluster.start(4);
+    healAfter(BALANCE_AFTER);
+
+    succeeds(new ReportDisk(4, NodeState.Disk.FULL));
+    cluster.heal();
+    cluster.heal();
+    assertEquals(List.of(ReassignmentPlan.MAX_MOVES - 2), replicasOn(4));
+
+    succeeds(new ReportDisk(4, NodeState.Disk.CROWDED));
+    settle();
+    assertEquals(List.of(ReassignmentPlan.MAX_MOVES - 2), replicasOn(4));
+  }
+
+  @Test
+  void healing_that_has_filled_a_disk_continues_on_a_new_node() {
+    create("orders", 60, 3);
+    cluster.start(4);
+    cluster.die(3);
+    healAfter(HEAL_AFTER);
+    succeeds(new ReportDisk(4, NodeState.Disk.FULL));
+    cluster.heal();
+    assertEquals(Map.of(Obstacle.DISK_FULL, 50, Obstacle.NO_SPACE, 10), waiting());
+
+    cluster.start(5);
+    IntStream.range(0, ReassignmentPlan.MAX_MOVES).forEach(step -> cluster.heal());
+
+    assertEquals(List.of(0, 60), replicasOn(4, 5));
+  }
+
+  @Test
+  void moves_to_a_node_with_failed_logs_do_not_keep_other_moves_from_starting() {
+    create("orders", 200, 3);
+    cluster.start(4);
+    healAfter(BALANCE_AFTER);
+    succeeds(
+        new ControllerRequest.ReportReplicas(
+            4, cluster.epoch(4), cluster.image.partitionsOn(4), List.of(), List.of()));
+    cluster.start(5);
+
+    healAfter(BALANCE_AFTER);
+
+    assertEquals(List.of(ReassignmentPlan.MAX_MOVES, ReassignmentPlan.MAX_MOVES), replicasOn(4, 5));
+  }
+
+  @Test
+  void a_node_with_one_failed_log_takes_a_lost_replica_if_no_other_node_can() {
+    PartitionId orders = cluster.create("orders", 3, Map.of());
+    cluster.start(4);
+    succeeds(new CreateTopic(cluster.topicId(), "own", 1, 1, Map.of(), List.of(List.of(4)), false));
+    succeeds(
+        new ControllerRequest.ReportReplicas(
+            4, cluster.epoch(4), cluster.image.partitionsOn(4), List.of(), List.of()));
+    cluster.die(3);
+
+    healAfter(HEAL_AFTER);
+
+    assertEquals(List.of(4), cluster.state(orders).adding());
+  }
+
+  @Test
+  void replicas_spread_over_a_new_rack_and_balance_does_not_undo_that() {
+    IntStream.of(1, 2, 3).forEach(id -> startInRack(id, "a"));
+    create("orders", 12, 2);
+    startInRack(4, "b");
+
+    settle();
+
+    assertEquals(List.of(4, 4, 4, 12), replicasOn(1, 2, 3, 4));
+  }
+
+  @Test
+  void a_node_without_storage_gets_nothing_takes_no_id_with_replicas_and_is_forgotten() {
+    cluster.vote(1, 2, 3);
+    cluster.register(BrokerFixtures.withoutStorage(ControllerFixture.registration(4, 1, true, 4)));
+    cluster.beat(4);
+    create("orders", 8, 3);
+    cluster.die(3);
+    healAfter(HEAL_AFTER);
+    settle();
+
+    assertEquals(List.of(0), replicasOn(4));
+    assertEquals(List.of(1, 2, 3), voters());
+    assertEquals(Map.of(Obstacle.NO_NODE, 8), waiting());
+    assertEquals(
+        ErrorCode.DUPLICATE_BROKER_REGISTRATION,
+        cluster.error(
+            BrokerFixtures.withoutStorage(ControllerFixture.registration(3, 2, true, 33))));
+
+    cluster.leave(4);
+    cluster.die(4);
+    healAfter(ControllerSettings.DEFAULT.sessionTimeout().multipliedBy(2));
+    assertEquals(Set.of(1, 2, 3), cluster.image.brokers().keySet());
+  }
+
+  @Test
+  void a_failed_node_without_storage_is_forgotten_only_after_others_could_revoke_its_lease() {
+    cluster.register(BrokerFixtures.withoutStorage(ControllerFixture.registration(4, 1, true, 4)));
+    cluster.beat(4);
+    cluster.die(4);
+
+    healAfter(HealingSettings.DEFAULT.forgetAfter().minusSeconds(1));
+    succeeds(new ControllerRequest.RevokeLease(4, 1, cluster.image.nextOffset()));
+
+    healAfter(Duration.ofSeconds(1));
+    assertEquals(Set.of(1, 2, 3), cluster.image.brokers().keySet());
+  }
+
+  @Test
+  void a_voter_with_a_new_directory_votes_again_also_if_the_controller_changes_midway() {
+    cluster.vote(1, 2, 3);
+    cluster.die(3);
+    cluster.register(3, 2, false, 33);
+    cluster.beat(3);
+
+    cluster.heal();
+    cluster.heal();
+    assertEquals(List.of(1, 2), voters());
+    cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
+    cluster.heal();
+    cluster.heal();
+
+    assertEquals(new UUID(33, 0), cluster.voters.get(2).directoryId());
+    assertEquals(NodeState.ACTIVE, cluster.image.nodes().of(3));
+  }
+
+  @Test
+  void a_draining_voter_leaves_only_after_its_successor_votes() {
+    cluster.vote(1, 2, 3);
+    succeeds(new DrainBroker(1));
+    settle();
+    assertEquals(List.of(1, 2, 3), voters());
+
+    cluster.start(4);
+    cluster.heal();
+    cluster.heal();
+    assertEquals(List.of(1, 2, 3, 4), voters());
+    cluster.heal();
+    assertEquals(List.of(2, 3, 4), voters());
+  }
+
+  @Test
+  void a_successor_that_dies_before_the_old_voter_is_removed_gives_its_vote_up() {
+    cluster.vote(1, 2, 3);
+    succeeds(new DrainBroker(1));
+    cluster.start(4);
+    cluster.heal();
+    cluster.heal();
+    cluster.die(4);
+    cluster.refusesRemovalOf = 1;
+
+    settle();
+    healAfter(HEAL_AFTER);
+
+    assertEquals(List.of(1, 2, 3), voters());
+  }
+
+  @Test
+  void a_voter_with_a_new_directory_gets_its_vote_back_when_its_successor_is_lost() {
+    cluster.vote(1, 2, 3);
+    cluster.start(4);
+    cluster.die(3);
+    healAfter(HEAL_AFTER);
+    cluster.die(4);
+    cluster.register(3, 2, false, 33);
+    cluster.beat(3);
+
+    healAfter(HEAL_AFTER);
+    settle();
+
+    assertEquals(new UUID(33, 0), cluster.voters.get(2).directoryId());
+  }
+
+  @Test
+  void only_the_brokers_in_the_settings_become_late_voters() {
+    cluster.vote(1);
+    cluster.lateVoters.addAll(List.of("host1:1", "host3:1", "host9:1"));
+
+    settle();
+
+    assertEquals(List.of(1, 3), voters());
+  }
+
+  @Test
+  void
+      after_a_forced_recovery_an_empty_node_does_not_lead_while_a_silent_one_may_have_the_records() {
+    succeeds(
+        new CreateTopic(
+            cluster.topicId(), "orders", 1, 2, Map.of(), List.of(List.of(1, 2)), false));
+    PartitionId orders = cluster.image.partitionsOf("orders").get(0);
+    cluster.vote(1, 2, 3);
+    cluster.image = ForcedQuorumRecovery.recover(cluster.image, cluster.voters, 3);
+    cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
+    cluster.register(1, 2, false, 11);
+    cluster.logEnds(1, -1, 0);
+    for (int tick = 0; tick < 300; tick++) {
+      cluster.beat(1);
+      cluster.tickAt(cluster.now + ControllerFixture.SECOND / 5);
+    }
+    assertEquals(PartitionState.NO_LEADER, cluster.state(orders).leader());
+
+    cluster.restart(2, 2, true);
+    cluster.logEnds(2, 0, 10);
+    cluster.tickAt(cluster.now + ControllerFixture.SECOND / 5);
+    cluster.tick();
+
+    assertEquals(2, cluster.state(orders).leader());
+    assertTrue(cluster.state(orders).leaderEpoch() > ForcedQuorumRecovery.EPOCH_LEAP);
+  }
+
+  @Test
+  void the_longest_log_leads_if_the_survivor_has_missed_the_end_of_a_restore() {
+    succeeds(
+        new CreateTopic(
+            cluster.topicId(), "orders", 1, 2, Map.of(), List.of(List.of(1, 2)), false));
+    PartitionId orders = cluster.image.partitionsOf("orders").get(0);
+    cluster.vote(1, 2, 3);
+    MetadataImage filling =
+        cluster.image.apply(cluster.image.nextOffset(), new TopicRestored(orders.topicId(), true));
+    cluster.image = ForcedQuorumRecovery.recover(filling, cluster.voters, 1);
+    cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
+    cluster.restart(1, 2, true);
+    cluster.restart(2, 2, true);
+    cluster.logEnds(1, 0, 10);
+    cluster.logEnds(2, 1, 20);
+    cluster.tick();
+
+    cluster.send(
+        new ControllerInput.Decide(
+            -1, BackupChanges.open(cluster.image.topicsByName().get("orders"), cluster.image)));
+    cluster.tick();
+    cluster.tick();
+
+    assertEquals(2, cluster.state(orders).leader());
+  }
+
+  /** The scenario passes with the real planner, because it is a test of its own. */
+  @TestFactory
+  Stream<DynamicTest> a_scenario_finds_each_mutant_of_the_planner() {
+    return Stream.of(PlannerMutant.values())
+        .map(
+            mutant ->
+                DynamicTest.dynamicTest(mutant.name(), () -> new SelfHealingTest().finds(mutant)));
+  }
+
+  private void finds(PlannerMutant mutant) {
+    cluster.planner = mutant.planner;
+    Executable scenario =
+        switch (mutant) {
+          case LOST_NODE_IGNORED,
+              HEALS_AT_ONCE,
+              BALANCES_WITH_NODE_DOWN,
+              OLD_REPLICA_DROPPED_FIRST ->
+              this::a_node_that_stays_away_loses_its_replicas_and_its_vote_and_is_then_forgotten;
+          case HEALS_WITH_HALF_DOWN ->
+              this::nothing_is_healed_while_half_of_the_nodes_are_down_unless_they_are_drained;
+          case DRAINED_NODE_USED ->
+              this::drained_nodes_get_no_replicas_from_another_drain_a_new_topic_or_a_restart;
+          case NODE_WITHOUT_STORAGE_USED ->
+              this::a_node_without_storage_gets_nothing_takes_no_id_with_replicas_and_is_forgotten;
+          case CROWDED_DISK_USED, FULL_DISK_KEPT ->
+              this::a_crowded_disk_gets_no_replicas_and_a_full_one_loses_them_one_at_a_time;
+          case COPIES_TO_FULL_DISK_KEPT ->
+              this::copies_that_fill_a_disk_go_back_one_at_a_time_until_it_has_room;
+          case PAUSE_IGNORED -> this::paused_moves_start_when_they_are_resumed;
+          case PINS_IGNORED ->
+              this::replicas_that_an_operator_chose_stay_until_the_topic_is_unpinned;
+          case FAILED_LOGS_IGNORED ->
+              this::moves_to_a_node_with_failed_logs_do_not_keep_other_moves_from_starting;
+          case NEW_IN_SYNC_REPLICA_DROPPED ->
+              this
+                  ::a_drain_keeps_the_old_replica_until_the_new_one_is_in_sync_even_if_that_one_drains_too;
+          case RUNNING_MOVES_NOT_COUNTED ->
+              this::balance_waits_until_the_nodes_are_stable_and_runs_a_limited_number_of_moves;
+          case USELESS_MOVE_KEPT -> this::a_lost_node_that_returns_first_keeps_its_share;
+          case RACKS_IGNORED ->
+              this::replicas_spread_over_a_new_rack_and_balance_does_not_undo_that;
+          case REPLICAS_NOT_BALANCED, LEADERS_NOT_BALANCED -> () -> growsEvenly(1);
+        };
+    assertThrows(AssertionError.class, scenario);
+  }
+
+  @Test
+  void a_snapshot_keeps_the_modes_of_nodes_and_the_settings() {
+    succeeds(new DrainBroker(1));
+    succeeds(AlterSettings.pauseMoves(true));
+    cluster.heal();
+    MetadataImage image = ForcedQuorumRecovery.recover(cluster.image, List.of(), 2);
+
+    for (MetadataImage each : List.of(cluster.image, image)) {
+      MetadataImage loaded =
+          MetadataSnapshotCodec.load(MetadataSnapshotCodec.of(each), each.nextOffset());
+      assertEquals(each.nodes(), loaded.nodes());
+      assertEquals(each.settings(), loaded.settings());
+    }
+  }
+}

@@ -1,0 +1,275 @@
+package io.tidemark.internal.controller.member;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.ControllerCore;
+import io.tidemark.internal.controller.ControllerSettings;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.MetadataRecordCodec;
+import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AddVoter;
+import io.tidemark.internal.protocol.controller.ControllerRequest.DescribeQuorum;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RemoveVoter;
+import io.tidemark.internal.protocol.controller.ControllerRequest.UnregisterBroker;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
+import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
+import io.tidemark.internal.quorum.QuorumCore;
+import io.tidemark.internal.quorum.StaleDirectoryCheck;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.quorum.model.QuorumMember;
+import io.tidemark.internal.quorum.model.QuorumSettings;
+import io.tidemark.internal.replica.PendingRequests;
+import io.tidemark.internal.replica.ScenarioDisk;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The only voter of its settings, with an empty directory. */
+class ControllerReplicaCoreTest {
+  private final ScenarioDisk disk = new ScenarioDisk();
+  private final Deque<LogEvent> writes = new ArrayDeque<>();
+  private final Deque<ByteBuffer> reads = new ArrayDeque<>();
+  private final List<Object> announced = new ArrayList<>();
+  private final List<Object> greeted = new ArrayList<>();
+  private QuorumCore quorum;
+  private ControllerReplicaCore core;
+  private long now;
+  private long generation;
+  private boolean hasGivenUp;
+
+  private interface Surroundings
+      extends ControllerPort, ControllerPort.Network, QuorumMemberDirectory {}
+
+  ControllerReplicaCoreTest() {
+    startWith("host1:1");
+  }
+
+  private void startWith(String... voters) {
+    Class<?>[] types = {Surroundings.class};
+    var all =
+        (Surroundings)
+            Proxy.newProxyInstance(
+                types[0].getClassLoader(),
+                types,
+                (it, method, with) -> called(method.getName(), with));
+    var me =
+        new QuorumMember(
+            1, new UUID(1, 0), "host1:1", List.of(voters), QuorumMember.Bootstrap.TOGETHER);
+    quorum = new QuorumCore(me, QuorumSettings.DEFAULT);
+    var controller = new ControllerCore(ControllerSettings.DEFAULT);
+    var check =
+        new StaleDirectoryCheck(
+            me.directoryId(), () -> generation, quorum::log, () -> MetadataImage.EMPTY);
+    var parts =
+        new ControllerReplicaComponents(
+            me, quorum, controller, check, new PendingRequests(), all, all, all);
+    core = new ControllerReplicaCore(parts, MetadataImage.EMPTY);
+    core.give(new QuorumInput.LogRecovered(disk.state()));
+    flush();
+  }
+
+  /** If it is elected then, it waits for a read of its log. */
+  private void waitForOthers() {
+    now += QuorumSettings.DEFAULT.aloneAfterMs() * 1_000_000L;
+    core.timePassed();
+    flush();
+    core.timePassed();
+    flush();
+  }
+
+  private static NodeIdentity peer(long generation, String address, String... voters) {
+    return new NodeIdentity(
+        new UUID(7, 7),
+        generation,
+        null,
+        2,
+        new UUID(2, 0),
+        address,
+        NodeIdentity.hashesOf(List.of(voters)),
+        9);
+  }
+
+  private void hearFromClusterWith(String... voters) {
+    hearFrom(peer(0, "host2:1", voters), false);
+  }
+
+  private void hearFrom(NodeIdentity peer, boolean invites) {
+    core.gate()
+        .greeted(
+            new HelloRequest(2, peer.directory(), peer.address(), false, invites),
+            new QuorumMessageFilter.Sender<>(peer, answer -> {}, outdated -> {}, reason -> {}));
+  }
+
+  private Object called(String method, Object[] with) {
+    switch (method) {
+      case "persist" -> writes.add((LogEvent) with[0]);
+      case "read" -> reads.add(disk.read(disk.state(), (long) with[0], (long) with[1], 1 << 20));
+      case "controllerMoved" -> announced.add(with[0]);
+      case "clusterId" -> {}
+      case "rejected" -> hasGivenUp = true;
+      case "greet" -> greeted.add(with[0]);
+      case "generation" -> {
+        return generation;
+      }
+      case "now" -> {
+        return now;
+      }
+      default -> {
+        return method.equals("decode") ? MetadataRecordCodec.decode((byte[]) with[0]) : 0L;
+      }
+    }
+    return null;
+  }
+
+  private void flush() {
+    while (!writes.isEmpty()) {
+      disk.put(writes.remove());
+      core.give(new QuorumInput.LogPersisted(disk.state()));
+    }
+  }
+
+  private ErrorCode errorOf(ControllerRequest request) {
+    List<ControllerResponse> answers = new ArrayList<>();
+    core.requested(request, answers::add);
+    return answers.get(0).error();
+  }
+
+  @Test
+  void a_leader_announces_itself_and_changes_voters_only_after_it_has_applied_its_log() {
+    waitForOthers();
+    assertFalse(announced.contains(1));
+    assertEquals(ErrorCode.NONE, errorOf(new DescribeQuorum()));
+    assertEquals(ErrorCode.NOT_CONTROLLER, errorOf(new AddVoter(2)));
+    assertEquals(ErrorCode.NOT_CONTROLLER, errorOf(new RemoveVoter(1)));
+
+    core.wasRead(reads.remove());
+
+    assertEquals(1, Collections.frequency(announced, 1));
+    assertEquals(ErrorCode.BROKER_ID_NOT_REGISTERED, errorOf(new AddVoter(2)));
+    assertEquals(ErrorCode.INVALID_REQUEST, errorOf(new RemoveVoter(1)), "the last voter");
+  }
+
+  @Test
+  void a_deposed_leader_neither_becomes_active_nor_describes_the_quorum() {
+    waitForOthers();
+    core.give(new QuorumInput.LogFailed());
+    core.wasRead(reads.remove());
+
+    assertFalse(core.isActive());
+    assertEquals(ErrorCode.NOT_CONTROLLER, errorOf(new DescribeQuorum()));
+  }
+
+  @Test
+  void only_a_broker_that_does_not_vote_can_be_unregistered() {
+    waitForOthers();
+    core.wasRead(reads.remove());
+
+    assertEquals(ErrorCode.INVALID_REQUEST, errorOf(new UnregisterBroker(1)));
+    assertEquals(ErrorCode.NONE, errorOf(new UnregisterBroker(2)));
+  }
+
+  @Test
+  void the_first_node_of_a_grown_cluster_forms_no_second_one() {
+    hearFromClusterWith("host1:1");
+    waitForOthers();
+
+    assertEquals(List.of(), disk.state().voters());
+    assertEquals(List.of("host2:1"), greeted);
+  }
+
+  @Test
+  void a_cluster_with_other_settings_does_not_keep_it_from_forming_its_own() {
+    hearFromClusterWith("host1:1", "host2:1", "host3:1");
+    waitForOthers();
+
+    assertEquals(1, disk.state().voters().size());
+    assertEquals(List.of(), greeted);
+  }
+
+  @Test
+  void a_leader_that_has_moved_is_found_by_its_announcement() {
+    var begin = new QuorumInput.BeginArrived(new BeginQuorumEpoch(1, 2, new UUID(1, 0)));
+    core.gate().answered(peer(0, "host2:1", "host1:1"), new QuorumInput.TimePassed());
+    core.gate().told(peer(0, "host2:9", "host1:1"), begin);
+
+    assertEquals("host2:9", quorum.addressOf(2));
+  }
+
+  @Test
+  void the_first_node_follows_an_invitation_of_nodes_with_newer_settings() {
+    hearFrom(peer(0, "host2:1", "host1:1", "host2:1", "host3:1"), true);
+    waitForOthers();
+
+    assertEquals(List.of(), disk.state().voters());
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({
+    "at its old address, host1:1, host4:1, true",
+    "moved and named, old:1, host1:1, true",
+    "a copy of a voter, old:1, old:1, false",
+    "a copy of another node, old:1, host4:1, false"
+  })
+  void a_survivor_at_a_new_address_greets_only_if_its_settings_name_it(
+      String who, String recorded, String listed, boolean greets) {
+    generation = 7;
+    disk.put(new LogEvent.VotersRecorded(List.of(new Voter(1, new UUID(1, 0), recorded))));
+    startWith(listed, "host2:1", "host3:1");
+    waitForOthers();
+    core.gate().greetAbsent(now);
+
+    assertEquals(greets, !greeted.isEmpty());
+  }
+
+  @Test
+  void a_recovered_stranger_cannot_claim_it() {
+    hearFrom(peer(7, "host2:1", "host1:1", "host2:1", "host3:1"), true);
+    waitForOthers();
+
+    assertEquals(1, disk.state().voters().size());
+  }
+
+  @Test
+  void a_new_node_joins_a_cluster_with_other_settings_only_on_the_word_of_most_voters() {
+    startWith("host1:1", "host2:1", "host3:1");
+    hearFromClusterWith("host2:1");
+    waitForOthers();
+    hearFromClusterWith("host2:1");
+    assertNull(core.gate().self().cluster());
+
+    hearFrom(peer(0, "host3:1", "host2:1"), false);
+    assertEquals(new UUID(7, 7), core.gate().self().cluster());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"host1:1, host2:1, false", "host1:1, successor:1, false", "other:1, other:2, true"})
+  void the_only_voter_of_the_settings_ends_no_node_whose_quorum_can_outvote_it(
+      String own, String recorded, boolean givesUp) {
+    disk.put(
+        new LogEvent.VotersRecorded(
+            List.of(
+                new Voter(1, new UUID(1, 0), own),
+                new Voter(2, new UUID(2, 1), recorded),
+                new Voter(3, new UUID(3, 0), "host3:1"))));
+    startWith("host2:1");
+
+    core.gate().rejected(peer(0, "host2:1", "host2:1"), "belongs to another cluster");
+
+    assertEquals(givesUp, hasGivenUp);
+  }
+}

@@ -1,0 +1,174 @@
+package io.tidemark.internal.controller.node;
+
+import static io.tidemark.internal.controller.ControllerFixture.SECOND;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.ControllerFixture;
+import io.tidemark.internal.controller.decision.ControllerInput;
+import io.tidemark.internal.metadata.MetadataSnapshotCodec;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.controller.ClockReading;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmSession;
+import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RevokeLease;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.LeaderStarted;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.LongSupplier;
+import org.junit.jupiter.api.Test;
+
+class BrokerLivenessTest {
+  private final ControllerFixture controller = ControllerFixture.withBrokers(1, 2);
+
+  private RegisteredBroker broker(int id) {
+    return controller.image.brokers().get(id);
+  }
+
+  private RevokeLease revocation(int broker, int heir) {
+    return new RevokeLease(broker, heir, controller.image.nextOffset());
+  }
+
+  @Test
+  void a_controller_does_not_count_its_own_pause() {
+    controller.pause(3 * SECOND);
+    controller.tick();
+    assertFalse(broker(1).fenced() || broker(2).fenced());
+
+    controller.beat(1);
+    controller.tickAt(controller.now + 2 * SECOND);
+    assertFalse(broker(1).fenced());
+    assertTrue(broker(2).fenced());
+  }
+
+  @Test
+  void a_controller_whose_ticks_are_all_late_still_fences_a_silent_broker() {
+    for (int tick = 0; tick < 11; tick++) {
+      controller.pause(SECOND);
+      controller.tick();
+    }
+
+    assertTrue(broker(1).fenced());
+  }
+
+  /** Broker 1 sends heartbeats and asks for its lease. Broker 2's lease adds metadata. */
+  private void runWithOffsets(int seconds, LongSupplier offsetOfBroker1) {
+    for (int i = 0; i < seconds; i++) {
+      controller.ask(new ConfirmSession(2, new UUID(2, 1)));
+      controller.beat(2);
+      controller.ask(
+          new Heartbeat(
+              1,
+              controller.epoch(1),
+              offsetOfBroker1.getAsLong(),
+              false,
+              List.of(),
+              ClockReading.NONE));
+      controller.ask(new ConfirmSession(1, new UUID(1, 1)));
+      controller.tickAt(controller.now + SECOND);
+    }
+  }
+
+  @Test
+  void a_broker_that_is_heard_but_reads_no_metadata_is_fenced_until_it_does() {
+    long last = controller.image.nextOffset();
+
+    runWithOffsets(6, () -> last);
+    assertTrue(broker(1).fenced());
+    assertFalse(broker(2).fenced());
+
+    controller.beat(1);
+    assertFalse(broker(1).fenced());
+  }
+
+  @Test
+  void a_broker_that_is_always_behind_but_advances_keeps_its_session() {
+    runWithOffsets(20, () -> controller.image.nextOffset() - 1);
+
+    assertTrue(
+        controller.batches.stream()
+            .flatMap(List::stream)
+            .noneMatch(MetadataRecord.BrokerFenced.class::isInstance));
+  }
+
+  @Test
+  void a_broker_that_shuts_down_keeps_its_lease_although_its_last_heartbeat_was_behind() {
+    long behind = controller.image.nextOffset() - 1;
+    controller.ask(
+        new Heartbeat(1, controller.epoch(1), behind, true, List.of(), ClockReading.NONE));
+
+    for (int second = 0; second < 10; second++) {
+      assertEquals(ErrorCode.NONE, controller.error(new ConfirmSession(1, new UUID(1, 1))));
+      controller.tickAt(controller.now + SECOND);
+    }
+
+    controller.tickAt(controller.now + 2 * SECOND);
+    assertTrue(broker(1).isSilent());
+  }
+
+  @Test
+  void a_revoked_lease_is_never_confirmed_again() {
+    controller.die(1);
+    controller.ask(revocation(1, 2));
+    controller.beat(1);
+
+    assertFalse(broker(1).fenced());
+    assertEquals(
+        ErrorCode.STALE_BROKER_EPOCH, controller.error(new ConfirmSession(1, new UUID(1, 1))));
+    var snapshot = MetadataSnapshotCodec.of(controller.image);
+    assertTrue(MetadataSnapshotCodec.load(snapshot, 99).brokers().get(1).revoked());
+  }
+
+  @Test
+  void a_broker_that_returns_before_the_revocation_keeps_its_lease() {
+    controller.die(1);
+    RevokeLease late = revocation(1, 2);
+    controller.beat(1);
+
+    assertEquals(ErrorCode.INVALID_UPDATE_VERSION, controller.error(late));
+    assertTrue(broker(1).mayHoldLease());
+  }
+
+  @Test
+  void a_revocation_from_before_an_election_is_refused() {
+    RevokeLease late = revocation(1, 2);
+    controller.image = controller.image.apply(late.metadataOffset(), new LeaderStarted(1, 2));
+    controller.send(
+        new ControllerInput.Activated(2, controller.image, controller.image.nextOffset()));
+
+    assertEquals(ErrorCode.INVALID_UPDATE_VERSION, controller.error(late));
+  }
+
+  @Test
+  void of_two_brokers_that_revoke_each_other_one_keeps_its_lease() {
+    RevokeLease second = revocation(2, 1);
+    controller.ask(revocation(1, 2));
+    controller.ask(second);
+
+    assertTrue(broker(1).revoked());
+    assertFalse(broker(2).revoked());
+  }
+
+  @Test
+  void a_late_registration_of_a_dead_process_does_not_replace_its_successor() {
+    var late = ControllerFixture.registration(1, 2, true, 1).at(controller.image.nextOffset());
+    controller.restart(1, 3, true);
+
+    assertEquals(ErrorCode.INVALID_UPDATE_VERSION, controller.error(late));
+    assertEquals(new UUID(1, 3), broker(1).incarnation());
+    assertFalse(broker(1).fenced());
+  }
+
+  @Test
+  void a_broker_that_was_silent_earlier_may_have_a_lease_when_it_is_reported_dead() {
+    controller.tickAt(controller.now + 3 * SECOND);
+    assertTrue(broker(1).isSilent());
+    controller.beat(1);
+    controller.die(1);
+
+    assertFalse(broker(1).isSilent());
+  }
+}

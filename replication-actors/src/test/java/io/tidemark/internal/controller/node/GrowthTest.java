@@ -1,0 +1,208 @@
+package io.tidemark.internal.controller.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.common.Backup;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.controller.ControllerFixture;
+import io.tidemark.internal.controller.decision.ControllerInput;
+import io.tidemark.internal.controller.decision.MetadataDecision;
+import io.tidemark.internal.controller.healing.HealingSettings;
+import io.tidemark.internal.controller.recovery.BackupChanges;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.MetadataSnapshotCodec;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.DrainBroker;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.Origin;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import io.tidemark.internal.protocol.metadata.Retention;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** A cluster begins with one node, and with a topic of each kind that grows. */
+class GrowthTest {
+  private final ControllerFixture cluster = ControllerFixture.withBrokers(1);
+
+  GrowthTest() {
+    cluster.vote(1);
+    cluster.heal();
+    var host = new Hosting.Host(1, cluster.image.brokers().get(1).incarnation(), Retention.NONE);
+    succeeds(new ControllerRequest.HostState(topic(TopicName.JOURNAL, 1), host));
+    succeeds(new ControllerRequest.HostState(topic(TopicName.LOCKS, 1), host));
+    succeeds(new ControllerRequest.CreateInternalTopic(TopicName.GROUPS, cluster.topicId(), 8, 1));
+    succeeds(topic("orders", 0).growingTo(3));
+    succeeds(new ControllerRequest.CreatePartitions("orders", 60, List.of(), false));
+  }
+
+  private CreateTopic topic(String name, int replicas) {
+    return new CreateTopic(cluster.topicId(), name, 1, replicas, Map.of());
+  }
+
+  private void succeeds(ControllerRequest request) {
+    assertEquals(ErrorCode.NONE, cluster.error(request));
+  }
+
+  private void start(int... nodes) {
+    IntStream.of(nodes).forEach(cluster::start);
+    settle();
+  }
+
+  /** No time passes: growth does not wait as the balance does. */
+  private void settle() {
+    for (int round = 0; round < 10; round++) {
+      cluster.heal();
+      cluster.catchUp();
+    }
+  }
+
+  private Set<Integer> replicationFactors() {
+    return cluster.image.partitions().values().stream()
+        .map(it -> it.replicationFactor())
+        .collect(Collectors.toSet());
+  }
+
+  private List<Integer> replicasOf(String topic) {
+    return cluster.state(cluster.image.partitionsOf(topic).get(0)).replicas();
+  }
+
+  private List<Integer> voters() {
+    return cluster.voters.stream().map(Voter::id).sorted().toList();
+  }
+
+  @Test
+  void replicas_follow_each_new_node_up_to_three_and_voters_go_from_one_to_three() {
+    start(2);
+    assertEquals(Set.of(2), replicationFactors());
+    assertEquals(List.of(1), voters());
+
+    start(3, 4, 5);
+    assertEquals(Set.of(3), replicationFactors());
+    assertEquals(List.of(1, 2, 3), voters());
+  }
+
+  @Test
+  void a_controller_that_starts_from_a_snapshot_knows_the_wanted_numbers() {
+    long end = cluster.image.nextOffset();
+    cluster.image = MetadataSnapshotCodec.load(MetadataSnapshotCodec.of(cluster.image), end);
+    cluster.send(new ControllerInput.Activated(2, cluster.image, end));
+
+    start(2, 3);
+
+    assertEquals(Set.of(3), replicationFactors());
+  }
+
+  @Test
+  void a_node_that_dies_while_it_copies_holds_up_no_write_and_is_replaced() {
+    cluster.start(2);
+    cluster.heal();
+    cluster.die(2);
+    settle();
+    assertEquals(Set.of(1), replicationFactors());
+
+    cluster.now += HealingSettings.DEFAULT.healAfter().toNanos();
+    start(3, 4);
+    assertEquals(Set.of(3), replicationFactors());
+    assertEquals(List.of(1, 3, 4), voters());
+  }
+
+  @Test
+  void numbers_that_an_operator_chose_stay() {
+    succeeds(topic("scratch", 1));
+    succeeds(new ControllerRequest.AlterPartitionReassignment("orders", 0, List.of(1)));
+    start(2, 3);
+    assertEquals(List.of(1), replicasOf("scratch"));
+    assertEquals(List.of(1), replicasOf("orders"));
+
+    succeeds(new ControllerRequest.UnpinTopic("orders"));
+    settle();
+    assertEquals(3, replicasOf("orders").size());
+  }
+
+  @Test
+  void drains_shrink_the_cluster_to_one_node_and_it_grows_again() {
+    start(2, 3);
+    succeeds(new DrainBroker(1));
+    succeeds(new DrainBroker(3));
+    settle();
+    assertEquals(Set.of(1), replicationFactors());
+    assertEquals(List.of(2), replicasOf("orders"));
+    assertEquals(List.of(2), voters());
+    assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, cluster.error(new DrainBroker(2)));
+
+    start(4, 5);
+    assertEquals(Set.of(3), replicationFactors());
+    assertEquals(List.of(2, 4, 5), voters());
+  }
+
+  @Test
+  void a_drain_drops_no_replica_while_another_one_is_down() {
+    start(2, 3);
+    cluster.die(2);
+    succeeds(new DrainBroker(3));
+    settle();
+
+    assertEquals(Set.of(3), replicationFactors());
+  }
+
+  @Test
+  void a_drain_never_leaves_a_topic_fewer_replicas_than_it_began_with() {
+    start(2, 3);
+    succeeds(topic("later", 0).growingTo(3));
+
+    assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, cluster.error(new DrainBroker(3)));
+  }
+
+  @Test
+  void a_vote_that_an_operator_has_removed_returns_only_when_that_node_leaves() {
+    start(2, 3, 4);
+    decide(NodeChanges.noteVote(3, true));
+    cluster.voters.removeIf(it -> it.id() == 3);
+    settle();
+    assertEquals(List.of(1, 2), voters());
+
+    succeeds(new DrainBroker(3));
+    settle();
+    assertEquals(List.of(1, 2, 4), voters());
+  }
+
+  @Test
+  void a_backup_that_one_node_restores_gets_its_replicas_back() {
+    ControllerFixture old = ControllerFixture.withBrokers(1, 2, 3);
+    PartitionId id = new PartitionId(new UUID(99, 99), 0);
+    old.ask(new CreateTopic(id.topicId(), "restored", 1, 3, Map.of()));
+    Cut cut =
+        new Cut(new Backup(new UUID(1, 1), 1, 1), old.image, Map.of(id, new Cut.Part(null, 0)));
+    decide(
+        changes -> {
+          UUID journal = cluster.image.topicsByName().get(TopicName.JOURNAL).id();
+          changes.add(new MetadataRecord.TopicDeleted(journal));
+          return new ControllerResponse.Done(ErrorCode.NONE);
+        });
+    decide(BackupChanges.seal(cut, RestoreState.NONE, Origin.NONE));
+    decide(BackupChanges.checked(cut, true));
+    decide(BackupChanges.create(cut, 1));
+    decide(BackupChanges.open(cluster.image.topicsByName().get("restored"), cluster.image));
+    assertEquals(List.of(1), replicasOf("restored"));
+
+    start(2, 3);
+
+    assertEquals(Set.of(3), replicationFactors());
+  }
+
+  private void decide(MetadataDecision decision) {
+    cluster.replies.clear();
+    cluster.send(new ControllerInput.Decide(-1, decision));
+  }
+}

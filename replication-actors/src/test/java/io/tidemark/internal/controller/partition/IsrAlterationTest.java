@@ -1,0 +1,208 @@
+package io.tidemark.internal.controller.partition;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.controller.ControllerFixture;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartitions;
+import io.tidemark.internal.protocol.controller.ControllerRequest.IsrMember;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.ControllerResponse.PartitionAltered;
+import io.tidemark.internal.protocol.controller.ControllerResponse.PartitionsAltered;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class IsrAlterationTest {
+  private final ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3, 4);
+  private PartitionId partition;
+  private AlterPartition good;
+  private int leader;
+  private int follower;
+  private int outsider;
+
+  @BeforeEach
+  void aPartitionOfThreeReplicas() {
+    partition = controller.create("orders", 3, Map.of());
+    PartitionState state = controller.state(partition);
+    leader = state.leader();
+    follower = state.replicas().get(1);
+    outsider =
+        List.of(1, 2, 3, 4).stream().filter(id -> !state.replicas().contains(id)).findFirst().get();
+    good = controller.proposal(partition, List.of(leader, follower));
+  }
+
+  @Test
+  void a_valid_proposal_is_written_and_answered_with_the_new_state() {
+    int before = controller.state(partition).partitionEpoch();
+    PartitionAltered answer = (PartitionAltered) controller.ask(good);
+    assertEquals(controller.state(partition), answer.state());
+    assertEquals(List.of(leader, follower), answer.state().isr());
+    assertEquals(before + 1, answer.state().partitionEpoch());
+  }
+
+  @Test
+  void a_proposal_of_the_current_isr_fences_older_proposals() {
+    PartitionState before = controller.state(partition);
+    AlterPartition present = controller.proposal(partition, before.isr());
+
+    assertEquals(ErrorCode.NONE, controller.error(present));
+
+    assertEquals(before.isr(), controller.state(partition).isr());
+    assertEquals(ErrorCode.INVALID_UPDATE_VERSION, controller.error(good));
+  }
+
+  @Test
+  void an_unknown_partition_is_rejected() {
+    PartitionId other = new PartitionId(new UUID(9, 8), 0);
+    assertEquals(
+        ErrorCode.UNKNOWN_TOPIC_ID,
+        controller.error(
+            new AlterPartition(
+                other,
+                leader,
+                good.brokerEpoch(),
+                good.leaderEpoch(),
+                good.partitionEpoch(),
+                good.isr(),
+                false)));
+  }
+
+  @Test
+  void an_older_leader_epoch_is_fenced() {
+    controller.die(leader);
+    assertEquals(ErrorCode.FENCED_LEADER_EPOCH, controller.error(good));
+  }
+
+  @Test
+  void s26_a_leader_that_is_newer_than_the_controller_is_sent_to_the_new_one() {
+    assertEquals(ErrorCode.NOT_CONTROLLER, controller.error(withEpochs(1, 0)));
+    assertEquals(ErrorCode.NOT_CONTROLLER, controller.error(withEpochs(0, 1)));
+    assertEquals(ErrorCode.NONE, controller.error(good));
+  }
+
+  @Test
+  void a_proposal_from_a_follower_is_rejected() {
+    AlterPartition others =
+        new AlterPartition(
+            partition,
+            follower,
+            controller.epoch(follower),
+            good.leaderEpoch(),
+            good.partitionEpoch(),
+            good.isr(),
+            false);
+    assertEquals(ErrorCode.INVALID_REQUEST, controller.error(others));
+  }
+
+  @Test
+  void a_proposal_from_another_incarnation_of_the_leader_is_rejected_as_stale() {
+    AlterPartition stale =
+        new AlterPartition(
+            partition,
+            leader,
+            good.brokerEpoch() - 1,
+            good.leaderEpoch(),
+            good.partitionEpoch(),
+            good.isr(),
+            false);
+    assertEquals(ErrorCode.STALE_BROKER_EPOCH, controller.error(stale));
+  }
+
+  @Test
+  void s25_a_retry_after_a_lost_response_is_rejected_as_outdated() {
+    assertEquals(ErrorCode.NONE, controller.error(good));
+    PartitionState applied = controller.state(partition);
+    assertEquals(ErrorCode.INVALID_UPDATE_VERSION, controller.error(good));
+    assertEquals(applied, controller.state(partition));
+  }
+
+  @Test
+  void a_proposed_isr_must_be_a_set_of_replicas_that_contains_the_leader() {
+    assertEquals(ErrorCode.INVALID_REQUEST, controller.propose(partition, List.of()));
+    assertEquals(ErrorCode.INVALID_REQUEST, controller.propose(partition, List.of(follower)));
+    assertEquals(ErrorCode.INVALID_REQUEST, controller.propose(partition, List.of(leader, leader)));
+    assertEquals(
+        ErrorCode.INVALID_REQUEST, controller.propose(partition, List.of(leader, outsider)));
+  }
+
+  @Test
+  void a_fenced_broker_does_not_join_the_isr() {
+    controller.die(follower);
+    assertEquals(
+        ErrorCode.INELIGIBLE_REPLICA, controller.propose(partition, List.of(leader, follower)));
+  }
+
+  @Test
+  void s28_an_expansion_that_cites_an_older_incarnation_is_ineligible() {
+    long seen = controller.epoch(follower);
+    controller.restart(follower, 2, true);
+    AlterPartition now = controller.proposal(partition, List.of(leader, follower));
+    AlterPartition citesOld =
+        new AlterPartition(
+            partition,
+            leader,
+            now.brokerEpoch(),
+            now.leaderEpoch(),
+            now.partitionEpoch(),
+            List.of(new IsrMember(leader, now.brokerEpoch()), new IsrMember(follower, seen)),
+            false);
+    assertEquals(ErrorCode.INELIGIBLE_REPLICA, controller.error(citesOld));
+    assertEquals(ErrorCode.NONE, controller.error(now));
+  }
+
+  @Test
+  void a_leader_that_did_not_start_uncleanly_cannot_claim_recovery() {
+    AlterPartition recovering =
+        new AlterPartition(
+            partition,
+            leader,
+            good.brokerEpoch(),
+            good.leaderEpoch(),
+            good.partitionEpoch(),
+            List.of(new IsrMember(leader, good.brokerEpoch())),
+            true);
+    assertEquals(ErrorCode.INVALID_REQUEST, controller.error(recovering));
+  }
+
+  @Test
+  void each_proposal_of_a_batch_is_decided_by_itself_and_all_changes_are_appended_together() {
+    PartitionId other = controller.create("other", 3, Map.of());
+    AlterPartition alone = controller.proposal(other, List.of(controller.state(other).leader()));
+    controller.batches.clear();
+
+    var answer =
+        (PartitionsAltered) controller.ask(new AlterPartitions(List.of(good, good, alone)));
+
+    assertEquals(
+        List.of(ErrorCode.NONE, ErrorCode.INVALID_UPDATE_VERSION, ErrorCode.NONE),
+        answer.answers().stream().map(ControllerResponse::error).toList());
+    assertEquals(List.of(2), controller.batches.stream().map(List::size).toList());
+  }
+
+  @Test
+  void a_batch_with_too_many_proposals_changes_nothing() {
+    var batch = new AlterPartitions(Collections.nCopies(AlterPartitions.MAX_PROPOSALS + 1, good));
+    controller.batches.clear();
+
+    assertEquals(ErrorCode.INVALID_REQUEST, controller.error(batch));
+    assertEquals(List.of(), controller.batches);
+  }
+
+  private AlterPartition withEpochs(int leaderEpochs, int partitionEpochs) {
+    return new AlterPartition(
+        partition,
+        leader,
+        good.brokerEpoch(),
+        good.leaderEpoch() + leaderEpochs,
+        good.partitionEpoch() + partitionEpochs,
+        good.isr(),
+        false);
+  }
+}

@@ -1,0 +1,112 @@
+package io.tidemark.internal.controller.recovery;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.controller.ControllerFixture;
+import io.tidemark.internal.controller.decision.ControllerInput;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ElectLeader;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** A partition on the nodes 1 and 2 whose records no replica has any more. */
+class LostPartitionsTest {
+  private final ControllerFixture cluster = ControllerFixture.withBrokers(1, 2, 3);
+  private final PartitionId orders = new PartitionId(cluster.topicId(), 0);
+  private int run = 1;
+
+  LostPartitionsTest() {
+    cluster.ask(
+        new CreateTopic(orders.topicId(), "orders", 1, 2, Map.of(), List.of(List.of(1, 2)), false));
+    cluster.vote(1, 2, 3);
+  }
+
+  private void recoverOn(int survivor, PartitionId... removedLogs) {
+    cluster.image = ForcedQuorumRecovery.recover(cluster.image, cluster.voters, survivor);
+    cluster.send(new ControllerInput.Activated(++run, cluster.image, cluster.image.nextOffset()));
+    for (int id = 1; id <= 3; id++) {
+      cluster.restartWithout(id, run, List.of(removedLogs));
+      cluster.logEnds(id, -1, 0);
+    }
+    cluster.tick();
+  }
+
+  private void assertLostUntilAccepted() {
+    cluster.tick();
+    assertEquals(PartitionState.NO_LEADER, cluster.state(orders).leader());
+    assertTrue(cluster.image.isLost(orders));
+
+    cluster.ask(new ElectLeader("orders", 0, true));
+    cluster.tick();
+
+    assertEquals(1, cluster.state(orders).leader());
+    assertFalse(cluster.image.isLost(orders));
+  }
+
+  @Test
+  void it_stays_offline_when_all_replicas_have_new_disks() {
+    for (int id = 1; id <= 2; id++) {
+      cluster.die(id);
+    }
+    for (int id = 1; id <= 2; id++) {
+      cluster.register(id, 2, true, 10 + id);
+      cluster.beat(id);
+      cluster.logEnds(id, -1, 0);
+    }
+
+    assertLostUntilAccepted();
+  }
+
+  @Test
+  void it_stays_offline_after_a_forced_recovery() {
+    recoverOn(3);
+
+    assertLostUntilAccepted();
+  }
+
+  @Test
+  void it_stays_offline_after_a_second_recovery_on_an_empty_replica() {
+    recoverOn(3);
+    recoverOn(1);
+
+    assertLostUntilAccepted();
+  }
+
+  @Test
+  void it_stays_offline_if_the_survivor_had_not_copied_it_yet() {
+    cluster.restartWithout(1, 100, List.of(orders));
+    recoverOn(1);
+
+    assertLostUntilAccepted();
+  }
+
+  @Test
+  void it_stays_offline_if_the_log_of_the_survivor_was_removed() {
+    recoverOn(1, orders);
+
+    assertLostUntilAccepted();
+  }
+
+  @Test
+  void it_opens_when_an_old_disk_returns() {
+    recoverOn(3);
+
+    cluster.restart(2, 100, true);
+    cluster.logEnds(2, 0, 10);
+    cluster.tick();
+
+    assertEquals(2, cluster.state(orders).leader());
+  }
+
+  @Test
+  void it_opens_if_the_survivor_knows_that_it_was_empty() {
+    recoverOn(1);
+
+    assertEquals(1, cluster.state(orders).leader());
+  }
+}

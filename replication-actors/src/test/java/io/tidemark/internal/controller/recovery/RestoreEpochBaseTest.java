@@ -1,0 +1,73 @@
+package io.tidemark.internal.controller.recovery;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Backup;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.controller.ControllerFixture;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.metadata.Origin;
+import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class RestoreEpochBaseTest {
+  private static final UUID CLUSTER = new UUID(1, 1);
+  private static final PartitionId ORDERS = new PartitionId(new UUID(99, 99), 0);
+  private static final long NOON = Instant.parse("2027-03-01T12:00:00Z").toEpochMilli();
+  private static final long HOUR = 3_600_000;
+
+  private static MetadataImage original() {
+    ControllerFixture cluster = ControllerFixture.withBrokers(1);
+    cluster.ask(new CreateTopic(ORDERS.topicId(), "orders", 1, 1, Map.of()));
+    return cluster.image;
+  }
+
+  private static MetadataImage restore(MetadataImage image, long backupMs, long nowMs) {
+    Cut cut =
+        new Cut(new Backup(CLUSTER, 1, backupMs), image, Map.of(ORDERS, new Cut.Part(null, 0)));
+    Origin origin = new Origin(CLUSTER, CLUSTER, nowMs, List.of(), RestoreOrder.NONE, false);
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(ControllerFixture.withBrokers(1).image);
+    BackupChanges.seal(cut, RestoreState.NONE, origin).decide(changes);
+    BackupChanges.checked(cut, true).decide(changes);
+    BackupChanges.create(cut, 1).decide(changes);
+    return changes.image();
+  }
+
+  private static void assertLeaps(MetadataImage from, MetadataImage to) {
+    assertTrue(to.partition(ORDERS).leaderEpoch() > from.partition(ORDERS).leaderEpoch() + 1_000);
+    assertTrue(
+        to.partition(ORDERS).partitionEpoch() > from.partition(ORDERS).partitionEpoch() + 1_000);
+    assertTrue(to.nextProducerId() > from.nextProducerId() + 1_000_000);
+  }
+
+  @Test
+  void a_second_restore_leaps_over_the_first_from_any_backup() {
+    MetadataImage first = restore(original(), NOON - 9 * HOUR, NOON);
+    for (long age : List.of(1, 9, 20)) {
+      assertLeaps(first, restore(original(), NOON - age * HOUR, NOON + HOUR));
+    }
+  }
+
+  @Test
+  void the_backup_of_a_restored_cluster_can_be_restored_twice() {
+    MetadataImage first = restore(original(), NOON - HOUR, NOON);
+    MetadataImage second = restore(first, NOON, NOON + HOUR);
+    assertLeaps(first, second);
+    assertLeaps(second, restore(first, NOON, NOON + 2 * HOUR));
+  }
+
+  @Test
+  void wrong_clocks_neither_prevent_a_leap_nor_use_up_the_epochs() {
+    assertLeaps(original(), restore(original(), NOON, 0));
+    MetadataImage ahead = restore(original(), NOON, 100 * NOON);
+    assertLeaps(ahead, restore(ahead, NOON, 200 * NOON));
+  }
+}

@@ -1,0 +1,184 @@
+package io.tidemark.internal.controller.recovery;
+
+import static io.tidemark.internal.protocol.metadata.RestoreOrder.NO_CLUSTER;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Backup;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.controller.ControllerFixture;
+import io.tidemark.internal.controller.ControllerSettings;
+import io.tidemark.internal.controller.decision.ControllerInput;
+import io.tidemark.internal.controller.decision.MetadataDecision;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.BackupsImage;
+import io.tidemark.internal.metadata.BrokerFixtures;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.MetadataSnapshotCodec;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.InitProducerId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.Origin;
+import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import io.tidemark.internal.protocol.metadata.RestoreState.Phase;
+import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.internal.version.FeatureLevel;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Test;
+
+/** The controller of a new cluster whose nodes have {@code tidemark.restore.from}. */
+class StartupRestoreChangesTest {
+  private static final RestoreOrder ORDER =
+      new RestoreOrder("/store", NO_CLUSTER, Long.MAX_VALUE, false);
+  private static final Backup BACKUP = new Backup(new UUID(7, 7), 1, 1);
+  private static final Cut OF_LEVEL_1 =
+      new Cut(
+          BACKUP,
+          MetadataImage.EMPTY.apply(0, new MetadataRecord.FeatureLevelSet(FeatureLevel.of(1))),
+          Map.of());
+
+  private final ControllerFixture cluster =
+      new ControllerFixture(ControllerSettings.DEFAULT, BuildVersion.CURRENT, 0);
+  private int starts;
+  private long token;
+
+  private RegisterBroker node(int id, RestoreOrder order) {
+    return BrokerFixtures.ordering(order, ControllerFixture.registration(id, ++starts, true, id));
+  }
+
+  private void start(int id, RestoreOrder order) {
+    cluster.register(node(id, order));
+    cluster.beat(id);
+    cluster.send(new ControllerInput.CheckLevel(List.of()));
+  }
+
+  private ErrorCode decide(MetadataDecision decision) {
+    cluster.send(new ControllerInput.Decide(--token, decision));
+    return cluster.replies.get(token).error();
+  }
+
+  private ErrorCode begin(long timeMs) {
+    var restore =
+        new RestoreState(Phase.NONE, "/store", BACKUP, timeMs, RestoreState.Copy.NONE, false, 0);
+    return decide(BackupChanges.seal(OF_LEVEL_1, restore, Origin.NONE));
+  }
+
+  private void restore(RestoreOrder order) {
+    start(1, order);
+    begin(order.timeMs());
+    decide(BackupChanges.checked(OF_LEVEL_1, true));
+    decide(BackupChanges.create(OF_LEVEL_1, 1));
+    decide(BackupChanges.opened());
+  }
+
+  /** As a node with a snapshot sees it. */
+  private BackupsImage backups() {
+    return MetadataSnapshotCodec.load(
+            MetadataSnapshotCodec.of(cluster.image), cluster.image.nextOffset())
+        .backups();
+  }
+
+  @Test
+  void the_setting_of_one_node_closes_the_cluster_until_a_restart_removes_it() {
+    start(1, ORDER);
+    start(2, RestoreOrder.NONE);
+
+    assertTrue(backups().isClosed());
+    assertEquals(ErrorCode.RESTORING, cluster.error(new InitProducerId()));
+    assertEquals(
+        ErrorCode.RESTORING,
+        cluster.error(new CreateTopic(cluster.topicId(), "orders", 1, 1, Map.of())));
+
+    start(1, RestoreOrder.NONE);
+
+    assertEquals(ErrorCode.NONE, cluster.error(new InitProducerId()));
+  }
+
+  @Test
+  void a_node_without_the_setting_waits_for_the_other_voters() {
+    StartupRestoreChanges orders = new StartupRestoreChanges(0);
+    List<Voter> voters =
+        List.of(new Voter(1, new UUID(1, 0), "a:1"), new Voter(2, new UUID(2, 0), "b:1"));
+    Predicate<ControllerRequest> waits =
+        it -> orders.refusalAtFirstStart(it, cluster.image, voters, 0) != null;
+
+    assertTrue(waits.test(new InitProducerId()));
+    assertTrue(waits.test(node(1, RestoreOrder.NONE)));
+    assertFalse(waits.test(node(2, ORDER)));
+    assertTrue(waits.test(node(1, RestoreOrder.NONE)));
+    assertFalse(waits.test(node(2, RestoreOrder.NONE)));
+  }
+
+  @Test
+  void a_cluster_with_data_ignores_the_setting() {
+    start(1, RestoreOrder.NONE);
+    cluster.create("orders", 1, Map.of());
+
+    start(2, ORDER);
+
+    assertFalse(backups().isClosed());
+  }
+
+  @Test
+  void a_restart_without_the_setting_does_not_open_a_half_restored_cluster() {
+    start(1, ORDER);
+    begin(Long.MAX_VALUE);
+
+    start(1, RestoreOrder.NONE);
+
+    assertTrue(backups().isClosed());
+  }
+
+  @Test
+  void the_restore_finishes_itself_once_and_keeps_the_level_of_the_backup() {
+    restore(ORDER);
+    start(1, ORDER);
+
+    assertFalse(backups().holdsWork());
+    assertEquals(Phase.NONE, backups().restore().phase());
+    assertEquals(1, cluster.image.versions().level().number());
+  }
+
+  @Test
+  void retention_waits_after_the_restore_of_an_earlier_time() {
+    restore(new RestoreOrder("/store", NO_CLUSTER, 5, false));
+
+    assertFalse(backups().holdsWork());
+    assertEquals(Phase.OPEN, backups().restore().phase());
+  }
+
+  @Test
+  void a_command_cannot_raise_the_level_of_a_backup() {
+    start(1, RestoreOrder.NONE);
+
+    assertEquals(ErrorCode.UNSUPPORTED_VERSION, begin(Long.MAX_VALUE));
+  }
+
+  @Test
+  void a_rehearsal_outlasts_restarts_until_it_is_finished() {
+    restore(new RestoreOrder("/store", NO_CLUSTER, Long.MAX_VALUE, true));
+    start(1, RestoreOrder.NONE);
+
+    assertFalse(backups().isClosed());
+    assertTrue(backups().holdsWork());
+
+    cluster.ask(new ControllerRequest.FinishRestore());
+
+    assertFalse(backups().holdsWork());
+  }
+
+  @Test
+  void a_fork_holds_its_work_like_a_rehearsal() {
+    restore(ORDER);
+
+    assertTrue(ForcedQuorumRecovery.forked(cluster.image, new UUID(8, 8)).backups().holdsWork());
+  }
+}

@@ -1,0 +1,160 @@
+package io.tidemark.internal.controller.topic;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.ControllerFixture;
+import io.tidemark.internal.controller.healing.HealingSettings;
+import io.tidemark.internal.controller.placement.ReassignmentPlan;
+import io.tidemark.internal.controller.placement.ReassignmentPlanner;
+import io.tidemark.internal.metadata.MetadataSnapshotCodec;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterTopicConfigs;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreatePartitions;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.DeleteTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.HostState;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RemoveMachineType;
+import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.Retention;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class StateTopicChangesTest {
+  private static final String TOPIC = TopicName.MACHINES + "cart";
+
+  private final ControllerFixture cluster = ControllerFixture.withBrokers(1, 2, 3, 4, 5);
+  private int incarnations = 1;
+
+  private HostState host(int node, String topic, Retention retention) {
+    HostState request =
+        new HostState(
+            new CreateTopic(cluster.topicId(), topic, 10, 3, Map.of("min.compaction.lag.ms", "50")),
+            new Hosting.Host(node, cluster.image.brokers().get(node).incarnation(), retention));
+    assertEquals(ErrorCode.NONE, cluster.error(request));
+    return request;
+  }
+
+  private void restart(int node) {
+    cluster.die(node);
+    cluster.restart(node, ++incarnations, true);
+  }
+
+  private long deploy(int node, int version, long ms) {
+    restart(node);
+    host(node, TOPIC, new Retention(version, ms, ms));
+    long applied = topic(TOPIC).config().compaction().minLagMs();
+    assertEquals(applied, cluster.image.hosting(TOPIC).retention().idempotencyMs());
+    return applied;
+  }
+
+  private TopicImage topic(String name) {
+    return cluster.image.topicsByName().get(name);
+  }
+
+  private static AlterTopicConfigs set(String topic, String key, String value) {
+    return new AlterTopicConfigs(topic, Map.of(key, value), List.of(), false);
+  }
+
+  private void refuses(ControllerRequest request) {
+    long before = cluster.image.nextOffset();
+    assertNotEquals(ErrorCode.NONE, cluster.error(request), request.toString());
+    assertEquals(before, cluster.image.nextOffset());
+  }
+
+  private void settle() {
+    for (int round = 0; round < 20; round++) {
+      cluster.image.partitions().forEach((id, state) -> cluster.propose(id, state.replicas()));
+      cluster.now += HealingSettings.DEFAULT.balanceAfter().toNanos();
+      cluster.heal();
+    }
+    assertEquals(
+        new ReassignmentPlan(List.of(), 0, Map.of()), ReassignmentPlanner.plan(cluster.image));
+  }
+
+  @Test
+  void topic_requests_cannot_harm_machines_or_entities() {
+    for (String name : List.of(TOPIC, TopicName.JOURNAL)) {
+      refuses(new CreateTopic(cluster.topicId(), name, 1, 1, Map.of()));
+      host(1, name, new Retention(1, 50, 1));
+      refuses(new DeleteTopic(name, topic(name).id()));
+      refuses(new CreatePartitions(name, 11, List.of(), false));
+      refuses(new AlterTopicConfigs(name, Map.of(), List.of("delete.retention.ms"), false));
+      refuses(set(name, "cleanup-policy", "delete"));
+      refuses(set(name, "remote.storage.enable", "true"));
+      refuses(set(name, "min-insync-replicas", "1"));
+      refuses(set(name, "min-insync-replicas", "3"));
+      refuses(set(name, "max.compaction.lag.ms", "49"));
+      assertEquals(ErrorCode.NONE, cluster.error(set(name, "max.compaction.lag.ms", "50")));
+    }
+    refuses(set(TOPIC, "min.compaction.lag.ms", "0"));
+  }
+
+  @Test
+  void a_longer_retention_applies_at_once_and_outlasts_a_roll_back() {
+    assertEquals(0, deploy(1, 1, 0));
+    cluster.ask(set(TOPIC, "max.compaction.lag.ms", "5"));
+    assertEquals(7, deploy(1, 1, 7));
+    assertEquals(7, deploy(1, 1, 0));
+    assertEquals(30, deploy(1, 2, 30));
+    assertEquals(30, deploy(1, 1, 7));
+  }
+
+  @Test
+  void a_shorter_retention_applies_when_all_nodes_have_its_higher_version() {
+    deploy(1, 1, 30);
+    deploy(2, 1, 30);
+    assertEquals(30, deploy(1, 2, 7));
+    assertEquals(7, deploy(2, 2, 7));
+    assertEquals(30, deploy(2, 1, 30));
+  }
+
+  @Test
+  void each_partition_has_a_replica_on_a_node_that_runs_the_type() {
+    host(5, TOPIC, Retention.NONE);
+    assertEquals(10, cluster.image.partitionsOn(5).size());
+    settle();
+    assertEquals(10, cluster.image.partitionsOn(5).size());
+
+    host(4, TOPIC, Retention.NONE);
+    restart(5);
+    settle();
+    assertEquals(10, cluster.image.partitionsOn(4).size());
+
+    IntStream.rangeClosed(1, 5).forEach(it -> host(it, TOPIC, Retention.NONE));
+    settle();
+    assertEquals(6, cluster.image.partitionsOn(4).size());
+  }
+
+  @Test
+  void a_type_is_removed_only_without_hosts_and_late_requests_change_nothing() {
+    HostState first = host(1, TOPIC, Retention.NONE);
+    RemoveMachineType remove = new RemoveMachineType("cart", topic(TOPIC).id());
+    refuses(remove);
+    cluster.die(1);
+    refuses(remove);
+    restart(1);
+    assertEquals(ErrorCode.NONE, cluster.error(remove));
+    refuses(first);
+
+    HostState second = host(1, TOPIC, Retention.NONE);
+    cluster.ask(remove);
+    assertEquals(second.topic().topicId(), topic(TOPIC).id());
+    assertEquals(1, cluster.image.hosting(TOPIC).removals());
+    assertEquals(
+        cluster.image.hostings(),
+        MetadataSnapshotCodec.load(MetadataSnapshotCodec.of(cluster.image), 0).hostings());
+  }
+
+  @Test
+  void the_locks_are_never_removed() {
+    host(1, TopicName.LOCKS, Retention.NONE);
+    restart(1);
+    refuses(new RemoveMachineType("locks", topic(TopicName.LOCKS).id()));
+  }
+}

@@ -1,0 +1,222 @@
+package io.tidemark.internal.controller.topic;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.ControllerFixture;
+import io.tidemark.internal.controller.ControllerSettings;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateInternalTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class TopicCreationTest {
+  private final ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
+
+  @Test
+  void a_topic_and_all_its_partitions_are_created_in_one_batch() {
+    controller.ask(new CreateTopic(controller.topicId(), "orders", 6, 3, Map.of()));
+    assertEquals(7, controller.batches.get(controller.batches.size() - 1).size());
+    List<PartitionId> partitions = controller.image.partitionsOf("orders");
+    assertEquals(6, partitions.size());
+    for (PartitionId partition : partitions) {
+      assertEquals(3, controller.state(partition).isr().size());
+      assertEquals(
+          controller.state(partition).replicas().get(0), controller.state(partition).leader());
+      assertTrue(controller.image.partitionsOn(1).contains(partition));
+    }
+  }
+
+  @Test
+  void only_live_replicas_are_in_the_first_isr() {
+    controller.die(2);
+    PartitionId partition = controller.create("orders", 3, Map.of());
+    assertEquals(3, controller.state(partition).replicas().size());
+    assertFalse(controller.state(partition).isr().contains(2));
+  }
+
+  @Test
+  void topic_names_follow_the_rules_of_kafka() {
+    assertEquals(ErrorCode.NONE, error("a.b_c-D9", 1, 1, Map.of()));
+    assertEquals(ErrorCode.NONE, error("x".repeat(249), 1, 1, Map.of()));
+    for (String name : List.of("", ".", "..", "a b", "a/b", "ä", "x".repeat(250))) {
+      assertEquals(ErrorCode.INVALID_TOPIC_EXCEPTION, error(name, 1, 1, Map.of()), name);
+    }
+  }
+
+  @Test
+  void the_group_offsets_topic_is_created_once_internally_with_its_full_replication_factor() {
+    assertEquals(ErrorCode.INVALID_TOPIC_EXCEPTION, error(TopicName.GROUPS, 1, 1, Map.of()));
+    ControllerFixture young = ControllerFixture.withBrokers(1, 2);
+    assertEquals(
+        ErrorCode.LEADER_NOT_AVAILABLE,
+        young.ask(new CreateInternalTopic(TopicName.GROUPS, young.topicId(), 8, 3)).error());
+
+    assertEquals(
+        ErrorCode.NONE,
+        controller
+            .ask(new CreateInternalTopic(TopicName.GROUPS, controller.topicId(), 8, 3))
+            .error());
+    List<PartitionId> partitions = controller.image.partitionsOf(TopicName.GROUPS);
+    assertEquals(
+        ErrorCode.NONE,
+        controller
+            .ask(new CreateInternalTopic(TopicName.GROUPS, controller.topicId(), 8, 3))
+            .error());
+
+    assertEquals(8, partitions.size());
+    assertEquals(partitions, controller.image.partitionsOf(TopicName.GROUPS));
+    assertEquals(3, controller.state(partitions.get(0)).replicas().size());
+  }
+
+  @Test
+  void a_second_topic_with_the_same_name_is_rejected() {
+    assertEquals(ErrorCode.NONE, error("orders", 1, 1, Map.of()));
+    assertEquals(ErrorCode.TOPIC_ALREADY_EXISTS, error("orders", 1, 1, Map.of()));
+  }
+
+  @Test
+  void partition_counts_and_replication_factors_out_of_range_are_rejected() {
+    assertEquals(ErrorCode.INVALID_PARTITIONS, error("a", 0, 1, Map.of()));
+    assertEquals(ErrorCode.INVALID_PARTITIONS, error("a", 1_001, 1, Map.of()));
+    assertEquals(ErrorCode.INVALID_REPLICATION_FACTOR, error("a", 1, 0, Map.of()));
+    assertEquals(ErrorCode.INVALID_REPLICATION_FACTOR, error("a", 1, 4, Map.of()));
+  }
+
+  @Test
+  void the_partitions_of_all_topics_together_are_limited() {
+    for (int topic = 0; topic < 10; topic++) {
+      assertEquals(ErrorCode.NONE, error("t" + topic, 1_000, 1, Map.of()));
+    }
+    assertEquals(ErrorCode.INVALID_PARTITIONS, error("one-more", 1, 1, Map.of()));
+  }
+
+  @Test
+  void creating_a_topic_without_a_possible_leader_fails_with_a_retriable_error() {
+    List.of(1, 2, 3).forEach(controller::die);
+    assertEquals(ErrorCode.LEADER_NOT_AVAILABLE, error("orders", 1, 1, Map.of()));
+  }
+
+  @Test
+  void an_invalid_setting_is_reported_with_its_value_and_the_allowed_values() {
+    for (Map.Entry<String, String> wrong :
+        Map.of(
+                TopicConfig.MIN_INSYNC_REPLICAS,
+                "0",
+                TopicConfig.UNCLEAN_LEADER_ELECTION,
+                "yes",
+                TopicConfig.MAX_MESSAGE_BYTES,
+                "many",
+                TopicConfig.RETENTION_BYTES,
+                "-1",
+                TopicConfig.RETENTION_TIME,
+                "7 weeks",
+                TopicConfig.TIMESTAMP_AFTER_MAX,
+                "soon",
+                "retention",
+                "1")
+            .entrySet()) {
+      Map<String, String> configs = Map.ofEntries(wrong);
+      assertEquals(ErrorCode.INVALID_CONFIG, error("orders", 1, 1, configs));
+      String message =
+          controller.message(new CreateTopic(controller.topicId(), "orders", 1, 1, configs));
+      assertTrue(message.contains(wrong.getKey() + " = " + wrong.getValue()), message);
+      assertTrue(message.contains("allowed: "), message);
+    }
+    assertEquals(
+        ErrorCode.INVALID_CONFIG,
+        error("orders", 1, 1, Collections.singletonMap(TopicConfig.RETENTION_TIME, null)));
+  }
+
+  @Test
+  void given_settings_are_read_and_the_others_get_their_defaults() {
+    ControllerFixture withoutDefaults = new ControllerFixture(ControllerSettings.DEFAULT);
+    List.of(1, 2, 3).forEach(withoutDefaults::start);
+    PartitionId partition =
+        withoutDefaults.create("orders", 3, Map.of(TopicConfig.MIN_INSYNC_REPLICAS, "3"));
+    assertEquals(
+        new TopicConfig(3, false, 1_052_672, -1, -1, 3_600_000),
+        withoutDefaults.image.topicsById().get(partition.topicId()).config());
+    assertEquals(1, TopicConfig.DEFAULT.minIsr(1));
+    assertEquals(2, TopicConfig.DEFAULT.minIsr(3));
+  }
+
+  @Test
+  void unset_topic_settings_are_stored_with_the_defaults_at_creation_time() {
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(controller.image);
+
+    TopicCreation.create(
+        new CreateTopic(
+            controller.topicId(), "orders", 1, 3, Map.of(TopicConfig.MIN_INSYNC_REPLICAS, "3")),
+        Map.of(TopicConfig.MIN_INSYNC_REPLICAS, "1", TopicConfig.RETENTION_TIME, "1 h"),
+        NewPartitions.ANY_BROKER,
+        changes);
+
+    TopicCreated created = (TopicCreated) changes.records().get(0);
+    assertEquals(
+        TopicConfig.parse(
+            Map.of(TopicConfig.MIN_INSYNC_REPLICAS, "3", TopicConfig.RETENTION_TIME, "1 h")),
+        MetadataImage.EMPTY.apply(0, created).topicsByName().get("orders").config());
+  }
+
+  @Test
+  void retention_is_read_with_its_units() {
+    assertEquals(
+        new TopicConfig(2, false, 1_052_672, 1L << 40, 604_800_000L, 60_000),
+        TopicConfig.parse(
+            Map.of(
+                TopicConfig.RETENTION_BYTES, "1099511627776",
+                TopicConfig.RETENTION_TIME, "7 d",
+                TopicConfig.TIMESTAMP_AFTER_MAX, "1 m")));
+    assertEquals(
+        TopicConfig.DEFAULT,
+        TopicConfig.parse(
+            Map.of(
+                TopicConfig.RETENTION_BYTES, "unlimited",
+                TopicConfig.RETENTION_TIME, "unlimited")));
+  }
+
+  @Test
+  void creating_a_topic_before_any_broker_is_up_fails_with_a_retriable_error() {
+    ControllerFixture empty = ControllerFixture.withBrokers();
+    assertEquals(
+        ErrorCode.LEADER_NOT_AVAILABLE,
+        empty.error(new CreateTopic(empty.topicId(), "orders", 1, 1, Map.of())));
+  }
+
+  @Test
+  void a_repeated_request_gets_the_same_answer_as_the_first() {
+    CreateTopic request = new CreateTopic(controller.topicId(), "orders", 1, 1, Map.of());
+    assertEquals(ErrorCode.NONE, controller.error(request));
+    assertEquals(ErrorCode.NONE, controller.error(request));
+    assertEquals(1, controller.image.topicsById().size());
+  }
+
+  private ErrorCode error(
+      String name, int partitions, int replicationFactor, Map<String, String> configs) {
+    return controller.error(
+        new CreateTopic(controller.topicId(), name, partitions, replicationFactor, configs));
+  }
+
+  @Test
+  void a_client_can_neither_take_the_id_of_the_metadata_log_nor_fill_that_log_with_a_setting() {
+    ControllerFixture one = ControllerFixture.withBrokers(1);
+    Map<String, String> padded = Map.of("min-insync-replicas", "0".repeat(1 << 20) + 1);
+
+    assertEquals(
+        ErrorCode.INVALID_REQUEST,
+        one.error(new CreateTopic(PartitionId.METADATA.topicId(), "a", 1, 1, Map.of())));
+    assertEquals(
+        ErrorCode.INVALID_CONFIG, one.error(new CreateTopic(one.topicId(), "a", 1, 1, padded)));
+  }
+}

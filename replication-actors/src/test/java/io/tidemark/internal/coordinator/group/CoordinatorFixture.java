@@ -1,0 +1,194 @@
+package io.tidemark.internal.coordinator.group;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.internal.coordinator.Coordinator;
+import io.tidemark.internal.coordinator.Coordinator.StoredRecord;
+import io.tidemark.internal.coordinator.CoordinatorEffect;
+import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
+import io.tidemark.internal.coordinator.group.record.GroupRecord;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
+import io.tidemark.internal.protocol.group.GroupRequest.Heartbeat;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.group.GroupResponse.Assigned;
+import io.tidemark.internal.protocol.group.GroupResponse.AssignedPartition;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/** A coordinator over a log whose writes are committed at once, or when the test says so. */
+final class CoordinatorFixture {
+  static final long MS = 1_000_000;
+  static final String GROUP = "billing";
+
+  /** The time of day when the test begins. */
+  static final long EPOCH_MS = 1_700_000_000_000L;
+
+  static final UUID TOPIC = new UUID(7, 7);
+
+  final List<StoredRecord<GroupRecord>> log = new ArrayList<>();
+  final Map<Long, GroupResponse> replies = new HashMap<>();
+  final Map<String, Assigned> last = new HashMap<>();
+  Coordinator<GroupRequest, GroupResponse, GroupRecord> core;
+  final List<String> warnings = new ArrayList<>();
+  long deletedBefore = -1;
+  long now;
+  private List<GroupRecord> held;
+  private boolean holding;
+  private long nextToken;
+  private GroupSettings settings = GroupSettings.DEFAULT;
+
+  static CoordinatorFixture of(int partitions) {
+    CoordinatorFixture fixture = new CoordinatorFixture();
+    fixture.lead(1, partitions);
+    return fixture;
+  }
+
+  CoordinatorFixture with(GroupSettings newSettings) {
+    settings = newSettings;
+    return this;
+  }
+
+  static PartitionId partition(int number) {
+    return new PartitionId(TOPIC, number);
+  }
+
+  static Set<Integer> numbers(Assigned assigned) {
+    return assigned.partitions().stream()
+        .map(AssignedPartition::partition)
+        .map(PartitionId::partition)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  void lead(int epoch, int partitions) {
+    core = GroupCoordinator.create(new PartitionId(new UUID(9, 9), 0), epoch, settings);
+    topic(partitions);
+    perform(core.start());
+  }
+
+  /** The log is what was not deleted, and is written at once again. */
+  void failOver(int epoch) {
+    log.removeIf(record -> record.offset() < deletedBefore);
+    holding = false;
+    held = null;
+    lead(epoch, 4);
+  }
+
+  void topic(int partitions) {
+    topics(Map.of("orders", new TopicIdAndPartitionCount(TOPIC, partitions)));
+  }
+
+  void topics(Map<String, TopicIdAndPartitionCount> all) {
+    perform(core.topicsChanged(all));
+  }
+
+  /** From now on what is written is not committed, until {@link #commit}. */
+  void hold() {
+    holding = true;
+  }
+
+  void commit() {
+    List<GroupRecord> records = held;
+    held = null;
+    if (records != null) {
+      write(records);
+    }
+  }
+
+  private void write(List<GroupRecord> records) {
+    long base = end();
+    for (GroupRecord record : records) {
+      log.add(new StoredRecord<>(end(), core.epoch(), record));
+    }
+    perform(core.appended(base));
+  }
+
+  private long end() {
+    return log.isEmpty() ? 0 : log.get(log.size() - 1).offset() + 1;
+  }
+
+  private void perform(List<CoordinatorEffect<GroupResponse, GroupRecord>> effects) {
+    for (CoordinatorEffect<GroupResponse, GroupRecord> effect : effects) {
+      if (effect instanceof CoordinatorEffect.Append<GroupResponse, GroupRecord> append) {
+        held = append.records();
+        if (!holding) {
+          commit();
+        }
+      } else if (effect instanceof CoordinatorEffect.Read) {
+        perform(core.read(List.copyOf(log), end(), now));
+      } else if (effect instanceof CoordinatorEffect.Reply<GroupResponse, GroupRecord> reply) {
+        replies.put(reply.token(), reply.response());
+      } else if (effect
+          instanceof CoordinatorEffect.DeleteBefore<GroupResponse, GroupRecord> delete) {
+        deletedBefore = delete.offset();
+      } else if (effect instanceof CoordinatorEffect.Warn<GroupResponse, GroupRecord> warn) {
+        warnings.add(warn.message());
+      }
+    }
+  }
+
+  long send(GroupRequest request) {
+    long token = nextToken++;
+    perform(core.on(token, request, now));
+    return token;
+  }
+
+  GroupResponse ask(GroupRequest request) {
+    return replies.get(send(request));
+  }
+
+  GroupResponse join(String member) {
+    return heartbeat(member, Heartbeat.JOIN, 0);
+  }
+
+  /** With all that it was given: as a member that has taken over its last answer. */
+  Assigned beat(String member, Integer... reads) {
+    Assigned known = last.get(member);
+    return (Assigned) heartbeat(member, known.generation(), known.version(), reads);
+  }
+
+  GroupResponse heartbeat(String member, int generation, long version, Integer... reads) {
+    List<PartitionId> held = new ArrayList<>();
+    for (int each : reads) {
+      held.add(partition(each));
+    }
+    GroupResponse response =
+        ask(new Heartbeat(GROUP, member, generation, version, held, List.of("orders"), 10_000));
+    if (response instanceof Assigned assigned) {
+      last.put(member, assigned);
+    }
+    return response;
+  }
+
+  GroupResponse commit(String member, int generation, int partition, long offset) {
+    return ask(
+        new CommitOffsets(
+            GROUP,
+            member,
+            generation,
+            last.containsKey(member) ? last.get(member).version() : 0,
+            nextToken + 1,
+            List.of(new CommittedOffset(partition(partition), offset, 3))));
+  }
+
+  void pass(long ms) {
+    now += ms * MS;
+    perform(core.timePassed(now, EPOCH_MS + now / MS));
+  }
+
+  void stop() {
+    perform(core.stop());
+  }
+
+  void assertWritten(GroupRecord record) {
+    assertTrue(log.stream().anyMatch(it -> it.record().equals(record)), log::toString);
+  }
+}

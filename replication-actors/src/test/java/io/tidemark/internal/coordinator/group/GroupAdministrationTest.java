@@ -1,0 +1,100 @@
+package io.tidemark.internal.coordinator.group;
+
+import static io.tidemark.internal.coordinator.group.CoordinatorFixture.GROUP;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupRequest.DeleteGroup;
+import io.tidemark.internal.protocol.group.GroupRequest.DeleteOffsets;
+import io.tidemark.internal.protocol.group.GroupRequest.DescribeGroup;
+import io.tidemark.internal.protocol.group.GroupRequest.FetchOffsets;
+import io.tidemark.internal.protocol.group.GroupRequest.Leave;
+import io.tidemark.internal.protocol.group.GroupResponse.GroupDescribed;
+import io.tidemark.internal.protocol.group.GroupResponse.OffsetsFetched;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class GroupAdministrationTest {
+  private final CoordinatorFixture coordinator = CoordinatorFixture.of(1);
+  private final DeleteOffsets deleteOffsets =
+      new DeleteOffsets(GROUP, List.of(CoordinatorFixture.partition(0)));
+
+  private void commitAllAndFailOver() {
+    coordinator.commit();
+    coordinator.commit();
+    coordinator.failOver(2);
+  }
+
+  @Test
+  void members_protect_their_group_and_its_offsets() {
+    coordinator.join("a");
+    assertEquals(ErrorCode.NON_EMPTY_GROUP, coordinator.ask(new DeleteGroup(GROUP)).error());
+    assertEquals(ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC, coordinator.ask(deleteOffsets).error());
+  }
+
+  @Test
+  void an_offset_can_be_deleted_while_its_commit_waits_for_the_log() {
+    coordinator.hold();
+    coordinator.commit("", 0, 0, 7);
+    coordinator.commit("", 0, 0, 8);
+    coordinator.send(deleteOffsets);
+    commitAllAndFailOver();
+    assertEquals(ErrorCode.GROUP_ID_NOT_FOUND, coordinator.ask(new DescribeGroup(GROUP)).error());
+  }
+
+  @Test
+  void a_deletion_that_waits_for_the_log_spares_the_next_group_of_that_name() {
+    coordinator.hold();
+    coordinator.commit("", 0, 0, 7);
+    coordinator.join("a");
+    coordinator.send(new Leave(GROUP, "a"));
+    coordinator.send(new DeleteGroup(GROUP));
+    coordinator.join("b");
+    commitAllAndFailOver();
+    assertEquals(
+        "b", ((GroupDescribed) coordinator.ask(new DescribeGroup(GROUP))).members().get(0).id());
+    assertEquals(List.of(), ((OffsetsFetched) coordinator.ask(new FetchOffsets(GROUP))).offsets());
+  }
+
+  @Test
+  void the_offsets_of_a_group_always_fit_into_one_record() {
+    coordinator.topic(300);
+    List<ErrorCode> errors =
+        IntStream.range(0, 300).mapToObj(this::commitWithMetadata).distinct().toList();
+
+    assertEquals(List.of(ErrorCode.NONE, ErrorCode.INVALID_COMMIT_OFFSET_SIZE), errors);
+    assertEquals(ErrorCode.NONE, commitWithMetadata(0));
+  }
+
+  private ErrorCode commitWithMetadata(int partition) {
+    var offset =
+        new CommittedOffset(CoordinatorFixture.partition(partition), 1, 1, "m".repeat(4_096));
+    return coordinator
+        .ask(new GroupRequest.CommitOffsets(GROUP, "", 0, 0, 0, List.of(offset)))
+        .error();
+  }
+
+  @Test
+  void offsets_of_deleted_topics_make_room() {
+    assertEquals(ErrorCode.NONE, commitWithMetadata(0));
+    for (int i = 0; i < 100; i++) {
+      var offset =
+          new CommittedOffset(new PartitionId(new UUID(99, i), 0), 1, 1, "m".repeat(4_096));
+      assertEquals(
+          ErrorCode.NONE,
+          coordinator
+              .ask(new GroupRequest.CommitOffsets(GROUP, "", 0, 0, 0, List.of(offset)))
+              .error());
+    }
+    assertTrue(
+        ((OffsetsFetched) coordinator.ask(new FetchOffsets(GROUP)))
+            .offsets().stream()
+                .anyMatch(it -> it.partition().equals(CoordinatorFixture.partition(0))));
+  }
+}

@@ -1,0 +1,507 @@
+package io.tidemark.internal.coordinator.group;
+
+import static io.tidemark.internal.coordinator.group.CoordinatorFixture.GROUP;
+import static io.tidemark.internal.coordinator.group.CoordinatorFixture.numbers;
+import static io.tidemark.internal.coordinator.group.CoordinatorFixture.partition;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.coordinator.Coordinator.StoredRecord;
+import io.tidemark.internal.coordinator.CoordinatorSettings;
+import io.tidemark.internal.coordinator.group.record.GroupRecord;
+import io.tidemark.internal.coordinator.group.record.GroupRecord.GroupIdle;
+import io.tidemark.internal.coordinator.group.record.GroupRecord.OffsetsCommitted;
+import io.tidemark.internal.memory.CapacityLimit;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
+import io.tidemark.internal.protocol.group.GroupRequest.FetchOffsets;
+import io.tidemark.internal.protocol.group.GroupRequest.Heartbeat;
+import io.tidemark.internal.protocol.group.GroupRequest.Leave;
+import io.tidemark.internal.protocol.group.GroupRequestRules;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.group.GroupResponse.Assigned;
+import io.tidemark.internal.protocol.group.GroupResponse.OffsetsFetched;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class GroupCoordinatorTest {
+  private final CoordinatorFixture coordinator = CoordinatorFixture.of(4);
+
+  @Test
+  void the_first_member_gets_all_partitions_once_its_generation_is_committed() {
+    coordinator.hold();
+    long token =
+        coordinator.send(
+            new Heartbeat(GROUP, "a", Heartbeat.JOIN, 0, List.of(), List.of("orders"), 10_000));
+    GroupResponse before = coordinator.replies.get(token);
+
+    coordinator.commit();
+
+    assertNull(before);
+    Assigned assigned = (Assigned) coordinator.replies.get(token);
+    assertEquals(1, assigned.generation());
+    assertEquals(Set.of(0, 1, 2, 3), numbers(assigned));
+  }
+
+  @Test
+  void a_partition_is_reassigned_only_after_its_old_owner_has_released_it() {
+    coordinator.join("a");
+    Assigned joined = (Assigned) coordinator.join("b");
+    assertEquals(Set.of(), numbers(joined), "nothing is free");
+
+    assertEquals(ErrorCode.ILLEGAL_GENERATION, coordinator.beat("a", 0, 1, 2, 3).error());
+    Set<Integer> kept = numbers(coordinator.last.get("a"));
+    assertEquals(2, kept.size());
+    coordinator.beat("a", 0, 1, 2, 3);
+    assertNull(coordinator.beat("b").partitions(), "a still reads everything");
+
+    coordinator.beat("a", kept.toArray(Integer[]::new));
+
+    Set<Integer> moved = numbers(coordinator.beat("b"));
+    assertEquals(2, moved.size());
+    assertTrue(moved.stream().noneMatch(kept::contains), () -> kept + " and " + moved);
+  }
+
+  @Test
+  void a_silent_member_loses_its_partitions_and_gets_an_error() {
+    coordinator.join("a");
+    coordinator.join("b");
+    coordinator.pass(9_000);
+    coordinator.beat("b");
+
+    coordinator.pass(2_000);
+
+    assertEquals(ErrorCode.ILLEGAL_GENERATION, coordinator.beat("b").error());
+    assertEquals(Set.of(0, 1, 2, 3), numbers(coordinator.last.get("b")));
+    assertEquals(
+        ErrorCode.UNKNOWN_MEMBER_ID, coordinator.heartbeat("a", 1, 1L << 40, 0, 1, 2, 3).error());
+    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, coordinator.commit("a", 1, 0, 7).error());
+  }
+
+  @Test
+  void without_memory_a_group_commits_as_before_but_does_not_grow() {
+    MemoryBudget memory = new MemoryBudget(1 << 20);
+    coordinator.core.countIn(memory.open(MemoryCategory.COORDINATORS, "groups"));
+    coordinator.join("a");
+    coordinator.commit("a", 1, 0, 7);
+    MemoryAccount others = memory.open(MemoryCategory.COORDINATORS, "others");
+    others.set(others.limit());
+
+    assertEquals(ErrorCode.NONE, coordinator.commit("a", 1, 0, 8).error());
+    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, coordinator.commit("a", 1, 1, 8).error());
+    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, coordinator.join("b").error());
+  }
+
+  @Test
+  void members_join_although_keys_fill_the_memory_and_their_limits_are_reported() {
+    MemoryBudget memory = new MemoryBudget(1 << 20);
+    coordinator.core.countIn(memory.open(MemoryCategory.COORDINATORS, "groups"));
+    memory.open(MemoryCategory.KEYS, "others").set(memory.total());
+    assertEquals(ErrorCode.NONE, coordinator.join("a").error());
+    coordinator.commit("a", 1, 0, 7);
+    coordinator.pass(1_000);
+
+    for (CapacityLimit limit : EnumSet.range(CapacityLimit.GROUPS, CapacityLimit.GROUP_OFFSETS)) {
+      assertTrue(memory.usedRatio(limit) > 0, limit.label());
+    }
+    coordinator.core.stop();
+    assertEquals(0, memory.usedRatio(CapacityLimit.GROUPS));
+  }
+
+  @Test
+  void a_leaving_member_releases_its_partitions_at_once() {
+    coordinator.join("a");
+    coordinator.join("b");
+
+    coordinator.ask(new Leave(GROUP, "a"));
+
+    coordinator.beat("b");
+    assertEquals(Set.of(0, 1, 2, 3), numbers(coordinator.last.get("b")));
+  }
+
+  @Test
+  void commits_of_an_older_generation_or_for_unowned_partitions_are_fenced() {
+    coordinator.join("a");
+    coordinator.join("b");
+
+    assertEquals(ErrorCode.ILLEGAL_GENERATION, coordinator.commit("a", 1, 0, 7).error());
+    assertEquals(ErrorCode.ILLEGAL_GENERATION, coordinator.commit("b", 2, 0, 7).error());
+    assertEquals(ErrorCode.NONE, coordinator.commit("a", 2, 0, 7).error());
+    assertEquals(List.of(new CommittedOffset(partition(0), 7, 3)), offsets());
+  }
+
+  private List<CommittedOffset> offsets() {
+    return ((OffsetsFetched) coordinator.ask(new FetchOffsets(GROUP))).offsets();
+  }
+
+  @Test
+  void a_reordered_heartbeat_releases_no_partition() {
+    coordinator.join("a");
+    Assigned first = coordinator.last.get("a");
+    coordinator.topic(6);
+    coordinator.beat("a", 0, 1, 2, 3);
+    coordinator.beat("a", 0, 1, 2, 3, 4, 5);
+
+    coordinator.heartbeat("a", coordinator.last.get("a").generation(), first.version(), 0);
+
+    assertEquals(Set.of(0, 1, 2, 3, 4, 5), numbers(coordinator.last.get("a")));
+  }
+
+  @Test
+  void an_expired_member_cannot_rejoin_with_an_old_join_request() {
+    coordinator.join("a");
+    Assigned old = coordinator.last.get("a");
+    coordinator.join("b");
+    coordinator.pass(9_000);
+    coordinator.beat("b");
+    coordinator.pass(2_000);
+
+    coordinator.join("a");
+
+    assertEquals(
+        ErrorCode.UNKNOWN_MEMBER_ID,
+        coordinator.heartbeat("a", old.generation(), old.version(), 0, 1, 2, 3).error());
+  }
+
+  @Test
+  void nothing_is_answered_before_the_log_is_read() {
+    CoordinatorFixture starting = new CoordinatorFixture();
+    starting.hold();
+    starting.lead(1, 4);
+
+    assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, starting.join("a").error());
+
+    starting.commit();
+    assertEquals(ErrorCode.ILLEGAL_GENERATION, expectGeneration(starting));
+  }
+
+  private static ErrorCode expectGeneration(CoordinatorFixture starting) {
+    starting.hold();
+    long token =
+        starting.send(
+            new Heartbeat(GROUP, "a", Heartbeat.JOIN, 0, List.of(), List.of("orders"), 10_000));
+    starting.commit();
+    assertEquals(ErrorCode.NONE, starting.replies.get(token).error());
+    long second =
+        starting.send(new Heartbeat(GROUP, "a", 9, 1L << 40, List.of(), List.of("orders"), 10_000));
+    return starting.replies.get(second).error();
+  }
+
+  @Test
+  void a_new_coordinator_restores_members_assignments_and_offsets() {
+    coordinator.join("a");
+    coordinator.commit("a", 1, 2, 30);
+    Assigned before = coordinator.last.get("a");
+
+    coordinator.lead(2, 4);
+
+    Assigned after = coordinator.beat("a", 0, 1, 2, 3);
+    assertEquals(1, after.generation());
+    assertTrue(after.version() > before.version());
+    assertEquals(Set.of(0, 1, 2, 3), numbers(after));
+    assertEquals(30, after.partitions().get(2).offset());
+  }
+
+  @Test
+  void a_commit_from_before_a_fail_over_may_have_been_overtaken_and_is_refused() {
+    coordinator.join("a");
+    coordinator.lead(2, 4);
+
+    assertEquals(ErrorCode.ILLEGAL_GENERATION, coordinator.commit("a", 1, 2, 30).error());
+    coordinator.beat("a", 0, 1, 2, 3);
+
+    assertEquals(ErrorCode.NONE, coordinator.commit("a", 1, 2, 30).error());
+  }
+
+  @Test
+  void a_record_that_was_written_after_the_leadership_was_lost_does_not_count() {
+    coordinator.join("a");
+    GroupRecord late =
+        new OffsetsCommitted(1, GROUP, List.of(new CommittedOffset(partition(0), 99, 3)));
+    coordinator.log.add(new StoredRecord<>(coordinator.log.size(), 2, late));
+
+    coordinator.lead(3, 4);
+
+    assertEquals(List.of(), offsets());
+  }
+
+  @Test
+  void pending_requests_are_redirected_when_the_coordinator_stops() {
+    coordinator.hold();
+    long token = coordinator.send(new Leave(GROUP, "nobody"));
+    long waiting =
+        coordinator.send(
+            new Heartbeat(GROUP, "a", Heartbeat.JOIN, 0, List.of(), List.of("orders"), 10_000));
+
+    coordinator.stop();
+
+    assertEquals(ErrorCode.NONE, coordinator.replies.get(token).error());
+    assertEquals(ErrorCode.NOT_COORDINATOR, coordinator.replies.get(waiting).error());
+    assertEquals(ErrorCode.NOT_COORDINATOR, coordinator.join("b").error());
+  }
+
+  @Test
+  void the_state_is_rewritten_before_the_older_log_is_deleted() {
+    CoordinatorFixture small =
+        new CoordinatorFixture()
+            .with(
+                new GroupSettings(
+                    10, 10, 1 << 16, new CoordinatorSettings(100, 1 << 10, 2_000, 100), 60_000));
+    small.lead(1, 4);
+    small.join("a");
+    for (int i = 1; i <= 100 && small.deletedBefore < 0; i++) {
+      small.commit("a", 1, 0, i);
+    }
+    assertTrue(small.deletedBefore > 0);
+
+    small.log.removeIf(record -> record.offset() < small.deletedBefore);
+
+    assertTrue(small.log.stream().anyMatch(it -> it.record() instanceof GroupRecord.GroupChanged));
+    assertTrue(small.log.stream().anyMatch(it -> it.record() instanceof OffsetsCommitted));
+  }
+
+  /** Commits of one group come faster than the log takes them. */
+  private static CoordinatorFixture underLoad() {
+    CoordinatorFixture busy =
+        new CoordinatorFixture()
+            .with(
+                new GroupSettings(
+                    100, 10, 1 << 16, new CoordinatorSettings(1_000, 1 << 10, 2_000, 100), 60_000));
+    busy.lead(1, 4);
+    busy.hold();
+    for (int i = 0; i < 60; i++) {
+      busy.send(commitAlone("busy", i));
+    }
+    return busy;
+  }
+
+  private static CommitOffsets commitAlone(String group, long offset) {
+    return new CommitOffsets(
+        group, "", 0, 0, offset, List.of(new CommittedOffset(partition(0), offset, 3)));
+  }
+
+  @Test
+  void a_group_that_is_created_while_a_rewrite_is_due_keeps_its_offsets() {
+    for (int batches = 0; batches < 12; batches++) {
+      CoordinatorFixture busy = underLoad();
+      for (int i = 0; i < batches; i++) {
+        busy.commit();
+      }
+      busy.send(commitAlone("fresh", 7));
+      for (int i = 0; i < 60; i++) {
+        busy.commit();
+      }
+      assertTrue(busy.deletedBefore > 0);
+
+      busy.failOver(2);
+
+      OffsetsFetched fetched = (OffsetsFetched) busy.ask(new FetchOffsets("fresh"));
+      assertEquals(
+          List.of(new CommittedOffset(partition(0), 7, 3)),
+          fetched.offsets(),
+          "created after batch " + batches);
+    }
+  }
+
+  @Test
+  void the_log_is_rewritten_although_there_is_always_more_to_write() {
+    CoordinatorFixture busy = underLoad();
+
+    for (int i = 60; i < 400 && busy.deletedBefore < 0; i += 10) {
+      for (int more = 0; more < 10; more++) {
+        busy.send(commitAlone("busy", i + more));
+      }
+      busy.commit();
+    }
+
+    assertTrue(busy.deletedBefore > 0);
+  }
+
+  @Test
+  void new_partitions_of_a_topic_make_a_new_generation() {
+    coordinator.join("a");
+
+    coordinator.topic(5);
+
+    assertEquals(ErrorCode.ILLEGAL_GENERATION, coordinator.beat("a", 0, 1, 2, 3).error());
+    assertEquals(2, coordinator.last.get("a").generation());
+    assertEquals(Set.of(0, 1, 2, 3, 4), numbers(coordinator.last.get("a")));
+  }
+
+  @Test
+  void a_consumer_without_a_group_commits_while_the_group_has_no_members() {
+    assertEquals(ErrorCode.NONE, coordinator.commit("", 0, 1, 5).error());
+
+    coordinator.join("a");
+
+    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, coordinator.commit("", 0, 1, 6).error());
+    assertEquals(5, offsets().get(0).offset());
+  }
+
+  private static final long RETENTION_MS = GroupSettings.DEFAULT.offsetsRetentionMs();
+
+  /** Members that were there before a fail-over have a whole session from then on. */
+  private static final long SESSION_MS = 10_000;
+
+  @Test
+  void offsets_of_a_group_without_members_expire() {
+    coordinator.join("a");
+    coordinator.commit("a", 1, 2, 30);
+    coordinator.ask(new Leave(GROUP, "a"));
+    coordinator.pass(1);
+
+    coordinator.pass(RETENTION_MS - 1);
+    assertEquals(30, offsets().get(0).offset());
+    coordinator.pass(1);
+
+    assertEquals(List.of(), offsets());
+    coordinator.lead(2, 4);
+    assertEquals(List.of(), offsets(), "the next coordinator reads it so");
+  }
+
+  @Test
+  void the_offsets_of_an_outbox_outlast_the_expiry_and_the_deletion_of_empty_groups() {
+    coordinator.commit("", 0, 1, 5);
+    List<CommittedOffset> stored = offsets();
+    String outbox = GroupRequestRules.OUTBOX_PREFIX + "orders";
+    coordinator.ask(new GroupRequest.CommitOffsets(outbox, "", 0, 0, 1, stored));
+    coordinator.pass(1);
+
+    coordinator.pass(2 * RETENTION_MS);
+    coordinator.ask(new GroupRequest.DeleteGroup(outbox));
+
+    assertEquals(stored, ((OffsetsFetched) coordinator.ask(new FetchOffsets(outbox))).offsets());
+  }
+
+  @Test
+  void fail_overs_do_not_prolong_the_life_of_offsets() {
+    coordinator.join("a");
+    coordinator.commit("a", 1, 2, 30);
+    coordinator.ask(new Leave(GROUP, "a"));
+    coordinator.pass(1);
+
+    coordinator.pass(RETENTION_MS / 2);
+    coordinator.lead(2, 4);
+    coordinator.pass(RETENTION_MS / 2);
+
+    assertEquals(List.of(), offsets());
+  }
+
+  @Test
+  void offsets_do_not_expire_while_the_group_has_members_or_receives_commits() {
+    coordinator.commit("", 0, 1, 5);
+    coordinator.pass(RETENTION_MS / 2);
+    coordinator.commit("", 0, 1, 6);
+    coordinator.pass(RETENTION_MS / 2);
+    coordinator.pass(RETENTION_MS / 2 - 1);
+    assertEquals(6, offsets().get(0).offset());
+
+    coordinator.join("a");
+    for (long passed = 0; passed < 2 * RETENTION_MS; passed += SESSION_MS * 9 / 10) {
+      coordinator.pass(SESSION_MS * 9 / 10);
+      coordinator.beat("a", 0, 1, 2, 3);
+    }
+
+    assertEquals(6, offsets().get(0).offset());
+  }
+
+  @Test
+  void a_group_recreated_after_expiry_inherits_no_old_state() {
+    coordinator.join("a");
+    coordinator.commit("a", 1, 2, 30);
+    coordinator.ask(new Leave(GROUP, "a"));
+    coordinator.pass(1);
+    coordinator.pass(RETENTION_MS);
+    coordinator.join("b");
+    coordinator.commit("b", coordinator.last.get("b").generation(), 0, 4);
+
+    coordinator.lead(2, 4);
+
+    assertEquals(List.of(new CommittedOffset(partition(0), 4, 3)), offsets());
+    assertEquals(Set.of(0, 1, 2, 3), numbers(coordinator.beat("b", 0, 1, 2, 3)));
+  }
+
+  @Test
+  void a_log_rewrite_keeps_the_idle_time_of_a_group() {
+    CoordinatorFixture small =
+        new CoordinatorFixture()
+            .with(
+                new GroupSettings(
+                    10, 10, 1 << 16, new CoordinatorSettings(100, 1 << 10, 2_000, 100), 60_000));
+    small.lead(1, 4);
+    small.commit("", 0, 1, 5);
+    small.pass(1);
+    small.pass(30_000);
+    List<CommittedOffset> some = List.of(new CommittedOffset(partition(0), 7, 3));
+    for (int i = 1; i <= 100 && small.deletedBefore < 0; i++) {
+      small.ask(new CommitOffsets("another", "", 0, 0, i, some));
+    }
+    assertTrue(small.deletedBefore > 0);
+
+    small.log.removeIf(record -> record.offset() < small.deletedBefore);
+
+    small.assertWritten(new GroupIdle(1, GROUP, CoordinatorFixture.EPOCH_MS + 1));
+  }
+
+  @Test
+  void invalid_requests_are_rejected_with_the_allowed_values() {
+    assertEquals(ErrorCode.INVALID_GROUP_ID, coordinator.ask(commitAlone("", 1)).error());
+    assertEquals(
+        ErrorCode.INVALID_GROUP_ID, coordinator.ask(new FetchOffsets("x".repeat(32_768))).error());
+    assertEquals(
+        ErrorCode.INVALID_REQUEST,
+        coordinator.ask(new Heartbeat(GROUP, "a", 0, 0, List.of(), List.of("orders"), 10)).error());
+    assertEquals(
+        ErrorCode.INVALID_REQUEST,
+        coordinator.ask(new Heartbeat(GROUP, "a", 0, 0, null, null, 10_000)).error());
+    assertEquals(ErrorCode.INVALID_REQUEST, coordinator.commit("", 0, 1, -1).error());
+    assertThrows(NullPointerException.class, () -> new GroupRequest.Leave(GROUP, null));
+  }
+
+  @Test
+  void a_member_cannot_outgrow_its_groups_record_by_changing_its_topics() {
+    coordinator.ask(new Heartbeat(GROUP, "a", 0, 0, List.of(), List.of("orders"), 10_000));
+    Heartbeat huge =
+        new Heartbeat(GROUP, "a", 0, 0, List.of(), List.of("x".repeat(2_000_000)), 10_000);
+
+    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, coordinator.ask(huge).error());
+  }
+
+  @Test
+  void a_group_takes_no_more_members_than_its_record_can_hold() {
+    CoordinatorFixture small =
+        new CoordinatorFixture()
+            .with(
+                new GroupSettings(
+                    1, 2, 1 << 16, new CoordinatorSettings(100, 1 << 10, 1 << 20, 100), 60_000));
+    small.lead(1, 4);
+    small.join("a");
+    small.join("b");
+
+    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, small.join("c").error());
+    assertFalse(small.last.containsKey("c"));
+  }
+
+  @Test
+  void a_first_commit_needs_no_membership_and_counts_once_for_a_topic() {
+    coordinator.join("a");
+    var ends = List.of(new CommittedOffset(partition(0), 7, -1));
+    var later =
+        List.of(new CommittedOffset(partition(0), 9, -1), new CommittedOffset(partition(1), 9, -1));
+
+    assertEquals(ErrorCode.NONE, coordinator.ask(CommitOffsets.first(GROUP, ends)).error());
+    assertEquals(ErrorCode.NONE, coordinator.ask(CommitOffsets.first(GROUP, later)).error());
+
+    assertEquals(ends, offsets());
+  }
+}

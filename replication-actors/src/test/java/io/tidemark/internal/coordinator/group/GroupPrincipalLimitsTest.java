@@ -1,0 +1,56 @@
+package io.tidemark.internal.coordinator.group;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class GroupPrincipalLimitsTest {
+  private final CoordinatorFixture coordinator = CoordinatorFixture.of(4);
+
+  private ErrorCode commit(int principal, String group) {
+    var offset = new CommittedOffset(CoordinatorFixture.partition(0), 7, 3);
+    var commit = new GroupRequest.CommitOffsets(group, "", 0, 0, 0, List.of(offset));
+    return coordinator.ask(new GroupRequest.OfPrincipal(principal, commit)).error();
+  }
+
+  private int takeAll() {
+    int taken = 0;
+    while (commit(1, "greedy-" + taken) == ErrorCode.NONE) {
+      taken++;
+    }
+    return taken;
+  }
+
+  @Test
+  void a_principal_gets_half_of_the_groups_also_after_a_fail_over() {
+    assertEquals(GroupSettings.DEFAULT.maxGroups() / 2, takeAll());
+    // Until a rewrite of the log has replaced the first records of the owners.
+    long first = coordinator.log.get(coordinator.log.size() - 1).offset();
+    for (int i = 0; i < 1_000_000 && coordinator.deletedBefore <= first; i++) {
+      commit(1, "greedy-0");
+    }
+    assertTrue(coordinator.deletedBefore > first);
+
+    coordinator.failOver(2);
+
+    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, commit(1, "more"));
+    assertEquals(ErrorCode.NONE, commit(1, "greedy-0"));
+    assertEquals(ErrorCode.NONE, commit(2, "modest"));
+  }
+
+  @Test
+  void a_deleted_group_no_longer_counts() {
+    takeAll();
+
+    coordinator.ask(new GroupRequest.DeleteGroup("greedy-0"));
+    coordinator.pass(1);
+
+    assertEquals(ErrorCode.NONE, commit(1, "more"));
+    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, commit(1, "even more"));
+  }
+}

@@ -1,0 +1,487 @@
+package io.tidemark.internal.coordinator.group;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.coordinator.Coordinator;
+import io.tidemark.internal.coordinator.Coordinator.StoredRecord;
+import io.tidemark.internal.coordinator.CoordinatorEffect;
+import io.tidemark.internal.coordinator.CoordinatorSettings;
+import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
+import io.tidemark.internal.coordinator.group.record.GroupLog;
+import io.tidemark.internal.coordinator.group.record.GroupRecord;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Request;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
+import io.tidemark.internal.protocol.group.GroupRequest.Heartbeat;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.group.GroupResponse.Assigned;
+import io.tidemark.internal.protocol.group.GroupResponse.AssignedPartition;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/**
+ * A group in virtual time: members, a coordinator that moves between brokers, a log that loses what
+ * was not committed, unclean elections of the partitions that it reads, a backlog of other groups'
+ * commits, and a network that drops, doubles, delays and reorders. The seed decides everything.
+ */
+public final class GroupSimulation {
+  public static final long MS = 1_000_000;
+  static final String GROUP = "billing";
+  static final String TOPIC = "orders";
+  static final UUID TOPIC_ID = new UUID(7, 7);
+  private static final int SESSION_MS = 3_000;
+  static final int RETENTION_MS = 2_000;
+  static final int BROKERS = 3;
+  static final PartitionId LOG = new PartitionId(new UUID(9, 9), 0);
+  private static final int STEPS = 2_000;
+
+  /** A mistake that is built in, to see that it is found. */
+  public enum Mutant {
+    NONE,
+    STALE_GENERATION_COMMIT,
+    ASSIGN_BEFORE_REVOKE,
+    COORDINATOR_ANSWERS_WHILE_LOADING,
+    CUT_OFF_AFTER_THE_LIST,
+    HIGHER_OFFSET_WINS,
+    // From here on they concern Kafka's members.
+    MOVE_FORGETS_KAFKA_MEMBERS,
+    EXPIRED_MEMBER_KEEPS_ITS_ID,
+    MEMBER_EPOCH_IGNORED,
+    BROKER_REMEMBERS_INSTANCE,
+    COMMIT_RETRIED_OUT_OF_ORDER;
+
+    private boolean concernsKafka() {
+      return compareTo(MOVE_FORGETS_KAFKA_MEMBERS) >= 0;
+    }
+  }
+
+  private record Event(long at, long order, Runnable action) implements Comparable<Event> {
+    @Override
+    public int compareTo(Event other) {
+      return at != other.at ? Long.compare(at, other.at) : Long.compare(order, other.order);
+    }
+  }
+
+  /** A coordinator and the log's leader below it, as its broker believes. */
+  public final class Leader {
+    public final int broker;
+    public final Coordinator<GroupRequest, GroupResponse, GroupRecord> core;
+    private final Map<Long, Answer> asked = new HashMap<>();
+    private final Set<GroupRequest> accepted = new HashSet<>();
+    private long nextToken;
+    private long lastBatch;
+    boolean gone;
+
+    Leader(int broker, int epoch) {
+      this.broker = broker;
+      this.core =
+          GroupCoordinator.create(
+              LOG,
+              epoch,
+              new GroupSettings(
+                  60, 50, 1 << 16, new CoordinatorSettings(100, 1 << 10, 6_000, 100), retentionMs));
+      core.topicsChanged(topics());
+      perform(core.start());
+      tick();
+    }
+
+    private void tick() {
+      after(
+          50 * MS,
+          () -> {
+            if (!gone) {
+              perform(core.timePassed(now, now / MS));
+              tick();
+            }
+          });
+    }
+
+    void topicsChanged() {
+      perform(core.topicsChanged(topics()));
+    }
+
+    void ask(GroupRequest request, Answer answer) {
+      long token = nextToken++;
+      asked.put(token, answer);
+      perform(core.on(token, request, now));
+    }
+
+    public void stop() {
+      if (!gone) {
+        perform(core.stop());
+        gone = true;
+      }
+    }
+
+    private void perform(List<CoordinatorEffect<GroupResponse, GroupRecord>> effects) {
+      for (CoordinatorEffect<GroupResponse, GroupRecord> effect : effects) {
+        if (effect instanceof CoordinatorEffect.Append<GroupResponse, GroupRecord> append) {
+          log.append(this, append.records());
+        } else if (effect instanceof CoordinatorEffect.Read<GroupResponse, GroupRecord> read) {
+          after(random.nextInt(30) * MS, () -> read(read.offset()));
+        } else if (effect instanceof CoordinatorEffect.Reply<GroupResponse, GroupRecord> reply) {
+          asked.remove(reply.token()).accept(reply.response());
+        } else if (effect instanceof CoordinatorEffect.Ask<GroupResponse, GroupRecord> ask) {
+          Response response = transactionCoordinator.apply(ask.request());
+          after(
+              delay(), () -> perform(gone ? List.of() : core.answered(ask.requestId(), response)));
+        } else if (effect
+            instanceof CoordinatorEffect.DeleteBefore<GroupResponse, GroupRecord> delete) {
+          boolean late = mutant == Mutant.CUT_OFF_AFTER_THE_LIST;
+          log.deleteBefore(late ? lastBatch : delete.offset());
+          count("log-start-advanced");
+        }
+      }
+    }
+
+    private void read(long offset) {
+      if (gone) {
+        return;
+      }
+      if (mutant == Mutant.COORDINATOR_ANSWERS_WHILE_LOADING) {
+        perform(core.read(List.of(), Long.MAX_VALUE, now));
+        return;
+      }
+      List<StoredRecord<GroupRecord>> records =
+          log.read(offset, 1 + random.nextInt(20)).stream()
+              .map(
+                  it -> new StoredRecord<>(it.offset(), it.batchEpoch(), loaded.apply(it.record())))
+              .toList();
+      long next = records.isEmpty() ? offset : records.get(records.size() - 1).offset() + 1;
+      count("loaded");
+      perform(core.read(records, next, now));
+      if (core.epoch() == epoch) {
+        oracle.compare(this);
+      }
+    }
+
+    public void appended(long baseOffset) {
+      if (!gone) {
+        lastBatch = baseOffset;
+        perform(core.appended(baseOffset));
+      }
+    }
+
+    public void refused() {
+      core.appendRefused(now);
+    }
+  }
+
+  interface Answer {
+    void accept(GroupResponse response);
+  }
+
+  public final SplittableRandom random;
+  final Mutant mutant;
+  final GroupOracle oracle = new GroupOracle(this);
+  final GroupLog log = new GroupLog(this);
+  final SimulatedTopic topic = new SimulatedTopic();
+  final Map<String, Long> coverage;
+  final Map<String, SimulatedMember> members = new TreeMap<>();
+  private final PriorityQueue<Event> events = new PriorityQueue<>();
+  private final Map<Integer, Leader> coordinators = new HashMap<>();
+  private long order;
+  public long now;
+  int partitions;
+  public int leader = 1;
+  public int epoch;
+  double dropped;
+  double doubled;
+  double late;
+  private int nextMember = 1;
+  private final GroupBacklog backlog;
+  private boolean healed;
+
+  // A simulation of Kafka's members replaces these.
+  long retentionMs = RETENTION_MS;
+  public Consumer<GroupRecord> committed = oracle::committed;
+  UnaryOperator<GroupRecord> loaded = UnaryOperator.identity();
+  Function<Request<?>, Response> transactionCoordinator;
+
+  /** Runs a group of native members, and then one with Kafka's members. */
+  public static void run(long seed, Mutant mutant, Map<String, Long> coverage) {
+    if (!mutant.concernsKafka()) {
+      new GroupSimulation(seed, mutant, coverage).run();
+    }
+    if (mutant == Mutant.NONE || mutant.concernsKafka()) {
+      new KafkaGroupSimulation(seed, mutant, coverage).run();
+    }
+  }
+
+  GroupSimulation(long seed, Mutant mutant, Map<String, Long> coverage) {
+    this.random = new SplittableRandom(seed);
+    this.mutant = mutant;
+    this.coverage = coverage;
+    this.partitions = 1 + random.nextInt(5);
+    this.dropped = random.nextInt(3) * 0.05;
+    this.doubled = random.nextInt(3) * 0.1;
+    this.late = random.nextInt(3) * 0.05;
+    this.backlog = new GroupBacklog(this, random.nextBoolean() ? 0 : 1 + random.nextInt(30));
+  }
+
+  public void count(String name) {
+    coverage.merge(name, 1L, Long::sum);
+  }
+
+  public static void check(boolean holds, String what, Object... arguments) {
+    if (!holds) {
+      throw new AssertionError(what.formatted(arguments));
+    }
+  }
+
+  public void after(long delay, Runnable action) {
+    events.add(new Event(now + delay, order++, action));
+  }
+
+  Map<String, TopicIdAndPartitionCount> topics() {
+    return Map.of(TOPIC, new TopicIdAndPartitionCount(TOPIC_ID, partitions));
+  }
+
+  /** In order mostly, as a connection does. */
+  void send(Runnable delivery) {
+    if (random.nextDouble() < dropped) {
+      count("message-dropped");
+      return;
+    }
+    transmit(delivery);
+    if (random.nextDouble() < doubled) {
+      count("message-doubled");
+      transmit(delivery);
+    }
+  }
+
+  private void transmit(Runnable delivery) {
+    after(delay(), delivery);
+  }
+
+  /** How long a message takes. */
+  long delay() {
+    long delay = MS + random.nextInt(20) * MS;
+    if (random.nextDouble() < late) {
+      count("message-late");
+      delay += random.nextInt(random.nextBoolean() ? 400 : 5_000) * MS;
+    }
+    return delay;
+  }
+
+  private void run() {
+    failOver(1);
+    addMember();
+    addMember();
+    plan();
+    backlog.start();
+    for (int i = 0; i < STEPS; i++) {
+      step();
+    }
+    heal();
+    long end = now + 60_000 * MS;
+    while (!oracle.isAtRest()) {
+      check(now < end, "not at rest after healing: %s", oracle.missing());
+      step();
+    }
+  }
+
+  void step() {
+    Event event = events.poll();
+    now = event.at();
+    event.action().run();
+  }
+
+  /** One piece of trouble after the other. */
+  private void plan() {
+    after(
+        (50 + random.nextInt(800)) * MS,
+        () -> {
+          if (!healed) {
+            injectFault();
+            plan();
+          }
+        });
+  }
+
+  private void injectFault() {
+    List<SimulatedMember> alive = members.values().stream().filter(it -> !it.isGone()).toList();
+    SimulatedMember one = alive.isEmpty() ? null : alive.get(random.nextInt(alive.size()));
+    switch (random.nextInt(11)) {
+      case 0, 1 -> failOver(1 + random.nextInt(BROKERS));
+      case 2, 3, 4 -> {
+        if (alive.size() < 4) {
+          addMember();
+        }
+      }
+      case 5 -> {
+        if (one != null) {
+          count("member-crashed");
+          one.crash();
+        }
+      }
+      case 6 -> {
+        if (one != null) {
+          count("member-paused");
+          one.pausedUntil = now + random.nextInt(2 * SESSION_MS) * MS;
+        }
+      }
+      case 7 -> {
+        if (one != null) {
+          count("member-left");
+          one.leave();
+        }
+      }
+      case 8 -> addPartition();
+      case 9 -> {
+        count("unclean-election");
+        topic.electUncleanly(
+            new PartitionId(TOPIC_ID, random.nextInt(partitions)),
+            random.nextInt(SimulatedTopic.END));
+      }
+      default -> log.refusing = now + random.nextInt(1_500) * MS;
+    }
+  }
+
+  void addPartition() {
+    if (partitions < 8) {
+      count("partition-added");
+      partitions++;
+      coordinators.values().forEach(Leader::topicsChanged);
+    }
+  }
+
+  /** The coordinator of the newest epoch; null before it has started. */
+  Leader current() {
+    Leader found = coordinators.get(leader);
+    return found != null && found.core.epoch() == epoch ? found : null;
+  }
+
+  private void addMember() {
+    String id = "m" + nextMember++;
+    members.put(id, new SimulatedMember(this, id, SESSION_MS));
+  }
+
+  /** The old leader does not learn of it at once, if it lives. */
+  void failOver(int broker) {
+    count("fail-over");
+    Leader old = coordinators.get(leader);
+    leader = broker;
+    epoch++;
+    log.failOver();
+    int newEpoch = epoch;
+    if (old != null && random.nextBoolean()) {
+      old.gone = true;
+    } else if (old != null) {
+      after(random.nextInt(3_000) * MS, old::stop);
+    }
+    after(
+        random.nextInt(200) * MS,
+        () -> {
+          if (newEpoch == epoch) {
+            start(broker);
+          }
+        });
+  }
+
+  private void start(int broker) {
+    Leader before = coordinators.get(broker);
+    if (before != null) {
+      before.stop();
+    }
+    coordinators.put(broker, new Leader(broker, epoch));
+  }
+
+  /** It is not known what became of its append; the same broker may go on in the same epoch. */
+  public void unknown(Leader coordinator) {
+    coordinator.stop();
+    if (coordinators.get(coordinator.broker) == coordinator && leader == coordinator.broker) {
+      count("coordinator-restarted");
+      start(coordinator.broker);
+    }
+  }
+
+  /** To whatever runs on the broker. */
+  void ask(int broker, GroupRequest request, Answer answer) {
+    send(
+        () -> {
+          Leader coordinator = coordinators.get(broker);
+          if (coordinator == null || coordinator.gone) {
+            return;
+          }
+          GroupOracle.Delivery delivery = oracle.delivered();
+          coordinator.ask(
+              mutated(request),
+              response -> {
+                count(request.getClass().getSimpleName() + "-" + response.error());
+                // A repetition of a commit that this coordinator has accepted commits nothing.
+                boolean isRepeated =
+                    request instanceof CommitOffsets
+                        && response.error() == ErrorCode.NONE
+                        && !coordinator.accepted.add(request);
+                if (!isRepeated) {
+                  oracle.answered(delivery, request, response);
+                }
+                send(() -> answer.accept(response));
+                if (mutant == Mutant.ASSIGN_BEFORE_REVOKE
+                    && request instanceof Heartbeat heartbeat
+                    && response instanceof Assigned assigned) {
+                  after(1, () -> releasePartitionsFor(coordinator, heartbeat, assigned));
+                }
+              });
+        });
+  }
+
+  private GroupRequest mutated(GroupRequest request) {
+    return mutant == Mutant.STALE_GENERATION_COMMIT && request instanceof CommitOffsets commit
+        ? new CommitOffsets(
+            GROUP,
+            commit.memberId(),
+            oracle.generation(),
+            commit.version(),
+            commit.sequence(),
+            commit.offsets())
+        : request;
+  }
+
+  /** As if the member had given up at once the partitions that were revoked. */
+  private static void releasePartitionsFor(Leader coordinator, Heartbeat asked, Assigned answer) {
+    if (answer.partitions() == null || coordinator.gone) {
+      return;
+    }
+    List<PartitionId> kept =
+        answer.partitions().stream().map(AssignedPartition::partition).collect(Collectors.toList());
+    coordinator.ask(
+        new Heartbeat(
+            GROUP,
+            asked.memberId(),
+            answer.generation(),
+            answer.version(),
+            kept,
+            asked.topics(),
+            asked.sessionTimeoutMs()),
+        response -> {});
+  }
+
+  boolean isHealed() {
+    return healed;
+  }
+
+  private void heal() {
+    healed = true;
+    dropped = 0;
+    doubled = 0;
+    late = 0;
+    log.refusing = 0;
+    members.values().forEach(member -> member.pausedUntil = 0);
+    addMember();
+    failOver(leader);
+  }
+}

@@ -1,0 +1,114 @@
+package io.tidemark.internal.coordinator.group;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.internal.coordinator.group.GroupSimulation.Mutant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ThreadLocalRandom;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Groups under hostile conditions. {@code -Dtidemark.group.seed} and {@code -Dtidemark.group.runs}
+ * choose others.
+ */
+@Tag("long")
+class GroupSimulationTest {
+  private static final long FIRST_SEED = Long.getLong("tidemark.group.seed", 1);
+  private static final int RUNS = Integer.getInteger("tidemark.group.runs", 150);
+  private static final int RUNS_OF_MUTANTS = 500;
+
+  private static void run(long seed, Mutant mutant, Map<String, Long> coverage) {
+    try {
+      GroupSimulation.run(seed, mutant, coverage);
+    } catch (AssertionError | RuntimeException e) {
+      throw new AssertionError("-Dtidemark.group.seed=" + seed + " with " + mutant + ": " + e, e);
+    }
+  }
+
+  @Test
+  void groups_keep_their_invariants_and_stabilize() {
+    Map<String, Long> coverage = new TreeMap<>();
+    for (long seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
+      run(seed, Mutant.NONE, coverage);
+    }
+
+    List<String> unseen =
+        new ArrayList<>(
+            List.of(
+                "started",
+                "revoked",
+                "lost",
+                "generation",
+                "records-cut",
+                "append-refused",
+                "append-of-older-epoch",
+                "record-of-older-epoch",
+                "coordinator-restarted",
+                "expired",
+                "log-start-advanced",
+                "offsets-compared",
+                "other-expired",
+                "unclean-election",
+                "position-truncated",
+                "lone-commit-NONE",
+                "lone-commit-REQUEST_TIMED_OUT",
+                "Heartbeat-ILLEGAL_GENERATION",
+                "Heartbeat-UNKNOWN_MEMBER_ID",
+                "Heartbeat-COORDINATOR_LOAD_IN_PROGRESS",
+                "Heartbeat-NOT_COORDINATOR",
+                "CommitOffsets-NONE",
+                "CommitOffsets-ILLEGAL_GENERATION",
+                "CommitOffsets-UNKNOWN_MEMBER_ID",
+                "Leave-NONE",
+                "became-mixed",
+                "no-longer-mixed",
+                "static-restart",
+                "static-twice",
+                "moved-at-rest",
+                "transaction-committed",
+                "transaction-aborted",
+                "expelled-UNKNOWN_MEMBER_ID",
+                "expelled-FENCED_INSTANCE_ID",
+                "CommitInTransaction-ILLEGAL_GENERATION",
+                "CommitInTransaction-UNKNOWN_MEMBER_ID",
+                "ConsumerHeartbeat-UNRELEASED_INSTANCE_ID",
+                "SyncGroup-REBALANCE_IN_PROGRESS",
+                "RemoveMember-NONE"));
+    unseen.removeAll(coverage.keySet());
+    // The rarest case occurs about once in 150 runs.
+    for (int more = 0; RUNS >= 150 && !unseen.isEmpty() && more < 1_000; more++) {
+      run(FIRST_SEED + RUNS + more, Mutant.NONE, coverage);
+      unseen.removeAll(coverage.keySet());
+    }
+    assertEquals(List.of(), RUNS < 150 ? List.of() : unseen, coverage::toString);
+  }
+
+  @Test
+  void groups_keep_their_invariants_with_random_seeds() {
+    long first = ThreadLocalRandom.current().nextLong(1L << 40);
+    for (long seed = first; seed < first + RUNS; seed++) {
+      run(seed, Mutant.NONE, new TreeMap<>());
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+  void the_simulation_detects_an_injected_bug(Mutant mutant) {
+    boolean found = false;
+    for (long seed = 1; seed <= RUNS_OF_MUTANTS && !found; seed++) {
+      try {
+        GroupSimulation.run(seed, mutant, new TreeMap<>());
+      } catch (AssertionError e) {
+        found = true;
+      }
+    }
+    assertTrue(found, () -> mutant + " passes " + RUNS_OF_MUTANTS + " seeds");
+  }
+}

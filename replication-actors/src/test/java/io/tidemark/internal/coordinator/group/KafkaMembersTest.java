@@ -1,0 +1,321 @@
+package io.tidemark.internal.coordinator.group;
+
+import static io.tidemark.internal.coordinator.group.CoordinatorFixture.GROUP;
+import static io.tidemark.internal.coordinator.group.CoordinatorFixture.numbers;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.coordinator.Coordinator.StoredRecord;
+import io.tidemark.internal.coordinator.group.record.GroupRecord;
+import io.tidemark.internal.coordinator.group.record.GroupRecordCodec;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.group.ClassicMemberIds;
+import io.tidemark.internal.protocol.group.ClassicMembership;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.ConsumerMembership;
+import io.tidemark.internal.protocol.group.ConsumerProtocol;
+import io.tidemark.internal.protocol.group.GroupRequest.ClassicHeartbeat;
+import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
+import io.tidemark.internal.protocol.group.GroupRequest.ConsumerHeartbeat;
+import io.tidemark.internal.protocol.group.GroupRequest.DeleteOffsets;
+import io.tidemark.internal.protocol.group.GroupRequest.DescribeGroup;
+import io.tidemark.internal.protocol.group.GroupRequest.JoinGroup;
+import io.tidemark.internal.protocol.group.GroupRequest.Leave;
+import io.tidemark.internal.protocol.group.GroupRequest.PatternMatched;
+import io.tidemark.internal.protocol.group.GroupRequest.RemoveMember;
+import io.tidemark.internal.protocol.group.GroupRequest.ReserveMemberId;
+import io.tidemark.internal.protocol.group.GroupRequest.SyncGroup;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.group.GroupResponse.Assigned;
+import io.tidemark.internal.protocol.group.GroupResponse.ConsumerAssigned;
+import io.tidemark.internal.protocol.group.GroupResponse.Joined;
+import io.tidemark.internal.protocol.group.GroupResponse.Synced;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Consumers of KIP-848, and classic consumers among other members. */
+class KafkaMembersTest {
+  private static final int SESSION_MS = 10_000;
+  private static final int REBALANCE_MS = 5_000;
+
+  private final CoordinatorFixture coordinator = CoordinatorFixture.of(4);
+
+  private static List<PartitionId> partitions(Integer... numbers) {
+    return Stream.of(numbers).map(CoordinatorFixture::partition).toList();
+  }
+
+  private GroupResponse send(
+      String id, List<String> topics, String pattern, int epoch, Integer... owned) {
+    var member = new ConsumerMembership(id, "", "app", "host", REBALANCE_MS, null, topics, pattern);
+    return coordinator.ask(
+        new ConsumerHeartbeat(GROUP, member, epoch, partitions(owned), SESSION_MS));
+  }
+
+  private ConsumerAssigned beat(String id, int epoch, Integer... owned) {
+    return (ConsumerAssigned) send(id, List.of("orders"), null, epoch, owned);
+  }
+
+  private static List<Integer> numbersOf(ConsumerAssigned assigned) {
+    return assigned.partitions().stream().map(PartitionId::partition).sorted().toList();
+  }
+
+  private ErrorCode commit(String id, int epoch, int partition) {
+    var offset = new CommittedOffset(CoordinatorFixture.partition(partition), 7, 0);
+    return coordinator.ask(CommitOffsets.ofKafka(GROUP, id, epoch, List.of(offset))).error();
+  }
+
+  @Test
+  void an_older_epoch_commits_only_the_partitions_that_the_member_has_had_ever_since() {
+    int first = beat("a", 0).epoch();
+    beat("b", 0);
+    int revoking = beat("a", first, 0, 1, 2, 3).epoch();
+    assertEquals(ErrorCode.NONE, commit("a", first, 0));
+    int revoked = beat("a", revoking, 2, 3).epoch();
+    send("b", null, null, ConsumerHeartbeat.LEAVE);
+    ConsumerAssigned returned = beat("a", revoked, 2, 3);
+    coordinator.failOver(2);
+
+    assertEquals(List.of(0, 1, 2, 3), numbersOf(returned));
+    assertEquals(ErrorCode.NONE, commit("a", first, 2));
+    assertEquals(ErrorCode.STALE_MEMBER_EPOCH, commit("a", revoking, 0));
+    assertEquals(ErrorCode.NONE, commit("a", returned.epoch(), 0));
+    assertEquals(ErrorCode.STALE_MEMBER_EPOCH, commit("a", returned.epoch() + 1, 0));
+  }
+
+  @Test
+  void a_lost_answer_is_repeated_by_the_next_coordinator_and_older_epochs_are_fenced() {
+    int first = beat("a", 0).epoch();
+    beat("b", 0);
+    ConsumerAssigned lost = beat("a", first, 0, 1, 2, 3);
+    coordinator.failOver(2);
+
+    ConsumerAssigned again = beat("a", first, 0, 1, 2, 3);
+
+    assertEquals(lost.epoch(), again.epoch());
+    assertEquals(List.of(2, 3), numbersOf(again));
+    beat("a", again.epoch(), 2, 3);
+    assertEquals(ErrorCode.FENCED_MEMBER_EPOCH, send("a", null, null, first).error());
+  }
+
+  @Test
+  void a_revocation_counts_although_the_last_answer_was_lost() {
+    int first = beat("a", 0).epoch();
+    int other = beat("b", 0).epoch();
+    int revoking = beat("a", first, 0, 1, 2, 3).epoch();
+    beat("a", revoking, 1, 2, 3);
+
+    beat("a", revoking, 2, 3);
+
+    assertEquals(List.of(0, 1), numbersOf(beat("b", other)));
+  }
+
+  private ErrorCode fencingOfTransaction(Group group, String id, int generation) {
+    var commit = CommitOffsets.ofKafka(GROUP, id, generation, List.of());
+    GroupResponse refusal = OffsetCommitFencing.refuse(group, commit, true, 0);
+    return refusal == null ? ErrorCode.NONE : refusal.error();
+  }
+
+  @Test
+  void a_client_that_has_lost_its_id_does_not_commit_with_its_generation_or_instance() {
+    Group group = new Group(GROUP);
+    String instance = ClassicMemberIds.ofInstance("pod");
+    assertEquals(ErrorCode.GROUP_ID_NOT_FOUND, fencingOfTransaction(group, "", 5));
+    assertEquals(ErrorCode.NONE, commit("made-up", -1, 0));
+    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, commit("", 5, 0));
+    assertEquals(ErrorCode.NONE, fencingOfTransaction(group, instance, -1));
+
+    group.add("other", 0, List.of("orders"), SESSION_MS);
+    group.generation++;
+
+    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, fencingOfTransaction(group, instance, -1));
+    assertEquals(ErrorCode.NONE, fencingOfTransaction(group, "", -1));
+  }
+
+  @Test
+  void a_native_member_does_not_start_at_an_offset_that_a_transaction_may_still_change() {
+    Assigned joined = (Assigned) coordinator.join("native");
+    var offset = new CommittedOffset(CoordinatorFixture.partition(0), 7, 0);
+    var pending = new GroupRecord.Pending(1, (short) 0, 0, 1, List.of(offset));
+    var record = new GroupRecord.OffsetsPending(1, GROUP, List.of(pending), List.of());
+    coordinator.log.add(new StoredRecord<>(coordinator.log.size(), 1, record));
+    coordinator.failOver(2);
+
+    assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, coordinator.join("native").error());
+    assertEquals(
+        ErrorCode.NONE,
+        coordinator.heartbeat("native", joined.generation(), joined.version(), 0).error());
+  }
+
+  @Test
+  void a_member_that_does_not_revoke_within_its_rebalance_timeout_is_removed() {
+    int first = beat("a", 0).epoch();
+    int other = beat("b", 0).epoch();
+    int revoking = beat("a", first, 0, 1, 2, 3).epoch();
+    coordinator.pass(REBALANCE_MS - 1);
+    beat("a", revoking, 0, 1, 2, 3);
+    assertEquals(List.of(), numbersOf(beat("b", other)));
+
+    coordinator.pass(1);
+
+    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, commit("a", revoking, 2));
+    assertEquals(List.of(0, 1, 2, 3), numbersOf(beat("b", other)));
+  }
+
+  @Test
+  void the_topics_of_a_pattern_survive_a_move_and_are_then_matched_again() {
+    int epoch = ((ConsumerAssigned) send("a", List.of(), "o.*", 0)).epoch();
+    coordinator.ask(new PatternMatched(GROUP, "a", "o.*", List.of("orders"), 17));
+    coordinator.ask(new PatternMatched(GROUP, "a", "outdated", List.of(), 18));
+    var matched = (ConsumerAssigned) send("a", null, null, epoch);
+    coordinator.failOver(2);
+
+    var moved = (ConsumerAssigned) send("a", null, null, matched.epoch(), 0, 1, 2, 3);
+
+    assertEquals(List.of(17L, -1L), List.of(matched.matchedAt(), moved.matchedAt()));
+    assertEquals(List.of(0, 1, 2, 3), numbersOf(moved));
+    assertEquals("o.*", moved.pattern());
+  }
+
+  private long join(String id, boolean isNew, Integer... owned) {
+    var protocol =
+        new ClassicMembership.Protocol("own", ClassicCopier.subscription(partitions(owned)));
+    var member =
+        new ClassicMembership(id, "app", "host", SESSION_MS, REBALANCE_MS, List.of(protocol));
+    return coordinator.send(new JoinGroup(GROUP, isNew, ConsumerProtocol.TYPE, member));
+  }
+
+  private Joined joined(String id, boolean isNew, Integer... owned) {
+    return (Joined) coordinator.replies.get(join(id, isNew, owned));
+  }
+
+  /** As the leader, it assigns these partitions to itself. */
+  private List<Integer> sync(String id, int generation, Integer... own) {
+    ByteBuffer assignment = ConsumerProtocol.encodeAssignment(Map.of("orders", List.of(own)));
+    var synced =
+        (Synced) coordinator.ask(new SyncGroup(GROUP, id, generation, Map.of(id, assignment)));
+    return ConsumerProtocol.assignment(synced.assignment()).get("orders");
+  }
+
+  private ErrorCode classicBeat(String id, int generation) {
+    coordinator.pass(1);
+    return coordinator.ask(new ClassicHeartbeat(GROUP, id, generation)).error();
+  }
+
+  @Test
+  void a_native_member_gets_a_partition_only_after_the_cooperative_consumer_has_revoked_it() {
+    sync("c", joined("c", true).generation(), 0, 1, 2, 3);
+    assertEquals(Set.of(), numbers((Assigned) coordinator.join("native")));
+    assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, classicBeat("c", 1));
+
+    assertEquals(Joined.NO_LEADER, joined("c", false, 0, 1, 2, 3).leaderId());
+    assertEquals(List.of(2, 3), sync("c", 2));
+    coordinator.failOver(2);
+    assertEquals(Set.of(), numbers(coordinator.beat("native")));
+    assertEquals(List.of(2, 3), sync("c", joined("c", false, 2, 3).generation()));
+
+    assertEquals(Set.of(0, 1), numbers(coordinator.beat("native")));
+    assertEquals(ErrorCode.NONE, classicBeat("c", 3));
+  }
+
+  @Test
+  void classic_consumers_assign_again_when_the_last_other_member_has_left() {
+    coordinator.join("native");
+    sync("c", joined("c", true).generation());
+
+    coordinator.ask(new Leave(GROUP, "native"));
+
+    assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, classicBeat("c", 1));
+    assertEquals("c", joined("c", false).leaderId());
+    assertEquals(List.of(1), sync("c", 2, 1));
+  }
+
+  @Test
+  void a_static_member_that_restarts_while_it_revokes_starts_the_next_rebalance() {
+    sync("old#pod", joined("old#pod", true, 0, 1).generation(), 0);
+
+    assertEquals(2, joined("new#pod", true).generation());
+  }
+
+  @Test
+  void a_reserved_id_joins_only_once() {
+    coordinator.ask(new ReserveMemberId(GROUP, "c"));
+    assertEquals(1, joined("c", false).generation());
+    coordinator.ask(new RemoveMember(GROUP, "c"));
+
+    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, coordinator.replies.get(join("c", false)).error());
+  }
+
+  @Test
+  void a_follower_that_never_asks_for_its_assignment_is_removed() {
+    joined("a", true);
+    long follower = join("b", true);
+    assertNull(coordinator.replies.get(follower));
+    sync("a", joined("a", false).generation(), 0);
+
+    coordinator.pass(REBALANCE_MS);
+
+    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, classicBeat("b", 2));
+    assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, classicBeat("a", 2));
+  }
+
+  @Test
+  void classic_consumers_protect_the_offsets_of_their_topics_only() {
+    joined("c", true);
+    var other = new PartitionId(GroupSimulation.LOG.topicId(), 0);
+
+    assertEquals(
+        ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC,
+        coordinator.ask(new DeleteOffsets(GROUP, partitions(0))).error());
+    assertEquals(ErrorCode.NONE, coordinator.ask(new DeleteOffsets(GROUP, List.of(other))).error());
+  }
+
+  @Test
+  void a_group_without_members_and_offsets_is_shown_for_ten_minutes() {
+    joined("c", true);
+    coordinator.ask(new RemoveMember(GROUP, "c"));
+    coordinator.pass(1);
+    coordinator.pass(599_999);
+    assertEquals(ErrorCode.NONE, coordinator.ask(new DescribeGroup(GROUP)).error());
+
+    coordinator.pass(1);
+
+    assertEquals(ErrorCode.GROUP_ID_NOT_FOUND, coordinator.ask(new DescribeGroup(GROUP)).error());
+  }
+
+  @Test
+  void the_record_of_a_mixed_group_is_no_larger_than_estimated() {
+    IntStream.range(0, 20).forEach(i -> beat("€".repeat(i + 1), 0));
+    IntStream.range(0, 20).forEach(i -> join("€".repeat(i) + "c", true));
+    coordinator.pass(REBALANCE_MS);
+
+    for (var stored : coordinator.log) {
+      byte[] bytes = GroupRecordCodec.encode(stored.record());
+      assertTrue(bytes.length <= stored.record().estimatedBytes(), stored::toString);
+    }
+  }
+
+  @Test
+  void members_cannot_subscribe_to_more_partitions_than_a_small_record_holds() {
+    coordinator.with(GroupSettings.DEFAULT.within(256 << 10)).lead(2, 9_000);
+
+    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, coordinator.join("native").error());
+    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, send("a", List.of("orders"), null, 0).error());
+    assertEquals(1, joined("c", true).generation());
+  }
+
+  @Test
+  void a_subscription_that_claims_more_than_it_has_is_unreadable() {
+    ByteBuffer lying = ByteBuffer.allocate(8).putShort((short) 1).putInt(Integer.MAX_VALUE);
+
+    assertEquals(Optional.empty(), ConsumerProtocol.subscription(lying.rewind()));
+    assertEquals(Map.of(), ConsumerProtocol.assignment(lying));
+  }
+}

@@ -1,0 +1,73 @@
+package io.tidemark.internal.coordinator.group;
+
+import static io.tidemark.internal.coordinator.group.KafkaGroupSimulation.SESSION_MS;
+
+import io.tidemark.client.internal.core.consumer.GroupMemberCore;
+import io.tidemark.client.internal.core.consumer.GroupMemberEffect;
+import io.tidemark.client.internal.core.consumer.GroupMemberSettings;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
+import io.tidemark.internal.protocol.group.GroupResponse.Failed;
+import java.util.List;
+
+/** A native member among Kafka's consumers. It always copies in transactions. */
+final class NativeCopier extends SimulatedCopier {
+  private final GroupMemberCore core;
+
+  NativeCopier(KafkaGroupSimulation world, String name) {
+    super(world, name, null);
+    core =
+        GroupMemberCore.transactional(
+            new GroupMemberSettings(
+                GROUP, name, List.of(GroupSimulation.TOPIC), 500, SESSION_MS, 60_000, 60_000));
+  }
+
+  @Override
+  boolean usesTransactions() {
+    return true;
+  }
+
+  @Override
+  CommitOffsets commitOf(List<CommittedOffset> offsets) {
+    return core.membership().with(offsets);
+  }
+
+  @Override
+  boolean step() {
+    perform(isLeaving ? core.leave(sim.now) : core.timePassed(sim.now));
+    if (!isInTransaction()) {
+      for (PartitionId partition : List.copyOf(revoking)) {
+        drop(List.of(partition));
+        perform(core.stopped(partition, null, sim.now));
+      }
+    }
+    return !isGone();
+  }
+
+  private void perform(List<GroupMemberEffect> effects) {
+    effects.forEach(this::perform);
+  }
+
+  private void perform(GroupMemberEffect effect) {
+    if (effect instanceof GroupMemberEffect.FindCoordinator) {
+      int leader = sim.leader;
+      int epoch = sim.epoch;
+      sim.send(() -> whenAwake(() -> perform(core.coordinatorFound(leader, epoch, sim.now))));
+    } else if (effect instanceof GroupMemberEffect.Send send) {
+      sim.ask(
+          send.broker(),
+          send.request(),
+          response -> whenAwake(() -> perform(core.answered(send.requestId(), response, sim.now))));
+    } else if (effect instanceof GroupMemberEffect.Start start) {
+      positions.put(start.partition().partition(), Math.max(0, start.partition().offset()));
+    } else if (effect instanceof GroupMemberEffect.Revoke revoke) {
+      revoking.add(revoke.partition());
+    } else if (effect instanceof GroupMemberEffect.Rejected refused && !isLeaving) {
+      // The last heartbeat of a leaving member may arrive after its goodbye.
+      expelled(new Failed(refused.error(), refused.toString()));
+    } else if (effect instanceof GroupMemberEffect.Left) {
+      end();
+    }
+  }
+}

@@ -1,0 +1,163 @@
+package io.tidemark.internal.coordinator.group;
+
+import static io.tidemark.internal.coordinator.group.CoordinatorFixture.GROUP;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.GroupState;
+import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
+import io.tidemark.internal.protocol.EncodedStringSize;
+import io.tidemark.internal.protocol.group.ClassicMembership;
+import io.tidemark.internal.protocol.group.ConsumerMembership;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** 1,000 members on 100 topics, with Akka's default frame size. */
+class WideGroupTest {
+  private static final int MEMBERS = 1_000;
+  private static final int BATCH_BYTES = 250 << 10;
+  private static final List<String> TOPICS =
+      IntStream.range(100, 200)
+          .mapToObj(i -> "production.changes.of.all.shops.table-" + i + ".v1")
+          .toList();
+
+  private final CoordinatorFixture coordinator =
+      new CoordinatorFixture().with(GroupSettings.DEFAULT.within(BATCH_BYTES));
+
+  @BeforeEach
+  void lead() {
+    coordinator.lead(1, 4);
+    coordinator.topics(
+        TOPICS.stream()
+            .collect(
+                Collectors.toMap(
+                    it -> it, it -> new TopicIdAndPartitionCount(new UUID(1, it.hashCode()), 10))));
+  }
+
+  private GroupResponse.GroupDescribed described() {
+    return (GroupResponse.GroupDescribed) coordinator.ask(new GroupRequest.DescribeGroup(GROUP));
+  }
+
+  /** No two subscriptions are equal, as with sticky assignors. */
+  private long joinClassic(int number, boolean isNew) {
+    ByteBuffer subscription = ByteBuffer.allocate(EncodedStringSize.of(TOPICS)).putInt(0, number);
+    var protocols =
+        Stream.of("range", "cooperative-sticky")
+            .map(it -> new ClassicMembership.Protocol(it, subscription))
+            .toList();
+    return coordinator.send(
+        new GroupRequest.JoinGroup(
+            GROUP,
+            isNew,
+            "test",
+            new ClassicMembership("m" + number, "app", "host", 10_000, 10_000, protocols)));
+  }
+
+  private void formClassic(int members) {
+    IntStream.range(0, members).forEach(it -> joinClassic(it, true));
+    var joined = (GroupResponse.Joined) coordinator.replies.get(joinClassic(0, false));
+    assertEquals(members, joined.members().size());
+    assertEquals(
+        ErrorCode.NONE,
+        coordinator
+            .ask(new GroupRequest.SyncGroup(GROUP, "m0", joined.generation(), joined.members()))
+            .error());
+  }
+
+  private void failOverWithASmallLog() {
+    var sizes =
+        coordinator.log.stream().mapToInt(it -> it.record().estimatedBytes()).summaryStatistics();
+    assertTrue(sizes.getMax() < BATCH_BYTES && sizes.getSum() < 100 << 20, sizes::toString);
+    coordinator.failOver(2);
+    assertEquals(MEMBERS, described().members().size());
+  }
+
+  @Test
+  void classic_members_form_a_group_that_survives_a_fail_over() {
+    formClassic(MEMBERS);
+    var before = described();
+
+    failOverWithASmallLog();
+
+    assertEquals(before, described());
+  }
+
+  @Test
+  @Tag("long")
+  void consumers_and_native_members_form_a_group_that_survives_a_fail_over() {
+    for (int i = 0; i < MEMBERS / 2; i++) {
+      var consumer = new ConsumerMembership("c" + i, "", "app", "host", 10_000, null, TOPICS, null);
+      assertEquals(
+          ErrorCode.NONE,
+          coordinator
+              .ask(new GroupRequest.ConsumerHeartbeat(GROUP, consumer, 0, List.of(), 10_000))
+              .error());
+      assertEquals(
+          ErrorCode.NONE,
+          coordinator
+              .ask(new GroupRequest.Heartbeat(GROUP, "n" + i, 0, 0, List.of(), TOPICS, 10_000))
+              .error());
+    }
+
+    failOverWithASmallLog();
+  }
+
+  /** Otherwise the retries of a slow wave of joins take as long again, and time out for ever. */
+  @Test
+  void a_repeated_join_gets_its_partitions_in_a_new_epoch_without_a_new_plan() {
+    var consumer = new ConsumerMembership("c", "", "app", "host", 10_000, null, TOPICS, null);
+    var join = new GroupRequest.ConsumerHeartbeat(GROUP, consumer, 0, List.of(), 10_000);
+    var other = new GroupRequest.Heartbeat(GROUP, "n", 0, 0, List.of(), TOPICS, 10_000);
+    var first = (GroupResponse.ConsumerAssigned) coordinator.ask(join);
+    var before = (GroupResponse.Assigned) coordinator.ask(other);
+
+    var second = (GroupResponse.ConsumerAssigned) coordinator.ask(join);
+
+    var after = (GroupResponse.Assigned) coordinator.ask(other);
+    assertTrue(second.epoch() > first.epoch());
+    assertEquals(500, second.partitions().size());
+    assertEquals(500, after.partitions().size());
+    assertEquals(before.generation(), after.generation());
+  }
+
+  @Test
+  void a_change_whose_last_part_is_lost_does_not_count() {
+    formClassic(20);
+    coordinator.log.remove(coordinator.log.size() - 1);
+
+    for (int epoch = 2; epoch <= 3; epoch++) {
+      coordinator.failOver(epoch);
+      assertEquals(GroupState.PREPARING_REBALANCE, described().state());
+      assertEquals(
+          20,
+          described().classicMembers().stream()
+              .filter(it -> !it.assignment().hasRemaining())
+              .count());
+    }
+  }
+
+  @Test
+  void a_leader_that_leaves_and_returns_within_one_write_is_last_after_a_fail_over() {
+    formClassic(20);
+    coordinator.hold();
+    coordinator.send(new GroupRequest.RemoveMember(GROUP, "m5"));
+    coordinator.send(new GroupRequest.RemoveMember(GROUP, "m0"));
+    joinClassic(0, true);
+    coordinator.commit();
+    coordinator.commit();
+
+    coordinator.failOver(2);
+
+    assertEquals("m0", described().members().get(18).id());
+  }
+}

@@ -1,0 +1,111 @@
+package io.tidemark.internal.metadata;
+
+import static io.tidemark.common.Acl.Operation.ALL;
+import static io.tidemark.common.Acl.Operation.CREATE;
+import static io.tidemark.common.Acl.Operation.DESCRIBE;
+import static io.tidemark.common.Acl.Operation.IDEMPOTENT_WRITE;
+import static io.tidemark.common.Acl.Operation.READ;
+import static io.tidemark.common.Acl.Operation.WRITE;
+import static io.tidemark.common.Acl.Resource.CLUSTER;
+import static io.tidemark.common.Acl.Resource.TOPIC;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Acl;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.config.AclChanges;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterAcls;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class AclsImageTest {
+  private static final String ALICE = "User:alice";
+  private static final String HOST = "10.0.0.1";
+  private static final Acl READS = Acl.allow(ALICE, READ, TOPIC, "orders");
+
+  private final MetadataBatchBuilder changes = new MetadataBatchBuilder(MetadataImage.EMPTY);
+
+  private ErrorCode create(Acl... acls) {
+    return AclChanges.alter(new AlterAcls(List.of(acls), List.of()), changes).error();
+  }
+
+  private boolean may(RequiredPermission access) {
+    return changes.image().acls().allow(ALICE, HOST, access);
+  }
+
+  @Test
+  void a_rule_allows_only_its_principal_host_operation_and_resource() {
+    create(
+        READS,
+        Acl.allow("User:bob", ALL, TOPIC, "*"),
+        Acl.allow(ALICE, ALL, TOPIC, "*").from("10.0.0.2"));
+
+    assertTrue(may(RequiredPermission.topic(READ, "orders")));
+    assertTrue(may(RequiredPermission.topic(DESCRIBE, "orders")));
+    assertFalse(may(RequiredPermission.topic(WRITE, "orders")));
+    assertFalse(may(RequiredPermission.topic(READ, "orders-2")));
+    assertFalse(may(RequiredPermission.group(READ, "orders")));
+    assertFalse(may(RequiredPermission.cluster(IDEMPOTENT_WRITE)));
+  }
+
+  @Test
+  void a_rule_that_denies_wins_and_implies_nothing() {
+    create(
+        Acl.allow("User:*", ALL, TOPIC, "*"),
+        READS,
+        Acl.deny(ALICE, READ, TOPIC, "ord").prefixed().from(HOST));
+
+    assertFalse(may(RequiredPermission.topic(READ, "orders")));
+    assertTrue(may(RequiredPermission.topic(DESCRIBE, "orders")));
+    assertTrue(may(RequiredPermission.topic(READ, "or")));
+  }
+
+  @Test
+  void a_writer_gets_a_producer_id_and_a_rule_for_the_cluster_creates_topics() {
+    create(
+        Acl.allow(ALICE, WRITE, TOPIC, "a").prefixed(),
+        Acl.deny(ALICE, WRITE, TOPIC, "a"),
+        Acl.allow(ALICE, CREATE, CLUSTER, Acl.CLUSTER));
+
+    assertTrue(may(RequiredPermission.cluster(IDEMPOTENT_WRITE)));
+    assertTrue(may(RequiredPermission.topic(CREATE, "any")));
+  }
+
+  @Test
+  void rules_survive_a_snapshot_and_a_repeated_change_writes_nothing() {
+    create(READS, READS);
+    create(READS);
+    assertEquals(
+        changes.image(), MetadataSnapshotCodec.load(MetadataSnapshotCodec.of(changes.image()), 1));
+
+    AclChanges.alter(new AlterAcls(List.of(), List.of(READS, READS)), changes);
+
+    assertEquals(2, changes.records().size());
+    assertFalse(may(RequiredPermission.topic(READ, "orders")));
+  }
+
+  @Test
+  void an_invalid_rule_rejects_its_whole_request() {
+    for (Acl invalid :
+        List.of(
+            Acl.allow("alice", READ, TOPIC, "a"),
+            Acl.allow(ALICE, READ, TOPIC, ""),
+            Acl.allow(ALICE, READ, CLUSTER, "mine"),
+            READS.from("localhost"))) {
+      assertEquals(ErrorCode.INVALID_REQUEST, create(READS, invalid), invalid::toString);
+    }
+    assertTrue(changes.isEmpty());
+  }
+
+  @Test
+  void the_number_of_rules_is_limited() {
+    IntStream.range(0, AclChanges.MAX_ACLS)
+        .forEach(i -> create(Acl.allow(ALICE, READ, TOPIC, "t" + i)));
+
+    assertEquals(ErrorCode.INVALID_REQUEST, create(READS));
+  }
+}

@@ -1,0 +1,213 @@
+package io.tidemark.internal.metadata;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
+
+import io.tidemark.common.BackupStatus;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.controller.ControllerFixture;
+import io.tidemark.internal.controller.recovery.BackupChanges;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterTopicConfigs;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateInternalTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreatePartitions;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.DeleteTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.DrainBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ElectLeader;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicDeleted;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class AdministrationTest {
+  private final ControllerFixture cluster = ControllerFixture.withBrokers(1, 2, 3);
+  private final CreateTopic creation = assigned("orders", List.of(1, 2), false);
+  private final PartitionId orders = new PartitionId(creation.topicId(), 0);
+
+  private CreateTopic assigned(String name, List<Integer> replicas, boolean validateOnly) {
+    return new CreateTopic(
+        cluster.topicId(), name, 1, replicas.size(), Map.of(), List.of(replicas), validateOnly);
+  }
+
+  private void succeeds(ControllerRequest request) {
+    assertEquals(ErrorCode.NONE, cluster.error(request));
+  }
+
+  private void changesNothing(ErrorCode expected, ControllerRequest request) {
+    MetadataImage before = cluster.image;
+    assertEquals(expected, cluster.error(request));
+    assertSame(before, cluster.image);
+  }
+
+  private static AlterTopicConfigs set(String name, String value) {
+    return new AlterTopicConfigs("orders", Map.of(name, value), List.of(), false);
+  }
+
+  private TopicConfig config() {
+    return cluster.image.topicsByName().get("orders").config();
+  }
+
+  @BeforeEach
+  void create() {
+    succeeds(creation);
+  }
+
+  @Test
+  void an_assignment_needs_different_known_brokers_of_which_one_runs() {
+    cluster.die(3);
+    for (List<Integer> wrong : List.of(List.of(1, 1), List.of(1, 9), List.of(3))) {
+      changesNothing(ErrorCode.INVALID_REPLICA_ASSIGNMENT, assigned("other", wrong, false));
+    }
+  }
+
+  @Test
+  void validation_changes_nothing() {
+    changesNothing(ErrorCode.NONE, assigned("other", List.of(3), true));
+    changesNothing(ErrorCode.TOPIC_ALREADY_EXISTS, assigned("orders", List.of(3), true));
+    changesNothing(ErrorCode.NONE, new CreatePartitions("orders", 5, List.of(), true));
+  }
+
+  @Test
+  void late_retries_neither_revive_a_deleted_topic_nor_delete_its_successor() {
+    DeleteTopic deletion = new DeleteTopic("orders", orders.topicId());
+    succeeds(deletion);
+    assertEquals(List.of(), cluster.image.partitionsOn(1));
+    changesNothing(ErrorCode.INVALID_REQUEST, creation);
+    cluster.create("orders", 3, Map.of());
+    changesNothing(ErrorCode.NONE, deletion);
+    assertEquals(
+        cluster.image,
+        MetadataSnapshotCodec.load(
+            MetadataSnapshotCodec.of(cluster.image), cluster.image.nextOffset()));
+  }
+
+  @Test
+  void a_topic_without_a_leader_can_be_deleted() {
+    cluster.die(1);
+    cluster.die(2);
+    succeeds(new DeleteTopic("orders", orders.topicId()));
+    cluster.tick();
+    assertNull(cluster.state(orders));
+  }
+
+  @Test
+  void only_the_last_deletions_are_remembered() {
+    MetadataImage image = MetadataImage.EMPTY;
+    for (int i = 0; i <= MetadataImage.MAX_DELETED_TOPICS; i++) {
+      image = image.apply(i, new TopicDeleted(new UUID(1, i)));
+    }
+    assertEquals(new UUID(1, 1), image.deletedTopics().iterator().next());
+  }
+
+  @Test
+  void the_group_offsets_topic_cannot_be_deleted() {
+    UUID id = cluster.topicId();
+    succeeds(new CreateInternalTopic(TopicName.GROUPS, id, 1, 3));
+    changesNothing(ErrorCode.INVALID_TOPIC_EXCEPTION, new DeleteTopic(TopicName.GROUPS, id));
+  }
+
+  @Test
+  void a_topic_grows_but_never_shrinks() {
+    succeeds(new CreatePartitions("orders", 2, List.of(List.of(3, 1)), false));
+    assertEquals(3, cluster.state(new PartitionId(orders.topicId(), 1)).leader());
+    changesNothing(ErrorCode.NONE, new CreatePartitions("orders", 2, List.of(), false));
+    changesNothing(
+        ErrorCode.INVALID_PARTITIONS, new CreatePartitions("orders", 1, List.of(), false));
+  }
+
+  @Test
+  void compaction_suspends_the_retention_until_the_setting_is_reset() {
+    succeeds(set("retention-time", "1 s"));
+    succeeds(set("cleanup-policy", "compact"));
+    assertEquals(TopicConfig.UNLIMITED, config().retentionMs());
+    succeeds(new AlterTopicConfigs("orders", Map.of(), List.of("cleanup-policy"), false));
+    assertEquals(1_000, config().retentionMs());
+    changesNothing(ErrorCode.INVALID_CONFIG, set("message.timestamp.type", "LogAppendTime"));
+  }
+
+  @Test
+  void a_lower_minimum_ends_the_eligibility_of_replicas_that_will_miss_commits() {
+    cluster.die(2);
+    assertEquals(List.of(2), cluster.state(orders).elr());
+    succeeds(set("min-insync-replicas", "1"));
+    assertEquals(List.of(), cluster.state(orders).elr());
+  }
+
+  @Test
+  void a_leader_that_has_not_seen_a_higher_minimum_cannot_shrink_the_isr() {
+    succeeds(set("min-insync-replicas", "1"));
+    AlterPartition shrink = cluster.proposal(orders, List.of(1));
+    succeeds(set("min-insync-replicas", "2"));
+    changesNothing(ErrorCode.INVALID_UPDATE_VERSION, shrink);
+  }
+
+  @Test
+  void the_preferred_leader_is_elected_only_when_it_is_in_sync() {
+    ElectLeader election = new ElectLeader("orders", 0, false);
+    cluster.restart(1, 2, true);
+    changesNothing(ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE, election);
+    cluster.propose(orders, List.of(1, 2));
+    succeeds(election);
+    assertEquals(1, cluster.state(orders).leader());
+  }
+
+  @Test
+  void an_unclean_election_by_command_takes_the_longest_log_once() {
+    ElectLeader election = new ElectLeader("orders", 0, true);
+    cluster.die(1);
+    cluster.die(2);
+    changesNothing(ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE, election);
+    cluster.restart(1, 2, false);
+    cluster.restart(2, 2, false);
+    cluster.logEnds(1, 0, 5);
+    cluster.logEnds(2, 0, 9);
+    changesNothing(ErrorCode.LEADER_NOT_AVAILABLE, election);
+    cluster.tick();
+    succeeds(election);
+    assertEquals(2, cluster.state(orders).leader());
+
+    cluster.restart(2, 3, false);
+    cluster.tick();
+    assertEquals(PartitionState.NO_LEADER, cluster.state(orders).leader());
+  }
+
+  @Test
+  void a_drain_moves_all_replicas_or_none() {
+    PartitionId wide = cluster.create("wide", 3, Map.of());
+    changesNothing(ErrorCode.INVALID_REPLICA_ASSIGNMENT, new DrainBroker(1));
+    cluster.start(4);
+    succeeds(new DrainBroker(1));
+    changesNothing(ErrorCode.NONE, new DrainBroker(1));
+    cluster.heal();
+    for (PartitionId partition : List.of(orders, wide)) {
+      cluster.propose(partition, cluster.state(partition).replicas());
+    }
+    assertEquals(List.of(), cluster.image.partitionsOn(1));
+  }
+
+  @Test
+  void tiering_stays_on_once_records_can_have_left_the_disks() {
+    succeeds(set("remote.storage.enable", "true"));
+    succeeds(set("remote.storage.enable", "false"));
+    succeeds(set("remote.storage.enable", "true"));
+    cluster.decide(BackupChanges.report(new BackupStatus(1, 0, 0, 0, "")));
+
+    changesNothing(ErrorCode.INVALID_CONFIG, set("remote.storage.enable", "false"));
+    changesNothing(
+        ErrorCode.INVALID_CONFIG,
+        new AlterTopicConfigs("orders", Map.of(), List.of("remote.storage.enable"), false));
+    succeeds(set("local.retention.bytes", "-1"));
+
+    cluster.decide(BackupChanges.writer(it -> it.advancedTo(1)));
+    cluster.decide(BackupChanges.report(BackupStatus.OFF));
+    changesNothing(ErrorCode.INVALID_CONFIG, set("remote.storage.enable", "false"));
+  }
+}

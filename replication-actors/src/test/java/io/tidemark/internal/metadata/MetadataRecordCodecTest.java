@@ -1,0 +1,176 @@
+package io.tidemark.internal.metadata;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Acl;
+import io.tidemark.common.BackupStatus;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.controller.topic.NewPartitions;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerFenced;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerShuttingDown;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerSnapshot;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerUnfenced;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.ClusterNamed;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.LeaderStarted;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.NoOperation;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.ProducerIdsGiven;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.Origin;
+import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import io.tidemark.internal.protocol.metadata.Retention;
+import io.tidemark.internal.protocol.metadata.SettingsOwner;
+import io.tidemark.internal.protocol.metadata.StoreWriter;
+import io.tidemark.internal.version.FeatureLevel;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class MetadataRecordCodecTest {
+  private static final UUID ID = UUID.fromString("0f0e0d0c-0b0a-4908-8706-050403020100");
+
+  private static final Acl RULE =
+      Acl.deny("User:a", Acl.Operation.READ, Acl.Resource.GROUP, "g").prefixed();
+
+  private static final List<MetadataRecord> ONE_OF_EACH =
+      List.of(
+          new LeaderStarted(3, 7),
+          BrokerFixtures.registered(1, ID, new UUID(1, 2), "host:25520", 7001, "rack-a", 2 << 20),
+          new BrokerFenced(1, Long.MAX_VALUE, true),
+          new BrokerUnfenced(1, 0),
+          new BrokerShuttingDown(2, 1L << 40),
+          new MetadataRecord.BrokerUnregistered(2, 5),
+          new ClusterNamed(new UUID(6, 7)),
+          new BrokerSnapshot(
+              1,
+              9,
+              ID,
+              new UUID(1, 2),
+              "host:25520",
+              7001,
+              "rack-a",
+              2 << 20,
+              true,
+              false,
+              true,
+              true,
+              "k:9092",
+              7002,
+              true,
+              "1.2.3",
+              1,
+              2),
+          new MetadataRecord.FeatureLevelSet(FeatureLevel.of(1)),
+          new MetadataRecord.LeaseRevoked(2, 9),
+          new MetadataRecord.AclCreated(RULE),
+          new MetadataRecord.AclDeleted(RULE),
+          new TopicCreated("orders", ID, Map.of("min-insync-replicas", "2")),
+          new PartitionChanged(
+              new PartitionId(ID, 5),
+              new PartitionState(
+                  List.of(1, 2, 3),
+                  List.of(1),
+                  List.of(3),
+                  1,
+                  4,
+                  9,
+                  true,
+                  List.of(2),
+                  List.of(3),
+                  List.of(2))),
+          new MetadataRecord.TopicConfigured(ID, Map.of("retention-time", "1 h")),
+          new MetadataRecord.TopicDeleted(ID),
+          new MetadataRecord.NodeChanged(
+              1,
+              new NodeState(
+                  NodeState.Mode.DRAINING, true, NodeState.Disk.FULL, 2, NodeState.Vote.GROWN)),
+          new MetadataRecord.DirectoriesSeen(List.of(new MetadataRecord.DirectorySeen(ID, 7))),
+          new MetadataRecord.SettingsChanged(SettingsOwner.broker(1), Map.of("rate", "1")),
+          new MetadataRecord.QuorumRecovered(3),
+          new MetadataRecord.BackupsChanged(new BackupStatus(1, 2, 3, 4, "away")),
+          new MetadataRecord.StoreWriterChanged(
+              StoreWriter.NONE.admitting(List.of(7L), List.of(8), "staging:2551")),
+          new MetadataRecord.RestoreOrdered(1, RestoreOrder.NONE),
+          new MetadataRecord.OriginChanged(Origin.NONE),
+          new MetadataRecord.RestoreChanged(RestoreState.NONE),
+          new MetadataRecord.HostingChanged(
+              "__machines.cart",
+              new Hosting(
+                  1,
+                  new Retention(2, 3, 4),
+                  List.of(new Hosting.Host(5, new UUID(6, 7), Retention.NONE)))),
+          new MetadataRecord.TopicRestored(ID, true),
+          new NoOperation(),
+          new ProducerIdsGiven(1_000));
+
+  @Test
+  void every_kind_of_record_is_equal_after_encoding_and_decoding() {
+    Set<Class<?>> kinds = new HashSet<>();
+    for (MetadataRecord record : ONE_OF_EACH) {
+      kinds.add(record.getClass());
+      assertEquals(record, MetadataRecordCodec.decode(MetadataRecordCodec.encode(record)));
+    }
+    assertEquals(Set.of(MetadataRecord.class.getPermittedSubclasses()), kinds);
+  }
+
+  @Test
+  void a_record_is_encoded_with_its_kind_name_instead_of_its_class_name() {
+    String text =
+        new String(MetadataRecordCodec.encode(ONE_OF_EACH.get(2)), StandardCharsets.ISO_8859_1);
+    assertTrue(text.contains("broker-fenced"));
+  }
+
+  @Test
+  void a_failing_brokers_partitions_fit_one_batch_of_two_mebibytes() {
+    PartitionState large =
+        new PartitionState(
+            List.of(1_001, 1_002, 1_003),
+            List.of(1_001, 1_002),
+            List.of(),
+            1_001,
+            70_000,
+            70_000,
+            false);
+    int size =
+        MetadataRecordCodec.encode(new PartitionChanged(new PartitionId(ID, 999), large)).length;
+    int overheadOfARecord = 16;
+    assertTrue(
+        NewPartitions.MAX_PARTITIONS_IN_ALL * (size + overheadOfARecord) < 2 << 20, "size " + size);
+  }
+
+  @Test
+  void a_newer_version_is_rejected_with_an_error_that_names_it() {
+    byte[] bytes = MetadataRecordCodec.encode(new ProducerIdsGiven(1));
+    bytes[0] = 2;
+    assertTrue(refusal(bytes).contains("version 2, but this release reads versions up to 1"));
+  }
+
+  @Test
+  void bytes_that_are_not_a_record_are_rejected() {
+    byte[] whole = MetadataRecordCodec.encode(ONE_OF_EACH.get(1));
+    assertTrue(refusal(new byte[0]).contains("empty"));
+    for (int length = 1; length < whole.length; length++) {
+      assertTrue(refusal(Arrays.copyOf(whole, length)).contains("not a metadata record"));
+    }
+    assertTrue(refusal(Arrays.copyOf(whole, whole.length + 1)).contains("not a metadata record"));
+    byte cborNull = (byte) 0xf6;
+    assertTrue(refusal(new byte[] {1, cborNull}).contains("not a metadata record"));
+  }
+
+  private static String refusal(byte[] bytes) {
+    return assertThrows(IllegalArgumentException.class, () -> MetadataRecordCodec.decode(bytes))
+        .getMessage();
+  }
+}

@@ -1,0 +1,219 @@
+package io.tidemark.internal.quorum;
+
+import static io.tidemark.internal.quorum.LoneMember.directory;
+import static io.tidemark.internal.quorum.LoneMember.fetch;
+import static io.tidemark.internal.quorum.LoneMember.knewLeader;
+import static io.tidemark.internal.quorum.LoneMember.records;
+import static io.tidemark.internal.quorum.LoneMember.request;
+import static io.tidemark.internal.quorum.LoneMember.votedFor;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent.QuorumVote;
+import io.tidemark.internal.log.LogEvent.VoteRecorded;
+import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
+import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
+import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;
+import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
+import io.tidemark.internal.quorum.QuorumSimulation.Node;
+import io.tidemark.internal.quorum.model.QuorumEffect.SendVote;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.replication.ReplicaEffect.Report;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** No message raises a member's epoch to one that elections cannot have reached. */
+class EpochLimitsTest {
+  private static final int NEAR_THE_END = Integer.MAX_VALUE - 1;
+
+  @Test
+  void an_answer_to_a_request_that_was_never_sent_is_dropped() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
+    long sent = member.sent(FetchRequest.class).get(0).requestId();
+
+    member.give(
+        new QuorumInput.Answered(
+            sent + 1, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, 6)));
+    member.give(
+        new QuorumInput.Answered(
+            sent, FetchSnapshotResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, 6)));
+    member.give(
+        new QuorumInput.VoteAnswered(new VoteResponse(ErrorCode.NONE, 2, 6, 2, false, false)));
+    member.give(new QuorumInput.HelloAnswered(hello(6)));
+
+    assertEquals(5, member.core.epoch());
+    assertEquals(3, member.core.leaderId());
+  }
+
+  private static HelloResponse hello(int epoch) {
+    return new HelloResponse(2, directory(2), "host2:1", false, LoneMember.VOTERS, 2, epoch);
+  }
+
+  @Test
+  void a_leader_takes_no_epoch_from_an_answer() {
+    LoneMember leader = LoneMember.leading();
+
+    leader.give(
+        new QuorumInput.Answered(0, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, 7)));
+
+    assertEquals(1, leader.core.leaderId());
+  }
+
+  @Test
+  void no_message_raises_the_epoch_to_an_implausible_value() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
+    long sent = member.sent(FetchRequest.class).get(0).requestId();
+    for (QuorumInput message :
+        List.of(
+            new QuorumInput.Answered(
+                sent, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, NEAR_THE_END)),
+            new QuorumInput.BeginArrived(new BeginQuorumEpoch(NEAR_THE_END, 2, directory(1))),
+            new QuorumInput.EndArrived(
+                new EndQuorumEpoch(NEAR_THE_END, 2, directory(1), List.of(1))))) {
+      member.give(message);
+      assertEquals(5, member.core.epoch(), message.toString());
+    }
+    assertEquals(
+        ErrorCode.INVALID_REQUEST, member.vote(request(NEAR_THE_END, 2, 9, 9, false)).error());
+    assertFalse(member.vote(request(NEAR_THE_END, 2, 9, 9, true)).granted());
+
+    member.pass(10_000);
+    member.give(
+        new QuorumInput.VoteAnswered(
+            new VoteResponse(ErrorCode.FENCED_LEADER_EPOCH, 2, NEAR_THE_END, 2, false, true)));
+    member.pass(10_000).give(new QuorumInput.HelloAnswered(hello(NEAR_THE_END)));
+
+    assertEquals(5, member.disk.state().vote().epoch());
+  }
+
+  @Test
+  void an_observer_retries_its_leader_after_a_response_with_an_implausible_epoch() {
+    LoneMember observer = LoneMember.restarted(directory(9), knewLeader(5, 3));
+    long sent = observer.sent(FetchRequest.class).get(0).requestId();
+
+    observer.give(
+        new QuorumInput.Answered(
+            sent, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, NEAR_THE_END)));
+
+    assertEquals(3, observer.pass(10_000).sent(FetchRequest.class).get(0).to());
+  }
+
+  @Test
+  void the_same_implausible_epoch_is_reported_once() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
+    QuorumInput begin =
+        new QuorumInput.BeginArrived(new BeginQuorumEpoch(NEAR_THE_END, 2, directory(1)));
+
+    assertEquals(1, member.give(begin).replica(Report.class).size());
+    assertEquals(0, member.give(begin).replica(Report.class).size());
+  }
+
+  @Test
+  void a_member_with_a_damaged_epoch_reports_it_and_does_not_become_a_candidate() {
+    LoneMember member = LoneMember.restartedWith(records(7, 0, 1, 1), knewLeader(NEAR_THE_END, 2));
+    String report = member.replica(Report.class).get(0).message();
+    assertTrue(report.contains("epoch " + NEAR_THE_END), report);
+    assertTrue(report.contains("tidemark quorum repair"), report);
+
+    for (int second = 0; second < 10; second++) {
+      assertEquals(List.of(), member.pass(1_000).all(SendVote.class));
+    }
+  }
+
+  @Test
+  void no_epoch_follows_the_highest_one() {
+    int highest = Integer.MAX_VALUE;
+    LoneMember voted = LoneMember.restartedWith(records(highest, 0, 1, 1), votedFor(highest, 2));
+    LoneMember led =
+        LoneMember.restartedWith(
+            records(highest, 0, 1, 1),
+            new VoteRecorded(new QuorumVote(highest, 1, 1, directory(1))));
+
+    assertEquals(highest, voted.pass(10_000).core.epoch());
+    assertEquals(highest, led.pass(10_000).core.epoch());
+    assertFalse(led.vote(request(highest, 2, highest, 9, false)).granted());
+    led.give(new QuorumInput.Asked(1, fetch(2, directory(2), highest, 1, highest)));
+    assertEquals(-1, led.core.leaderId());
+  }
+
+  /** As a version without these limits has left them. */
+  private static void damage(QuorumSimulation simulation, int id) {
+    Node node = simulation.node(id);
+    simulation.crash(id);
+    node.disk.write(new VoteRecorded(new QuorumVote(NEAR_THE_END, 2, -1, null)));
+    node.disk.flush();
+  }
+
+  private static void repair(QuorumSimulation simulation, int id) {
+    Node node = simulation.node(id);
+    assertTrue(EpochLimits.isDamaged(node.disk.state()));
+    node.disk.write(
+        new VoteRecorded(RoleTransitions.inEpoch(EpochLimits.repaired(node.disk.state()))));
+    node.disk.flush();
+    assertFalse(EpochLimits.isDamaged(node.disk.state()));
+  }
+
+  private static QuorumSimulation withRecords() {
+    QuorumSimulation simulation = new QuorumSimulation(31, 3, 0);
+    assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
+    simulation.append(simulation.leader());
+    simulation.run(500);
+    return simulation;
+  }
+
+  @Test
+  void a_voter_with_a_damaged_epoch_does_not_block_the_quorum_and_rejoins_after_repair() {
+    QuorumSimulation simulation = withRecords();
+    int hit = simulation.leader().id;
+    damage(simulation, hit);
+    simulation.invariants().restarted(simulation.node(hit));
+    simulation.restart(hit);
+    assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
+    simulation.run(5_000);
+    assertTrue(simulation.leader().core.epoch() < 100);
+
+    simulation.crash(hit);
+    repair(simulation, hit);
+    simulation.restart(hit);
+    simulation.run(10_000);
+
+    int other = simulation.leader().id % 3 + 1;
+    simulation.crash(other == hit ? 6 - hit - simulation.leader().id : other);
+    int before = simulation.invariants().committedRecords();
+    assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
+    simulation.append(simulation.leader());
+    simulation.run(3_000);
+    assertTrue(simulation.invariants().committedRecords() > before, "two of three go on");
+  }
+
+  @Test
+  void a_quorum_whose_voters_are_all_damaged_elects_a_leader_when_two_of_three_are_repaired() {
+    QuorumSimulation simulation = withRecords();
+    for (int id = 1; id <= 3; id++) {
+      damage(simulation, id);
+    }
+    repair(simulation, 1);
+    simulation.restart(1);
+    simulation.restart(2);
+    simulation.restart(3);
+    simulation.run(10_000);
+    assertNull(simulation.leader(), "one of three is repaired");
+
+    simulation.crash(3);
+    repair(simulation, 3);
+    simulation.restart(3);
+    assertTrue(simulation.runUntil(10_000, () -> simulation.leader() != null));
+
+    simulation.crash(2);
+    repair(simulation, 2);
+    simulation.restart(2);
+    simulation.run(10_000);
+    assertEquals(simulation.leader().core.highWatermark(), simulation.node(2).core.highWatermark());
+  }
+}

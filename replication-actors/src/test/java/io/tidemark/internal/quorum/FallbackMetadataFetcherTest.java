@@ -1,0 +1,135 @@
+package io.tidemark.internal.quorum;
+
+import static io.tidemark.internal.quorum.LoneMember.knewLeader;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.FetchSnapshotRequest;
+import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.replication.ReplicaEffect.Send;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A member whose log has failed, with leader 3. Its first time-out is 650 ms. */
+class FallbackMetadataFetcherTest {
+  private static final int LEADER = 3;
+  private static final int EPOCH = 5;
+
+  private record Asked(int at, Send send) {}
+
+  private final LoneMember member = LoneMember.restartedWith(knewLeader(EPOCH, LEADER));
+  private final Deque<Asked> unanswered = new ArrayDeque<>();
+  private int now;
+
+  @BeforeEach
+  void failTheLog() {
+    answer(member.sent(FetchRequest.class).get(0));
+    member.core.applied(1);
+    member.give(new QuorumInput.LogFailed());
+    collect();
+  }
+
+  private void answer(Send send) {
+    FetchResponse response =
+        send.to() == LEADER
+            ? FetchResponse.of(0, 0, LEADER, EPOCH)
+            : FetchResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, LEADER, EPOCH);
+    member.give(new QuorumInput.Answered(send.requestId(), response));
+  }
+
+  private int collect() {
+    member.sent(FetchRequest.class).forEach(it -> unanswered.add(new Asked(now, it)));
+    return member.sent(FetchRequest.class).size();
+  }
+
+  /** Returns how many answers counted: only those are followed by a fetch at once. */
+  private int answerAfter(int delayMs, int forMs) {
+    int counted = 0;
+    for (int end = now + forMs; now < end; ) {
+      now += 10;
+      member.pass(10);
+      collect();
+      while (!unanswered.isEmpty() && unanswered.peek().at() + delayMs <= now) {
+        answer(unanswered.poll().send());
+        counted += collect();
+      }
+    }
+    return counted;
+  }
+
+  @Test
+  void a_leader_whose_answers_always_take_2_s_is_still_read() {
+    assertTrue(answerAfter(2_000, 30_000) >= 10);
+  }
+
+  @Test
+  void the_time_out_is_short_again_when_the_leader_has_become_fast() {
+    answerAfter(2_000, 30_000);
+    answerAfter(10, 1_000);
+
+    assertEquals(2, member.pass(650).sent(FetchRequest.class).get(0).to());
+  }
+
+  @Test
+  void a_voter_whose_log_has_failed_refers_an_observer_to_the_leader() {
+    answerAfter(10, 20);
+
+    assertEquals(List.of(new CurrentLeader(LEADER, EPOCH)), toldToObserver(member));
+  }
+
+  @Test
+  void a_voter_whose_vote_waits_for_its_disk_refers_an_observer_to_the_successor() {
+    LoneMember slow = LoneMember.restartedWith(knewLeader(EPOCH, LEADER));
+    answerFetch(slow, FetchResponse.of(0, 0, LEADER, EPOCH));
+    slow.core.applied(1);
+    slow.flushesAtOnce = false;
+    answerFetch(slow, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, EPOCH + 1));
+    answerFetch(
+        slow.pass(500), FetchResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, 2, EPOCH + 1));
+    answerFetch(slow.pass(100), FetchResponse.of(0, 0, 2, EPOCH + 1));
+
+    assertEquals(List.of(new CurrentLeader(2, EPOCH + 1)), toldToObserver(slow));
+  }
+
+  private static void answerFetch(LoneMember voter, FetchResponse response) {
+    voter.give(
+        new QuorumInput.Answered(voter.sent(FetchRequest.class).get(0).requestId(), response));
+  }
+
+  private static List<CurrentLeader> toldToObserver(LoneMember voter) {
+    voter.give(new QuorumInput.Asked(9, LoneMember.fetch(4, LoneMember.directory(4), 1, 0, -1)));
+    return voter.answers(FetchResponse.class).stream().map(FetchResponse::currentLeader).toList();
+  }
+
+  @Test
+  void a_late_answer_counts_although_other_voters_were_asked_meanwhile() {
+    assertEquals(1, answerAfter(1_000, 1_000));
+  }
+
+  @Test
+  void a_late_part_of_a_snapshot_counts_although_fetches_are_answered_at_once() {
+    FetchResponse needed = FetchResponse.failed(ErrorCode.SNAPSHOT_NEEDED, LEADER, EPOCH);
+    member.give(new QuorumInput.Answered(unanswered.poll().send().requestId(), needed));
+    long slow = member.sent(FetchSnapshotRequest.class).get(0).requestId();
+    answer(member.pass(650).sent(FetchRequest.class).get(0));
+    long again = member.pass(100).sent(FetchRequest.class).get(0).requestId();
+    member.give(new QuorumInput.Answered(again, needed));
+
+    ByteBuffer half = ByteBuffer.allocate(4);
+    var part =
+        new FetchSnapshotResponse(
+            ErrorCode.NONE, needed.currentLeader(), 90, 3, LoneMember.VOTERS, 8, 0, half);
+    member.give(new QuorumInput.Answered(slow, part));
+
+    assertEquals(1, member.sent(FetchSnapshotRequest.class).size());
+  }
+}

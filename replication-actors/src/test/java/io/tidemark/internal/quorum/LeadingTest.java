@@ -1,0 +1,188 @@
+package io.tidemark.internal.quorum;
+
+import static io.tidemark.internal.quorum.LoneMember.directory;
+import static io.tidemark.internal.quorum.LoneMember.fetch;
+import static io.tidemark.internal.quorum.LoneMember.knewLeader;
+import static io.tidemark.internal.quorum.LoneMember.records;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogEvent.LogTruncated;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.replication.ReplicaEffect.Persist;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class LeadingTest {
+
+  private static QuorumInput append(int epoch, int count) {
+    BatchesAppended batches = (BatchesAppended) records(-1, 0, count, 0);
+    return new QuorumInput.AppendRequested(epoch, batches.batches());
+  }
+
+  private static QuorumInput fetched(int id, UUID directory, long offset) {
+    return new QuorumInput.Asked(9, fetch(id, directory, 1, offset, offset == 0 ? -1 : 1));
+  }
+
+  @Test
+  void leadership_is_usable_once_the_first_own_record_is_on_a_majority() {
+    LoneMember leader = LoneMember.leading();
+    assertEquals(1, leader.core.leaderId());
+    assertFalse(leader.core.isLeader());
+    leader.give(fetched(2, directory(2), 0));
+    assertFalse(leader.core.isLeader());
+    leader.give(fetched(2, directory(2), 1));
+    assertEquals(new QuorumEffect.BecameLeader(1, 1), leader.only(QuorumEffect.BecameLeader.class));
+    assertEquals(1, leader.only(QuorumEffect.HighWatermarkMoved.class).highWatermark());
+    assertTrue(leader.core.isLeader());
+  }
+
+  @Test
+  void the_first_record_of_an_epoch_is_a_control_record() {
+    LoneMember leader = LoneMember.leading();
+    List<RecordBatch> batches = RecordBatches.list(leader.disk.read(0, 1, 1 << 20));
+    assertTrue(batches.get(0).isControl());
+    assertEquals(1, batches.get(0).leaderEpoch());
+  }
+
+  @Test
+  void records_of_an_older_epoch_are_not_committed_by_a_majority_alone() {
+    LoneMember leader = LoneMember.restartedWith(knewLeader(1, 3), records(1, 0, 5, 0));
+    leader.pass(1_300);
+    leader.give(new QuorumInput.VoteAnswered(LoneMember.answer(2, 1, true, true)));
+    leader.give(new QuorumInput.VoteAnswered(LoneMember.answer(2, 2, true, false)));
+    leader.give(new QuorumInput.Asked(9, fetch(2, directory(2), 2, 5, 1)));
+    assertEquals(0, leader.core.highWatermark());
+    leader.give(new QuorumInput.Asked(9, fetch(2, directory(2), 2, 6, 2)));
+    assertEquals(6, leader.core.highWatermark());
+  }
+
+  @Test
+  void a_voters_id_with_another_directory_follows_but_does_not_count() {
+    LoneMember leader = LoneMember.leading();
+    leader.give(fetched(2, new UUID(8, 8), 1));
+    assertEquals(0, leader.core.highWatermark());
+    leader.give(fetched(7, new UUID(7, 7), 1));
+    assertEquals(0, leader.core.highWatermark());
+    leader.give(fetched(3, directory(3), 1));
+    assertEquals(1, leader.core.highWatermark());
+  }
+
+  @Test
+  void appends_are_batched_while_the_disk_is_busy() {
+    LoneMember leader = LoneMember.leading();
+    leader.flushesAtOnce = false;
+    leader.give(append(1, 2));
+    assertEquals(1, leader.replica(Persist.class).size());
+    leader.give(append(1, 1)).give(append(1, 3));
+    assertEquals(0, leader.replica(Persist.class).size());
+    leader.flush();
+    BatchesAppended event = (BatchesAppended) leader.replica(Persist.class).get(0).event();
+    List<RecordBatch> batches = event.content().list();
+    assertEquals(List.of(3L, 4L), batches.stream().map(RecordBatch::baseOffset).toList());
+    assertEquals(3, leader.core.log().endOffset());
+  }
+
+  @Test
+  void unflushed_records_of_the_leader_do_not_count_towards_the_commit() {
+    LoneMember leader = LoneMember.leading();
+    leader.give(fetched(2, directory(2), 1));
+    leader.flushesAtOnce = false;
+    leader.give(append(1, 1));
+    assertEquals(1, leader.core.highWatermark());
+    leader.flush();
+    assertEquals(1, leader.core.highWatermark());
+    leader.give(fetched(3, directory(3), 2));
+    assertEquals(2, leader.core.highWatermark());
+  }
+
+  @Test
+  void an_append_for_another_epoch_is_dropped() {
+    LoneMember leader = LoneMember.leading();
+    leader.give(append(0, 1));
+    assertEquals(0, leader.replica(Persist.class).size());
+    assertEquals(1, leader.core.log().endOffset());
+  }
+
+  @Test
+  void the_leader_resends_begin_quorum_epoch_to_silent_voters() {
+    LoneMember leader = LoneMember.leading();
+    assertEquals(2, leader.all(QuorumEffect.SendBegin.class).size());
+    leader.give(fetched(2, directory(2), 0));
+    leader.pass(250);
+    assertEquals(3, leader.only(QuorumEffect.SendBegin.class).to());
+  }
+
+  @Test
+  void a_leader_that_is_about_to_stop_hands_over_to_the_longest_log() {
+    LoneMember leader = LoneMember.leading();
+    leader.give(fetched(3, directory(3), 1)).give(fetched(2, directory(2), 0));
+    leader.give(new QuorumInput.ResignRequested());
+    assertEquals(
+        List.of(3, 2), leader.all(QuorumEffect.SendEnd.class).get(0).message().successors());
+    assertEquals(1, leader.only(QuorumEffect.LostLeadership.class).epoch());
+    leader.pass(1_000).pass(10_000);
+    assertEquals(List.of(), leader.all(QuorumEffect.SendVote.class));
+  }
+
+  @Test
+  void a_leader_whose_disk_fails_loses_leadership_and_stops_responding() {
+    LoneMember leader = LoneMember.leading();
+    leader.give(new QuorumInput.LogFailed());
+    assertEquals(1, leader.only(QuorumEffect.LostLeadership.class).epoch());
+    leader.give(fetched(2, directory(2), 1));
+    assertEquals(0, leader.answers(FetchResponse.class).size());
+  }
+
+  @Test
+  void a_member_whose_log_stays_failed_says_when_it_drops_further_requests() {
+    LoneMember leader = LoneMember.leading();
+    leader.give(new QuorumInput.LogFailed());
+    for (int i = 0; i < 10_000; i++) {
+      assertFalse(leader.core.dropsInputs());
+      leader.give(fetched(2, directory(2), 1));
+    }
+    assertTrue(leader.core.dropsInputs());
+  }
+
+  @Test
+  void a_truncation_below_the_high_watermark_is_fatal() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3), records(5, 0, 5, 4));
+    FetchResponse diverging = FetchResponse.of(2, 0, 3, 5).divergingAt(4, 2);
+    member.give(new QuorumInput.Answered(1, diverging));
+    assertTrue(
+        member.only(QuorumEffect.Fatal.class).message().contains("committed up to offset 4"));
+    assertEquals(0, member.replica(Persist.class).size());
+    assertEquals(0, member.pass(10_000).replica(Persist.class).size());
+  }
+
+  @Test
+  void a_truncation_above_the_high_watermark_is_applied() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3), records(4, 0, 5, 3));
+    FetchResponse diverging = FetchResponse.of(3, 0, 3, 5).divergingAt(4, 4);
+    member.give(new QuorumInput.Answered(1, diverging));
+    assertEquals(new LogTruncated(4), member.replica(Persist.class).get(0).event());
+    assertEquals(4, member.core.log().endOffset());
+  }
+
+  @Test
+  void a_fetch_for_another_partition_is_rejected() {
+    LoneMember leader = LoneMember.leading();
+    PartitionId other = new PartitionId(new UUID(5, 5), 0);
+    FetchRequest own = fetch(2, directory(2), 1, 0, -1);
+    leader.give(
+        new QuorumInput.Asked(
+            9, new FetchRequest(2, -1, own.directoryId(), 0, 1, other, 1, 0, 0, -1, 0, 1, 0, "")));
+    assertEquals(ErrorCode.UNKNOWN_TOPIC_ID, leader.answers(FetchResponse.class).get(0).error());
+  }
+}

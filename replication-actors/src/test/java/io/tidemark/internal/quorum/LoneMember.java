@@ -1,0 +1,234 @@
+package io.tidemark.internal.quorum;
+
+import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogEvent.QuorumVote;
+import io.tidemark.internal.log.LogEvent.VoteRecorded;
+import io.tidemark.internal.log.LogEvent.VotersRecorded;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.QuorumMessage.VoteRequest;
+import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.quorum.model.QuorumMember;
+import io.tidemark.internal.quorum.model.QuorumMember.Bootstrap;
+import io.tidemark.internal.quorum.model.QuorumSettings;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.replication.ReplicaEffect;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+
+/** Member 1 of three voters, with the test as the other two and as its disk. */
+public final class LoneMember {
+  public static final List<Voter> VOTERS =
+      List.of(
+          new Voter(1, directory(1), "host1:1"),
+          new Voter(2, directory(2), "host2:1"),
+          new Voter(3, directory(3), "host3:1"));
+
+  public final QuorumCore core;
+  public final SimulatedDisk disk = new SimulatedDisk();
+  public boolean flushesAtOnce = true;
+  private long now;
+  private List<QuorumEffect> last = List.of();
+
+  private LoneMember(UUID ownDirectory) {
+    this(ownDirectory, "host1:1");
+  }
+
+  private LoneMember(UUID ownDirectory, String address) {
+    this(ownDirectory, address, Bootstrap.TOGETHER);
+  }
+
+  private LoneMember(UUID ownDirectory, String address, Bootstrap bootstrap) {
+    List<String> addresses = VOTERS.stream().map(Voter::address).toList();
+    this.core =
+        new QuorumCore(
+            new QuorumMember(1, ownDirectory, address, addresses, bootstrap),
+            QuorumSettings.DEFAULT);
+  }
+
+  public static UUID directory(int id) {
+    return new UUID(0, id);
+  }
+
+  public static LoneMember withEmptyDisk() {
+    return withEmptyDisk("host1:1");
+  }
+
+  /**
+   * @param address as it calls itself
+   */
+  static LoneMember withEmptyDisk(String address) {
+    return withEmptyDisk(address, Bootstrap.TOGETHER);
+  }
+
+  static LoneMember withEmptyDisk(String address, Bootstrap bootstrap) {
+    LoneMember member = new LoneMember(directory(1), address, bootstrap);
+    member.give(new QuorumInput.LogRecovered(member.disk.state()));
+    return member;
+  }
+
+  /** One whose disk holds the voters and then these events. */
+  public static LoneMember restartedWith(LogEvent... events) {
+    return restarted(directory(1), events);
+  }
+
+  public static LoneMember restarted(UUID directory, LogEvent... events) {
+    LoneMember member = new LoneMember(directory);
+    member.onDisk(new VotersRecorded(VOTERS));
+    for (LogEvent event : events) {
+      member.onDisk(event);
+    }
+    member.give(new QuorumInput.LogRecovered(member.disk.state()));
+    return member;
+  }
+
+  /** Elected in epoch 1 by member 2, with its own first record on its own disk only. */
+  public static LoneMember leading() {
+    LoneMember member = restartedWith();
+    member.pass(1_000);
+    member.give(new QuorumInput.VoteAnswered(answer(2, 0, true, true)));
+    member.give(new QuorumInput.VoteAnswered(answer(2, 1, true, false)));
+    return member;
+  }
+
+  static LogEvent votedFor(int epoch, int candidate) {
+    return new VoteRecorded(new QuorumVote(epoch, -1, candidate, directory(candidate)));
+  }
+
+  public static LogEvent knewLeader(int epoch, int leader) {
+    return new VoteRecorded(new QuorumVote(epoch, leader, -1, null));
+  }
+
+  public static LogEvent records(int epoch, long from, int count, long highWatermark) {
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
+    for (int i = 0; i < count; i++) {
+      builder.append(0, null, ByteBuffer.wrap(new byte[] {(byte) i}), List.of());
+    }
+    return new BatchesAppended(builder.build(from, epoch), highWatermark);
+  }
+
+  public static VoteRequest request(
+      int epoch, int candidate, int lastEpoch, long end, boolean preVote) {
+    return new VoteRequest(
+        epoch, candidate, directory(candidate), 1, directory(1), lastEpoch, end, preVote);
+  }
+
+  static VoteResponse answer(int voter, int epoch, boolean granted, boolean preVote) {
+    return new VoteResponse(ErrorCode.NONE, voter, epoch, -1, granted, preVote);
+  }
+
+  public static FetchRequest fetch(int id, UUID directory, int epoch, long offset, int lastEpoch) {
+    return new FetchRequest(
+        id,
+        -1,
+        directory,
+        500,
+        1,
+        PartitionId.METADATA,
+        epoch,
+        offset,
+        offset,
+        lastEpoch,
+        0,
+        1 << 20,
+        offset,
+        "");
+  }
+
+  private void onDisk(LogEvent event) {
+    disk.write(event);
+    disk.flush();
+  }
+
+  public LoneMember give(QuorumInput input) {
+    last = new ArrayList<>();
+    step(input);
+    return this;
+  }
+
+  private void step(QuorumInput input) {
+    List<QuorumEffect> effects = core.on(input, now, 42);
+    last.addAll(effects);
+    for (QuorumEffect effect : effects) {
+      if (effect instanceof QuorumEffect.Replicate replicate
+          && replicate.effect() instanceof ReplicaEffect.Persist persist) {
+        disk.write(persist.event());
+        if (flushesAtOnce) {
+          disk.flush();
+          step(new QuorumInput.LogPersisted(disk.state()));
+        }
+      }
+    }
+  }
+
+  LoneMember flush() {
+    disk.flush();
+    return give(new QuorumInput.LogPersisted(disk.state()));
+  }
+
+  public LoneMember pass(long ms) {
+    now += ms * 1_000_000;
+    return give(new QuorumInput.TimePassed());
+  }
+
+  public VoteResponse vote(VoteRequest request) {
+    give(new QuorumInput.VoteArrived(7, request));
+    return only(QuorumEffect.AnswerVote.class).response();
+  }
+
+  /** What the last input brought about. */
+  public <E extends QuorumEffect> List<E> all(Class<E> type) {
+    return last.stream().filter(type::isInstance).map(type::cast).toList();
+  }
+
+  public <E extends QuorumEffect> E only(Class<E> type) {
+    List<E> found = all(type);
+    if (found.size() != 1) {
+      throw new AssertionError("expected one " + type.getSimpleName() + " in " + last);
+    }
+    return found.get(0);
+  }
+
+  public <E extends ReplicaEffect> List<E> replica(Class<E> type) {
+    return all(QuorumEffect.Replicate.class).stream()
+        .map(QuorumEffect.Replicate::effect)
+        .filter(type::isInstance)
+        .map(type::cast)
+        .toList();
+  }
+
+  /** What the last input made it ask other members of that kind. */
+  public List<ReplicaEffect.Send> sent(Class<? extends ReplicaRequest<?>> type) {
+    return replica(ReplicaEffect.Send.class).stream()
+        .filter(send -> type.isInstance(send.request()))
+        .toList();
+  }
+
+  /** The one request of that kind. */
+  <Q extends ReplicaRequest<?>> Q asked(Class<Q> type) {
+    List<ReplicaEffect.Send> found = sent(type);
+    if (found.size() != 1) {
+      throw new AssertionError("expected one " + type.getSimpleName() + " in " + last);
+    }
+    return type.cast(found.get(0).request());
+  }
+
+  /** What it answered of that kind. */
+  <A extends ReplicaResponse> List<A> answers(Class<A> type) {
+    return replica(ReplicaEffect.Answer.class).stream()
+        .map(ReplicaEffect.Answer::response)
+        .filter(type::isInstance)
+        .map(type::cast)
+        .toList();
+  }
+}

@@ -1,0 +1,82 @@
+package io.tidemark.internal.quorum;
+
+import static io.tidemark.internal.quorum.LoneMember.VOTERS;
+import static io.tidemark.internal.quorum.LoneMember.directory;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.quorum.model.QuorumMember.Bootstrap;
+import io.tidemark.internal.replication.ReplicaEffect;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The first start of a cluster whose nodes start one after the other. */
+class ManualBootstrapTest {
+  private final LoneMember member = LoneMember.withEmptyDisk("host1:1", Bootstrap.MANUAL);
+
+  @Test
+  void one_voter_forms_the_quorum_alone_on_command() {
+    member.pass(1_000);
+    assertEquals(List.of(), member.core.voters());
+
+    member.give(new QuorumInput.CreateRequested());
+    pass();
+
+    assertEquals(List.of(VOTERS.get(0)), member.core.voters());
+    assertTrue(member.core.isLeader());
+  }
+
+  /** All of them may have lost their disks, and only an operator knows. */
+  @Test
+  void empty_voters_form_no_quorum_by_themselves() {
+    member.pass(100);
+    member.give(new QuorumInput.HelloAnswered(answer(2, List.of())));
+    member.give(new QuorumInput.HelloAnswered(answer(3, List.of())));
+    pass();
+
+    assertEquals(List.of(), member.core.voters());
+  }
+
+  /** It has lost its disk, and an operator takes that for a first start. */
+  @Test
+  void a_voter_joins_an_existing_quorum_instead_of_forming_a_second_one() {
+    List<Voter> existing = VOTERS.subList(1, 3);
+    member.pass(100);
+    member.give(new QuorumInput.CreateRequested());
+    member.give(new QuorumInput.HelloAnswered(answer(2, existing)));
+    pass();
+
+    assertEquals(existing, member.core.voters());
+  }
+
+  @Test
+  void the_log_says_how_to_form_the_quorum() {
+    List<String> reports = new ArrayList<>();
+    for (int i = 0; i < 7; i++) {
+      member.pass(1_000);
+      member.replica(ReplicaEffect.Report.class).forEach(it -> reports.add(it.message()));
+    }
+
+    assertEquals(
+        List.of(
+            "no controller for 5 s: no voter that answers belongs to a quorum. If this is the cluster's first"
+                + " start, call Tidemark.createQuorum() once, on one node. Otherwise, start the remaining"
+                + " voters. This node's address is host1:1"),
+        reports);
+  }
+
+  private void pass() {
+    for (int i = 0; i < 20; i++) {
+      member.pass(200);
+    }
+  }
+
+  private static HelloResponse answer(int id, List<Voter> voters) {
+    return new HelloResponse(
+        id, directory(id), "host" + id + ":1", voters.isEmpty(), voters, -1, 0);
+  }
+}

@@ -1,0 +1,178 @@
+package io.tidemark.internal.quorum;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
+import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
+import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;
+import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.quorum.QuorumSimulation.Node;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.quorum.model.VoterChange;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Stream;
+
+/** What happens to a simulated quorum, from one seed. */
+final class QuorumFaultInjector {
+  /** Until then a leader may take a voter whose disk is gone for a living one. */
+  private static final long NOTICED_MS = 1_500;
+
+  private final QuorumSimulation simulation;
+  private final Random random;
+  private final int voters;
+  private final boolean changes;
+  private long wipedAt = -NOTICED_MS;
+
+  /**
+   * @param changes whether voters come and go
+   */
+  QuorumFaultInjector(QuorumSimulation simulation, Random random, int voters, boolean changes) {
+    this.simulation = simulation;
+    this.random = random;
+    this.voters = voters;
+    this.changes = changes;
+  }
+
+  void run() {
+    simulation.run(random.nextInt(3_000));
+    simulation.dropped = random.nextInt(3) * 0.05;
+    simulation.duplicated = random.nextInt(3) * 0.1;
+    simulation.maxDelayMs = 1 + random.nextInt(60);
+    simulation.maxFlushMs = 1 + random.nextInt(60);
+    simulation.crashHazard = random.nextInt(3) * 0.05;
+    simulation.failingSnapshots = random.nextInt(3) * 0.4;
+    for (int round = 0; round < 40; round++) {
+      int id = 1 + random.nextInt(voters + 1);
+      if (random.nextBoolean() && simulation.leader() != null) {
+        id = simulation.leader().id;
+      }
+      injectFault(simulation.node(id));
+      if (changes && simulation.nowMs() - wipedAt > NOTICED_MS && random.nextInt(3) == 0) {
+        change(simulation.node(1 + random.nextInt(voters + 1)));
+      }
+      for (int i = random.nextInt(5); i >= 0; i--) {
+        for (Node other : simulation.nodes()) {
+          if (other.isUp() && other.core.isLeader()) {
+            simulation.append(other);
+          }
+        }
+        simulation.run(random.nextInt(300));
+      }
+    }
+  }
+
+  private void injectFault(Node node) {
+    switch (random.nextInt(10)) {
+      case 0, 1 -> {
+        if (node.isUp()) {
+          simulation.crash(node.id);
+          suspect(node.id);
+        } else {
+          simulation.restart(node.id);
+        }
+      }
+      case 2 -> {
+        if (node.isUp()) {
+          simulation.crash(node.id);
+        }
+        if (random.nextInt(4) == 0 && mayLose(node)) {
+          simulation.wipe(node.id);
+          wipedAt = simulation.nowMs();
+        }
+        simulation.restart(node.id);
+      }
+      case 3 -> simulation.isolate(node.id);
+      case 4 -> simulation.cut(node.id, 1 + random.nextInt(voters));
+      case 5, 6 -> simulation.heal();
+      case 7 -> suspect(node.id);
+      case 8 -> stray(node);
+      default -> {
+        if (node.isUp() && random.nextInt(4) == 0) {
+          simulation.give(node, new QuorumInput.ResignRequested());
+          simulation.run(100);
+          simulation.crash(node.id);
+          simulation.restart(node.id);
+        }
+      }
+    }
+  }
+
+  private void change(Node node) {
+    Node leader = simulation.leader();
+    if (leader != null) {
+      boolean votes = leader.core.voters().stream().anyMatch(voter -> voter.id() == node.id);
+      simulation.change(
+          leader, votes ? new VoterChange.Remove(node.id) : new VoterChange.Add(node.voter()));
+    }
+  }
+
+  /** Whether any set of voters that may count keeps a majority with whole disks without it. */
+  private boolean mayLose(Node lost) {
+    for (Node node : simulation.nodes()) {
+      List<Voter> stored = node.disk.state().voters();
+      if (stored.isEmpty()) {
+        return false;
+      }
+      Stream<List<Voter>> sets =
+          Stream.of(
+              stored,
+              node.disk.state().quorum().voterSets().below(node.disk.state().highWatermark()),
+              node.isUp() ? node.core.voters() : stored);
+      if (!sets.allMatch(set -> keepsMajority(set, lost))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean keepsMajority(List<Voter> set, Node lost) {
+    long whole =
+        set.stream()
+            .filter(voter -> voter.id() != lost.id)
+            .filter(voter -> simulation.node(voter.id()).voter().equals(voter))
+            .count();
+    return whole > set.size() / 2;
+  }
+
+  void suspect(int id) {
+    for (Node other : simulation.nodes()) {
+      if (other.isUp() && other.id != id) {
+        simulation.give(other, new QuorumInput.Suspected(id));
+      }
+    }
+  }
+
+  /** A message that no member has sent: damaged, or an answer that nobody waits for. */
+  private void stray(Node node) {
+    int epoch = Integer.MAX_VALUE - random.nextInt(3);
+    int from = 1 + random.nextInt(voters);
+    FetchResponse fenced = FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, from, epoch);
+    Voter voter = simulation.node(from).voter();
+    simulation.give(
+        node,
+        switch (random.nextInt(5)) {
+          case 0 -> new QuorumInput.Answered(random.nextInt(100), fenced);
+          case 1 ->
+              new QuorumInput.BeginArrived(
+                  new BeginQuorumEpoch(epoch, from, node.member.directoryId()));
+          case 2 ->
+              new QuorumInput.EndArrived(
+                  new EndQuorumEpoch(epoch, from, node.member.directoryId(), List.of()));
+          case 3 ->
+              new QuorumInput.VoteAnswered(
+                  new VoteResponse(ErrorCode.NONE, from, epoch, from, false, random.nextBoolean()));
+          default ->
+              new QuorumInput.HelloAnswered(
+                  new HelloResponse(
+                      from,
+                      voter.directoryId(),
+                      voter.address(),
+                      false,
+                      simulation.agreedVoters(),
+                      from,
+                      epoch));
+        });
+  }
+}

@@ -1,0 +1,137 @@
+package io.tidemark.internal.quorum;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.internal.quorum.QuorumSimulation.Node;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.quorum.model.QuorumSettings;
+import java.util.Random;
+import java.util.concurrent.ThreadLocalRandom;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+class QuorumSimulationTest {
+  private static final int RUNS = Integer.getInteger("tidemark.quorum.runs", 150);
+
+  /** Printed, so that a run can be repeated. */
+  private static final long FIRST =
+      Long.getLong("tidemark.quorum.seed", ThreadLocalRandom.current().nextLong(1L << 40));
+
+  /** Shows states between two batches that a larger answer would skip. */
+  private static final QuorumSettings ONE_BATCH_A_FETCH =
+      new QuorumSettings(300, 500, 200, 100, 20, 100, 100, 500, 0);
+
+  private static final QuorumSettings MANY_SNAPSHOTS =
+      new QuorumSettings(500, 1_000, 400, 250, 50, 200, 1 << 10, 1_000, 0);
+
+  private int snapshotsLoaded;
+  private int votersChanged;
+
+  @BeforeAll
+  static void print() {
+    System.out.printf(
+        "QuorumSimulationTest: -Dtidemark.quorum.runs=%s -Dtidemark.quorum.seed=%s%n", RUNS, FIRST);
+  }
+
+  @Test
+  void three_voters_keep_the_invariants_and_recover() {
+    for (long seed = FIRST; seed < FIRST + RUNS; seed++) {
+      simulate(seed, 3);
+    }
+    assertTrue(snapshotsLoaded > RUNS / 10, snapshotsLoaded + " snapshots were loaded");
+    assertTrue(votersChanged > RUNS / 10, votersChanged + " voters changed");
+  }
+
+  @Test
+  @Tag("long")
+  void five_voters_keep_the_invariants_and_recover() {
+    for (long seed = FIRST; seed < FIRST + RUNS / 2; seed++) {
+      simulate(seed, 5);
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void lagging_members_follow_again_after_loading_any_snapshot() {
+    for (long seed = FIRST; seed < FIRST + RUNS; seed++) {
+      QuorumSettings settings = seed % 2 == 0 ? MANY_SNAPSHOTS : ONE_BATCH_A_FETCH;
+      QuorumSimulation simulation = new QuorumSimulation(seed, 3, 1, settings);
+      try {
+        lag(simulation, new Random(seed));
+        recovers(simulation);
+      } catch (AssertionError | RuntimeException e) {
+        throw new AssertionError("seed " + seed + ": " + e, e);
+      }
+    }
+  }
+
+  /** Each round somebody misses records, and the leader changes when it is back. */
+  private static void lag(QuorumSimulation simulation, Random random) {
+    simulation.maxDelayMs = 20;
+    simulation.maxFlushMs = 20;
+    simulation.runUntil(5_000, () -> simulation.leader() != null);
+    for (int round = 0; round < 12; round++) {
+      simulation.isolate(1 + random.nextInt(4));
+      for (int i = 0; i < 25; i++) {
+        append(simulation);
+        simulation.run(random.nextInt(60));
+      }
+      simulation.heal();
+      simulation.run(random.nextInt(300));
+      Node leader = simulation.leader();
+      if (leader != null) {
+        append(simulation);
+        simulation.run(random.nextInt(25));
+        simulation.crash(leader.id);
+        simulation.runUntil(5_000, () -> simulation.leader() != null);
+        simulation.run(random.nextInt(500));
+        simulation.restart(leader.id);
+      }
+    }
+  }
+
+  private static void append(QuorumSimulation simulation) {
+    if (simulation.leader() != null) {
+      simulation.append(simulation.leader());
+    }
+  }
+
+  private void simulate(long seed, int voters) {
+    try {
+      QuorumSettings settings = seed % 2 == 0 ? MANY_SNAPSHOTS : ONE_BATCH_A_FETCH;
+      QuorumSimulation simulation = new QuorumSimulation(seed, voters, 1, settings);
+      new QuorumFaultInjector(simulation, new Random(seed), voters, seed % 3 == 0).run();
+      recovers(simulation);
+      for (Node node : simulation.nodes()) {
+        snapshotsLoaded += node.effects(QuorumEffect.SnapshotLoaded.class).size();
+        votersChanged += node.effects(QuorumEffect.VotersAppended.class).size();
+      }
+    } catch (AssertionError | RuntimeException e) {
+      throw new AssertionError("seed " + seed + " with " + voters + " voters: " + e, e);
+    }
+  }
+
+  private static void recovers(QuorumSimulation simulation) {
+    simulation.heal();
+    simulation.crashHazard = 0;
+    simulation.maxDelayMs = 5;
+    simulation.maxFlushMs = 5;
+    for (Node node : simulation.nodes()) {
+      if (!node.isUp()) {
+        simulation.restart(node.id);
+      }
+    }
+    simulation.run(10_000);
+    assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null), "no leader");
+    int before = simulation.invariants().committedRecords();
+    simulation.append(simulation.leader());
+    simulation.run(2_000);
+    assertTrue(simulation.invariants().committedRecords() > before, "no progress");
+    for (Node node : simulation.nodes()) {
+      assertTrue(
+          node.core.highWatermark() == simulation.invariants().committedRecords(),
+          "member " + node.id + " did not catch up");
+    }
+  }
+}

@@ -1,0 +1,384 @@
+package io.tidemark.internal.quorum;
+
+import static io.tidemark.internal.quorum.LoneMember.directory;
+import static io.tidemark.internal.quorum.LoneMember.fetch;
+import static io.tidemark.internal.quorum.LoneMember.knewLeader;
+import static io.tidemark.internal.quorum.LoneMember.records;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogEvent.SnapshotTaken;
+import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.log.VotersRecord;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.FetchSnapshotRequest;
+import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
+import io.tidemark.internal.quorum.QuorumSimulation.Node;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.quorum.model.QuorumEffect.SnapshotLoaded;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.quorum.model.QuorumSettings;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Snapshots of the metadata log, and how members that are too far behind get them (KIP-630). */
+class SnapshotTest {
+  private static final byte[] CONTENT = content();
+
+  private static byte[] content() {
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
+    builder.append(0, null, ByteBuffer.wrap(new byte[] {1}), List.of());
+    ByteBuffer batch = builder.build(0, -1);
+    byte[] bytes = new byte[batch.remaining()];
+    batch.get(bytes);
+    return bytes;
+  }
+
+  private static FetchSnapshotResponse piece(long end, int position, int length) {
+    return new FetchSnapshotResponse(
+        ErrorCode.NONE,
+        new CurrentLeader(2, 4),
+        end,
+        3,
+        LoneMember.VOTERS,
+        CONTENT.length,
+        position,
+        ByteBuffer.wrap(CONTENT, position, length).slice());
+  }
+
+  /** All from that position on. */
+  private static FetchSnapshotResponse rest(long end, int position) {
+    return piece(end, position, CONTENT.length - position);
+  }
+
+  private static LoneMember answered(LoneMember member, FetchSnapshotResponse response) {
+    long id = member.sent(FetchSnapshotRequest.class).get(0).requestId();
+    return member.give(new QuorumInput.Answered(id, response));
+  }
+
+  /** Member 1 follows 2, which has just answered that its log starts behind member 1's end. */
+  private static LoneMember sentToTheSnapshot() {
+    LoneMember member = LoneMember.restartedWith(records(1, 0, 5, 2), knewLeader(4, 2));
+    long id = member.sent(FetchRequest.class).get(0).requestId();
+    FetchResponse needed = FetchResponse.failed(ErrorCode.SNAPSHOT_NEEDED, 2, 4);
+    return member.give(new QuorumInput.Answered(id, needed));
+  }
+
+  @Test
+  void a_snapshot_is_fetched_in_chunks_and_the_log_restarts_at_its_end_offset() {
+    LoneMember member = sentToTheSnapshot();
+    FetchSnapshotRequest first = member.asked(FetchSnapshotRequest.class);
+    assertEquals(FetchSnapshotRequest.LATEST, first.snapshotEnd());
+    assertEquals(0, first.position());
+
+    answered(member, piece(90, 0, 2));
+    FetchSnapshotRequest second = member.asked(FetchSnapshotRequest.class);
+    assertEquals(90, second.snapshotEnd());
+    assertEquals(2, second.position());
+    assertEquals(5, member.disk.state().endOffset(), "nothing is dropped before it is whole");
+
+    answered(member, rest(90, 2));
+    assertEquals(90, member.disk.state().startOffset());
+    assertEquals(90, member.disk.state().endOffset());
+    assertEquals(ByteBuffer.wrap(CONTENT), member.disk.state().snapshot().content());
+    assertEquals(90, member.only(SnapshotLoaded.class).snapshot().endOffset());
+    assertEquals(90, member.core.highWatermark());
+    FetchRequest next = member.asked(FetchRequest.class);
+    assertEquals(90, next.fetchOffset());
+    assertEquals(3, next.lastFetchedEpoch());
+  }
+
+  @Test
+  void a_snapshot_chunk_for_another_position_is_ignored() {
+    LoneMember member = sentToTheSnapshot();
+    answered(member, piece(90, 0, 2));
+
+    answered(member, rest(90, 3));
+    assertEquals(List.of(), member.sent(FetchSnapshotRequest.class));
+
+    member.pass(50);
+    assertEquals(2, member.asked(FetchSnapshotRequest.class).position());
+  }
+
+  @Test
+  void a_chunk_of_another_snapshot_is_ignored() {
+    LoneMember member = sentToTheSnapshot();
+    answered(member, piece(90, 0, 2));
+
+    answered(member, rest(95, 2));
+
+    assertEquals(5, member.disk.state().endOffset());
+  }
+
+  @Test
+  void a_snapshot_fetch_restarts_when_the_leader_has_a_different_snapshot() {
+    LoneMember member = sentToTheSnapshot();
+    answered(member, piece(90, 0, 2));
+    answered(member, FetchSnapshotResponse.failed(ErrorCode.SNAPSHOT_NOT_FOUND, 2, 4));
+
+    member.pass(50);
+
+    FetchSnapshotRequest again = member.asked(FetchSnapshotRequest.class);
+    assertEquals(FetchSnapshotRequest.LATEST, again.snapshotEnd());
+    assertEquals(0, again.position());
+  }
+
+  @Test
+  void an_unanswered_request_for_a_snapshot_chunk_is_repeated() {
+    LoneMember member = sentToTheSnapshot();
+    answered(member, piece(90, 0, 2));
+
+    member.pass(QuorumSettings.DEFAULT.requestTimeoutMs());
+
+    assertEquals(2, member.asked(FetchSnapshotRequest.class).position());
+  }
+
+  @Test
+  void a_chunk_counts_although_it_arrives_after_its_request_was_repeated() {
+    LoneMember member = sentToTheSnapshot();
+    long first = member.sent(FetchSnapshotRequest.class).get(0).requestId();
+    member.pass(QuorumSettings.DEFAULT.requestTimeoutMs());
+
+    member.give(new QuorumInput.Answered(first, rest(90, 0)));
+
+    assertEquals(90, member.disk.state().endOffset());
+  }
+
+  @Test
+  void a_snapshot_below_the_own_high_watermark_is_fatal() {
+    LoneMember member = LoneMember.restartedWith(records(1, 0, 5, 5), knewLeader(4, 2));
+    long id = member.sent(FetchRequest.class).get(0).requestId();
+    FetchResponse needed = FetchResponse.failed(ErrorCode.SNAPSHOT_NEEDED, 2, 4);
+    member.give(new QuorumInput.Answered(id, needed));
+
+    answered(member, rest(3, 0));
+
+    assertTrue(
+        member
+            .only(QuorumEffect.Fatal.class)
+            .message()
+            .contains("this log is committed up to offset 5"));
+  }
+
+  @Test
+  void a_restarted_member_begins_with_its_own_snapshot() {
+    LogSnapshot snapshot = new LogSnapshot(4, 1, LoneMember.VOTERS, ByteBuffer.wrap(CONTENT));
+
+    LoneMember member =
+        LoneMember.restartedWith(records(1, 0, 5, 4), new SnapshotTaken(snapshot, 0));
+
+    assertEquals(snapshot, member.only(SnapshotLoaded.class).snapshot());
+  }
+
+  /** Leads epoch 1 with [2, 6) of epoch 0 and 1 in its log, and a snapshot up to 4. */
+  private static LoneMember leadingWithSnapshot() {
+    LogSnapshot older = new LogSnapshot(2, 0, LoneMember.VOTERS, ByteBuffer.wrap(CONTENT));
+    LogSnapshot newer = new LogSnapshot(4, 0, LoneMember.VOTERS, ByteBuffer.wrap(CONTENT));
+    LoneMember member =
+        LoneMember.restartedWith(
+            records(0, 0, 5, 5), new SnapshotTaken(older, 0), new SnapshotTaken(newer, 2));
+    member.pass(1_000);
+    member.give(new QuorumInput.VoteAnswered(LoneMember.answer(2, 0, true, true)));
+    member.give(new QuorumInput.VoteAnswered(LoneMember.answer(2, 1, true, false)));
+    return member;
+  }
+
+  private static ErrorCode errorOfFetch(LoneMember leader, long offset, int lastEpoch) {
+    leader.give(new QuorumInput.Asked(9, fetch(2, directory(2), 1, offset, lastEpoch)));
+    return leader.answers(FetchResponse.class).stream()
+        .map(FetchResponse::error)
+        .findFirst()
+        .orElse(ErrorCode.NONE);
+  }
+
+  @Test
+  void a_leader_redirects_a_follower_below_its_log_start_to_the_snapshot() {
+    LoneMember leader = leadingWithSnapshot();
+
+    assertEquals(ErrorCode.SNAPSHOT_NEEDED, errorOfFetch(leader, 1, 0));
+    assertEquals(ErrorCode.SNAPSHOT_NEEDED, errorOfFetch(leader, 0, -1));
+    assertEquals(ErrorCode.NONE, errorOfFetch(leader, 2, 0));
+    assertEquals(ErrorCode.NONE, errorOfFetch(leader, 5, 0));
+  }
+
+  @Test
+  void a_follower_whose_epochs_the_leader_has_deleted_needs_the_snapshot() {
+    LoneMember leader = leadingWithSnapshot();
+
+    assertEquals(ErrorCode.SNAPSHOT_NEEDED, errorOfFetch(leader, 4, -1));
+  }
+
+  @Test
+  void a_leader_answers_with_the_requested_snapshot_chunk() {
+    LoneMember leader = leadingWithSnapshot();
+
+    leader.give(new QuorumInput.Asked(3, new FetchSnapshotRequest(2, directory(2), 1, 4, 0, 2, 2)));
+
+    FetchSnapshotResponse response = leader.answers(FetchSnapshotResponse.class).get(0);
+    assertEquals(ErrorCode.NONE, response.error());
+    assertEquals(4, response.snapshotEnd());
+    assertEquals(CONTENT.length, response.size());
+    assertEquals(2, response.position());
+    assertEquals(ByteBuffer.wrap(CONTENT, 2, 2), response.bytes());
+  }
+
+  private static ErrorCode errorOfPiece(int epoch, long end, long position) {
+    LoneMember leader = leadingWithSnapshot();
+    leader.give(
+        new QuorumInput.Asked(
+            3, new FetchSnapshotRequest(2, directory(2), epoch, end, 0, position, 2)));
+    return leader.answers(FetchSnapshotResponse.class).get(0).error();
+  }
+
+  @Test
+  void a_leader_rejects_other_epochs_snapshots_and_positions() {
+    assertEquals(ErrorCode.FENCED_LEADER_EPOCH, errorOfPiece(0, 4, 0));
+    assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, errorOfPiece(2, 4, 0));
+    assertEquals(ErrorCode.SNAPSHOT_NOT_FOUND, errorOfPiece(1, 2, 0));
+    assertEquals(ErrorCode.POSITION_OUT_OF_RANGE, errorOfPiece(1, 4, CONTENT.length));
+    assertEquals(ErrorCode.POSITION_OUT_OF_RANGE, errorOfPiece(1, 4, -1));
+  }
+
+  @Test
+  void a_snapshot_is_not_taken_from_a_newer_epoch_than_its_leaders_nor_without_voters() {
+    for (FetchSnapshotResponse wrong :
+        List.of(
+            new FetchSnapshotResponse(
+                ErrorCode.NONE,
+                new CurrentLeader(2, 4),
+                90,
+                5,
+                LoneMember.VOTERS,
+                CONTENT.length,
+                0,
+                ByteBuffer.wrap(CONTENT)),
+            new FetchSnapshotResponse(
+                ErrorCode.NONE,
+                new CurrentLeader(2, 4),
+                90,
+                3,
+                List.of(),
+                CONTENT.length,
+                0,
+                ByteBuffer.wrap(CONTENT)))) {
+      LoneMember member = sentToTheSnapshot();
+
+      answered(member, wrong);
+
+      assertEquals(LogSnapshot.NONE, member.disk.state().snapshot());
+      assertEquals(1, member.pass(1_000).sent(FetchSnapshotRequest.class).size(), "it asks again");
+    }
+  }
+
+  @Test
+  void a_damaged_snapshot_is_not_installed_but_fetched_again() {
+    LoneMember member = sentToTheSnapshot();
+    FetchSnapshotResponse piece = rest(90, 0);
+    byte[] damaged = CONTENT.clone();
+    damaged[damaged.length - 1] ^= 1;
+
+    answered(
+        member,
+        new FetchSnapshotResponse(
+            piece.error(),
+            piece.currentLeader(),
+            piece.snapshotEnd(),
+            piece.snapshotEpoch(),
+            piece.voters(),
+            piece.size(),
+            piece.position(),
+            ByteBuffer.wrap(damaged)));
+
+    assertEquals(LogSnapshot.NONE, member.disk.state().snapshot());
+    assertEquals(0, member.pass(50).asked(FetchSnapshotRequest.class).position());
+  }
+
+  @Test
+  void a_snapshot_contains_only_committed_records() {
+    LoneMember member = LoneMember.restartedWith(records(1, 0, 5, 3));
+
+    member.give(new QuorumInput.SnapshotMade(4, ByteBuffer.wrap(CONTENT)));
+    assertEquals(LogSnapshot.NONE, member.disk.state().snapshot());
+
+    member.give(new QuorumInput.SnapshotMade(3, ByteBuffer.wrap(CONTENT)));
+    assertEquals(3, member.disk.state().snapshot().endOffset());
+    assertEquals(1, member.disk.state().snapshot().epoch());
+    assertEquals(LoneMember.VOTERS, member.disk.state().snapshot().voters());
+    assertEquals(0, member.disk.state().startOffset());
+  }
+
+  @Test
+  void a_late_snapshot_whose_voter_set_is_no_longer_known_is_dropped() {
+    BatchesAppended change =
+        new BatchesAppended(
+            ParsedBatches.stampBuffer(VotersRecord.batch(LoneMember.VOTERS.subList(0, 2)), 3, 1),
+            3);
+    LoneMember member = LoneMember.restartedWith(records(1, 0, 3, 0), change, records(1, 4, 1, 4));
+
+    member.give(new QuorumInput.SnapshotMade(2, ByteBuffer.wrap(CONTENT)));
+    assertEquals(LogSnapshot.NONE, member.disk.state().snapshot());
+
+    member.give(new QuorumInput.SnapshotMade(4, ByteBuffer.wrap(CONTENT)));
+    assertEquals(2, member.disk.state().snapshot().voters().size());
+  }
+
+  @Test
+  void a_leader_takes_its_snapshot_even_if_its_disk_is_always_busy() {
+    LoneMember leader = LoneMember.leading();
+    leader.give(new QuorumInput.Asked(1, fetch(2, directory(2), 1, 1, 1)));
+    leader.flushesAtOnce = false;
+    ByteBuffer batch = ByteBuffer.wrap(CONTENT);
+    leader.give(new QuorumInput.AppendRequested(1, batch));
+
+    leader.give(new QuorumInput.SnapshotMade(1, ByteBuffer.wrap(CONTENT)));
+    leader.give(new QuorumInput.AppendRequested(1, batch));
+    leader.flush().flush();
+
+    assertEquals(1, leader.disk.state().snapshot().endOffset());
+  }
+
+  @Test
+  void a_follower_does_not_advance_its_log_start_to_that_of_the_leader() {
+    LoneMember member = LoneMember.restartedWith(records(1, 0, 5, 5), knewLeader(4, 2));
+    long id = member.sent(FetchRequest.class).get(0).requestId();
+
+    member.give(new QuorumInput.Answered(id, FetchResponse.of(5, 3, 2, 4)));
+
+    assertEquals(0, member.disk.state().startOffset());
+  }
+
+  @Test
+  void an_empty_member_gets_the_state_although_the_start_of_the_log_is_deleted() {
+    QuorumSettings settings = new QuorumSettings(500, 1_000, 400, 250, 50, 200, 64, 500, 0);
+    QuorumSimulation simulation = new QuorumSimulation(630, 3, 1, settings);
+    simulation.crash(4);
+    assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
+    for (int i = 0; i < 60; i++) {
+      simulation.append(simulation.leader());
+      simulation.run(20);
+    }
+    simulation.run(1_000);
+    for (Node node : simulation.nodes()) {
+      if (node.isUp()) {
+        assertTrue(node.disk.state().startOffset() > 10, "member " + node.id + " gives space back");
+      }
+    }
+
+    simulation.restart(4);
+    simulation.run(5_000);
+
+    Node late = simulation.node(4);
+    assertEquals(1, late.effects(SnapshotLoaded.class).size());
+    assertEquals(simulation.leader().applied, late.applied);
+    assertFalse(late.applied.isEmpty());
+  }
+}

@@ -1,0 +1,158 @@
+package io.tidemark.internal.quorum;
+
+import static io.tidemark.internal.quorum.LoneMember.answer;
+import static io.tidemark.internal.quorum.LoneMember.directory;
+import static io.tidemark.internal.quorum.LoneMember.fetch;
+import static io.tidemark.internal.quorum.LoneMember.knewLeader;
+import static io.tidemark.internal.quorum.LoneMember.records;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.log.VotersRecord;
+import io.tidemark.internal.quorum.QuorumSimulation.Node;
+import io.tidemark.internal.quorum.model.QuorumEffect.AnswerVoterChange;
+import io.tidemark.internal.quorum.model.QuorumEffect.SendVote;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.quorum.model.VoterChange;
+import io.tidemark.internal.record.ParsedBatches;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The removal of a voter never leaves a quorum that cannot elect a leader. */
+class VoterRemovalTest {
+
+  private static QuorumSimulation withLeader(int voters) {
+    QuorumSimulation simulation = new QuorumSimulation(2091, voters, 1);
+    assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
+    simulation.run(500);
+    return simulation;
+  }
+
+  private static void assertElectsALeader(QuorumSimulation simulation) {
+    assertTrue(
+        simulation.runUntil(60_000, () -> simulation.leader() != null), "no leader for a minute");
+  }
+
+  /** The other voters are cut off, so that nobody else has the record of its removal. */
+  private static Node leaderRemovesItselfAlone(QuorumSimulation simulation) {
+    Node leader = simulation.leader();
+    simulation.isolate(leader.id);
+    simulation.change(leader, new VoterChange.Remove(leader.id));
+    simulation.run(50);
+    return leader;
+  }
+
+  @Test
+  void one_of_two_voters_removes_itself_and_crashes_before_the_other_has_the_record() {
+    QuorumSimulation simulation = withLeader(2);
+
+    Node leader = leaderRemovesItselfAlone(simulation);
+    simulation.crash(leader.id);
+    simulation.restart(leader.id);
+    simulation.heal();
+
+    assertElectsALeader(simulation);
+  }
+
+  @Test
+  void one_of_two_voters_removes_itself_during_a_network_partition() {
+    QuorumSimulation simulation = withLeader(2);
+
+    leaderRemovesItselfAlone(simulation);
+    simulation.run(3_000);
+    simulation.heal();
+
+    assertElectsALeader(simulation);
+  }
+
+  @Test
+  void one_of_three_voters_removes_itself_while_another_is_down_for_good() {
+    QuorumSimulation simulation = withLeader(3);
+    simulation.crash(simulation.leader().id % 3 + 1);
+    simulation.run(500);
+
+    leaderRemovesItselfAlone(simulation);
+    simulation.run(3_000);
+    simulation.heal();
+
+    assertElectsALeader(simulation);
+  }
+
+  /** Member 1, whose log ends with the record that removes it; the record is not committed. */
+  private static LoneMember removed(long highWatermark) {
+    List<Voter> others = LoneMember.VOTERS.subList(1, 3);
+    BatchesAppended record =
+        new BatchesAppended(
+            ParsedBatches.stampBuffer(VotersRecord.batch(others), 3, 2),
+            Math.min(3, highWatermark));
+    return LoneMember.restartedWith(
+        records(1, 0, 3, 0), record, records(2, 4, 1, highWatermark), knewLeader(2, 2));
+  }
+
+  @Test
+  void a_removed_voter_can_be_a_candidate_until_the_commit_but_does_not_count_its_own_vote() {
+    LoneMember member = removed(3);
+
+    member.pass(10_000);
+    assertEquals(2, member.all(SendVote.class).size());
+    member.give(new QuorumInput.VoteAnswered(answer(2, 2, true, true)));
+    assertEquals(2, member.core.epoch(), "one of two voters is no majority");
+    member.give(new QuorumInput.VoteAnswered(answer(3, 2, true, true)));
+    assertEquals(3, member.core.epoch());
+    member.give(new QuorumInput.VoteAnswered(answer(2, 3, true, false)));
+    assertEquals(-1, member.core.leaderId());
+    member.give(new QuorumInput.VoteAnswered(answer(3, 3, true, false)));
+    assertEquals(1, member.core.leaderId());
+  }
+
+  @Test
+  void a_voter_whose_removal_is_committed_does_not_become_a_candidate() {
+    LoneMember member = removed(4);
+
+    member.pass(10_000);
+
+    assertEquals(List.of(), member.all(SendVote.class));
+  }
+
+  @Test
+  void a_removal_that_leaves_no_live_majority_is_rejected_and_the_quorum_continues() {
+    QuorumSimulation simulation = withLeader(3);
+    Node leader = simulation.leader();
+    int dead = leader.id % 3 + 1;
+    int living = 6 - leader.id - dead;
+    simulation.crash(dead);
+    simulation.run(3_000);
+
+    simulation.change(leader, new VoterChange.Remove(living));
+    simulation.run(10_000);
+
+    AnswerVoterChange answer = leader.effects(AnswerVoterChange.class).get(0);
+    assertEquals(ErrorCode.INVALID_REQUEST, answer.error());
+    assertTrue(answer.message().contains("broker " + dead + " at host" + dead), answer.message());
+    assertEquals(leader, simulation.leader());
+
+    simulation.change(leader, new VoterChange.Remove(dead));
+    simulation.run(500);
+    assertEquals(ErrorCode.NONE, leader.effects(AnswerVoterChange.class).get(1).error());
+  }
+
+  @Test
+  void a_voter_that_was_seen_to_die_does_not_count_as_a_living_one_until_it_fetches() {
+    LoneMember leader = LoneMember.leading();
+    for (int id = 2; id <= 3; id++) {
+      leader.give(new QuorumInput.Asked(id, fetch(id, directory(id), 1, 1, 1)));
+    }
+    leader.give(new QuorumInput.Suspected(3));
+    QuorumInput removal = new QuorumInput.VoterChangeRequested(7, new VoterChange.Remove(2));
+
+    assertFalse(leader.give(removal).only(AnswerVoterChange.class).message().isEmpty());
+
+    leader.give(new QuorumInput.Asked(4, fetch(3, directory(3), 1, 1, 1)));
+    assertEquals(List.of(), leader.give(removal).all(AnswerVoterChange.class));
+    assertEquals(2, leader.core.voters().size());
+  }
+}

@@ -1,0 +1,356 @@
+package io.tidemark.internal.quorum;
+
+import static io.tidemark.internal.quorum.LoneMember.answer;
+import static io.tidemark.internal.quorum.LoneMember.directory;
+import static io.tidemark.internal.quorum.LoneMember.fetch;
+import static io.tidemark.internal.quorum.LoneMember.knewLeader;
+import static io.tidemark.internal.quorum.LoneMember.records;
+import static io.tidemark.internal.quorum.LoneMember.request;
+import static io.tidemark.internal.quorum.LoneMember.votedFor;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
+import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
+import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
+import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;
+import io.tidemark.internal.protocol.controller.QuorumMessage.VoteRequest;
+import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class VotingTest {
+
+  @Test
+  void a_vote_is_answered_only_when_it_is_durable() {
+    LoneMember member = LoneMember.restartedWith();
+    member.flushesAtOnce = false;
+    member.give(new QuorumInput.VoteArrived(1, request(3, 2, -1, 0, false)));
+    assertEquals(List.of(), member.all(QuorumEffect.AnswerVote.class));
+    member.give(new QuorumInput.VoteArrived(2, request(3, 3, -1, 0, false)));
+    assertEquals(List.of(), member.all(QuorumEffect.AnswerVote.class));
+    member.flush();
+    List<QuorumEffect.AnswerVote> answers = member.all(QuorumEffect.AnswerVote.class);
+    assertEquals(2, answers.size());
+    assertTrue(answers.get(0).response().granted());
+    assertFalse(answers.get(1).response().granted());
+    assertEquals(2, member.disk.state().vote().votedFor());
+    assertEquals(directory(2), member.disk.state().vote().votedDirectory());
+  }
+
+  @Test
+  void the_election_timeout_of_a_voter_begins_when_its_vote_is_durable() {
+    LoneMember member = LoneMember.restartedWith();
+    member.flushesAtOnce = false;
+    member.give(new QuorumInput.VoteArrived(1, request(3, 2, -1, 0, false)));
+    member.pass(2_000).flush();
+
+    assertEquals(List.of(), member.pass(499).all(QuorumEffect.SendVote.class));
+    assertEquals(2, member.pass(501).all(QuorumEffect.SendVote.class).size());
+  }
+
+  @Test
+  void a_fast_candidate_wins_with_a_voter_that_needs_3_s_for_each_vote_and_keeps_leading() {
+    LoneMember member = LoneMember.restartedWith().pass(1_000);
+    for (int epoch = 1; epoch <= 5 && member.core.leaderId() != 1; epoch++) {
+      member.give(new QuorumInput.VoteAnswered(answer(2, epoch - 1, true, true)));
+      member.pass(3_000).give(new QuorumInput.VoteAnswered(answer(2, epoch, true, false)));
+    }
+    assertEquals(1, member.core.leaderId());
+
+    assertEquals(1, member.pass(3_000).core.leaderId());
+  }
+
+  @Test
+  void a_follower_keeps_a_leader_whose_answers_arrive_after_the_fetch_was_repeated() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
+    for (int round = 0; round < 5; round++) {
+      long id = member.sent(FetchRequest.class).get(0).requestId();
+      assertEquals(1, member.pass(800).sent(FetchRequest.class).size());
+      member.give(new QuorumInput.Answered(id, FetchResponse.of(0, 0, 3, 5)));
+    }
+
+    assertFalse(member.vote(request(5, 2, 9, 9, true)).granted());
+  }
+
+  @Test
+  void the_same_candidate_is_granted_again_after_a_restart() {
+    LoneMember member = LoneMember.restartedWith(votedFor(3, 2));
+    assertTrue(member.vote(request(3, 2, -1, 0, false)).granted());
+    assertFalse(member.vote(request(3, 3, -1, 0, false)).granted());
+  }
+
+  @Test
+  void an_older_epoch_is_fenced_with_the_own_epoch_and_leader() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
+    VoteResponse response = member.vote(request(4, 2, -1, 0, false));
+    assertEquals(new VoteResponse(ErrorCode.FENCED_LEADER_EPOCH, 1, 5, 3, false, false), response);
+  }
+
+  @Test
+  void a_candidate_with_a_shorter_log_is_rejected_but_its_epoch_is_adopted() {
+    LoneMember member = LoneMember.restartedWith(votedFor(2, 2), records(2, 0, 5, 0));
+    assertFalse(member.vote(request(3, 3, 2, 4, false)).granted());
+    assertEquals(3, member.core.epoch());
+    assertFalse(member.vote(request(4, 3, 1, 9, false)).granted());
+    assertTrue(member.vote(request(5, 3, 2, 5, false)).granted());
+  }
+
+  @Test
+  void a_request_to_another_directory_is_rejected() {
+    LoneMember member = LoneMember.restartedWith();
+    VoteRequest request = new VoteRequest(3, 2, directory(2), 1, new UUID(9, 9), -1, 0, false);
+    assertEquals(ErrorCode.INCONSISTENT_VOTER_SET, member.vote(request).error());
+    assertEquals(0, member.core.epoch());
+  }
+
+  @Test
+  void no_vote_is_granted_in_an_epoch_with_a_known_leader() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
+    assertFalse(member.vote(request(5, 2, 9, 9, false)).granted());
+    assertEquals(3, member.core.leaderId());
+  }
+
+  @Test
+  void a_pre_vote_changes_nothing() {
+    LoneMember member = LoneMember.restartedWith(votedFor(2, 2));
+    long before = member.disk.state().sequenceNr();
+    assertTrue(member.vote(request(2, 3, -1, 0, true)).granted());
+    assertTrue(member.vote(request(9, 3, -1, 0, true)).granted());
+    assertEquals(2, member.core.epoch());
+    assertEquals(before, member.disk.state().sequenceNr());
+  }
+
+  @Test
+  void a_follower_rejects_pre_votes_once_its_leader_answered_and_until_it_is_suspected() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
+    assertTrue(member.vote(request(5, 2, -1, 0, true)).granted());
+    member.give(new QuorumInput.Answered(1, FetchResponse.of(0, 0, 3, 5)));
+    assertFalse(member.vote(request(5, 2, -1, 0, true)).granted());
+    member.give(new QuorumInput.Suspected(3));
+    assertTrue(member.vote(request(5, 2, -1, 0, true)).granted());
+  }
+
+  @Test
+  void a_suspected_leader_makes_a_follower_ask_for_pre_votes_soon() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
+    member.give(new QuorumInput.Suspected(2)).pass(100);
+    assertEquals(List.of(), member.all(QuorumEffect.SendVote.class));
+    member.give(new QuorumInput.Suspected(3)).pass(100);
+    assertEquals(2, member.all(QuorumEffect.SendVote.class).size());
+    assertEquals(5, member.core.epoch());
+  }
+
+  @Test
+  void a_candidate_ignores_the_leader_that_a_non_voter_reports() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
+    member.give(new QuorumInput.Suspected(3)).pass(100);
+
+    member.give(
+        new QuorumInput.VoteAnswered(
+            new VoteResponse(ErrorCode.INCONSISTENT_VOTER_SET, 2, 5, 3, false, true)));
+    assertEquals(-1, member.core.leaderId());
+
+    member.give(new QuorumInput.VoteAnswered(answer(2, 5, true, true)));
+    assertEquals(6, member.core.epoch());
+  }
+
+  @Test
+  void the_first_successor_starts_an_election_at_once_when_its_leader_resigns() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
+    member
+        .give(new QuorumInput.EndArrived(new EndQuorumEpoch(5, 3, directory(1), List.of(1, 2))))
+        .pass(0);
+    assertEquals(2, member.all(QuorumEffect.SendVote.class).size());
+  }
+
+  @Test
+  void the_leader_of_another_cluster_that_had_this_address_before_is_not_followed() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
+
+    member.give(new QuorumInput.BeginArrived(new BeginQuorumEpoch(8, 2, new UUID(9, 9))));
+    member.give(new QuorumInput.EndArrived(new EndQuorumEpoch(8, 2, new UUID(9, 9), List.of(1))));
+
+    assertEquals(5, member.core.epoch());
+    assertEquals(3, member.core.leaderId());
+  }
+
+  @Test
+  void a_member_asks_its_peers_for_the_address_of_a_leader_outside_its_voter_set() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
+
+    member.give(new QuorumInput.BeginArrived(new BeginQuorumEpoch(6, 4, directory(1))));
+    assertEquals(2, member.all(QuorumEffect.SendHello.class).size());
+    List<Voter> voters = List.of(LoneMember.VOTERS.get(0), new Voter(4, directory(4), "host4:1"));
+    member.give(
+        new QuorumInput.HelloAnswered(
+            new HelloResponse(2, directory(2), "host2:1", false, voters, 4, 6)));
+
+    assertEquals("host4:1", member.core.addressOf(4));
+    assertEquals(4, member.only(QuorumEffect.LeaderKnown.class).leaderId());
+  }
+
+  @Test
+  void begin_quorum_epoch_does_not_count_as_leader_liveness_for_a_follower() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
+    member
+        .pass(990)
+        .give(new QuorumInput.BeginArrived(new BeginQuorumEpoch(5, 3, directory(1))))
+        .pass(260);
+    assertEquals(2, member.all(QuorumEffect.SendVote.class).size());
+  }
+
+  @Test
+  void a_losing_candidate_waits_for_its_election_timeout() {
+    LoneMember member = LoneMember.restartedWith();
+    member.pass(1_000).give(new QuorumInput.VoteAnswered(answer(2, 0, true, true)));
+    assertEquals(1, member.core.epoch());
+    member.give(new QuorumInput.VoteAnswered(answer(2, 1, false, false)));
+    member.give(new QuorumInput.VoteAnswered(answer(3, 1, false, false)));
+    member.pass(499);
+    assertEquals(List.of(), member.all(QuorumEffect.SendVote.class));
+    member.pass(501);
+    assertTrue(member.all(QuorumEffect.SendVote.class).get(0).request().preVote());
+    assertEquals(1, member.core.epoch());
+  }
+
+  @Test
+  void a_member_with_a_higher_epoch_than_the_live_leader_starts_a_real_election() {
+    LoneMember member = LoneMember.restartedWith(votedFor(6, 1));
+    member.pass(1_000);
+    VoteResponse refusal = new VoteResponse(ErrorCode.NONE, 2, 5, 3, false, true);
+    member.give(new QuorumInput.VoteAnswered(refusal));
+    assertEquals(7, member.core.epoch());
+    assertFalse(member.all(QuorumEffect.SendVote.class).get(0).request().preVote());
+  }
+
+  @Test
+  void a_stored_epoch_below_the_epoch_of_the_log_is_raised_to_it() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(2, 3), records(4, 0, 1, 0));
+    assertEquals(4, member.core.epoch());
+    assertEquals(-1, member.core.leaderId());
+    assertEquals(4, member.disk.state().vote().epoch());
+  }
+
+  @Test
+  void an_answer_of_a_newer_epoch_moves_a_follower_to_its_leader() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
+    member.give(
+        new QuorumInput.Answered(1, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, 6)));
+    assertEquals(2, member.core.leaderId());
+    assertEquals(2, member.sent(FetchRequest.class).get(0).to());
+    assertEquals(6, member.disk.state().vote().epoch());
+  }
+
+  @Test
+  void a_wiped_voter_has_no_vote() {
+    LoneMember member = LoneMember.restarted(new UUID(8, 8));
+    assertEquals(
+        ErrorCode.INCONSISTENT_VOTER_SET, member.vote(request(3, 2, -1, 0, false)).error());
+    member.pass(5_000);
+    assertEquals(List.of(), member.all(QuorumEffect.SendVote.class));
+    assertEquals(2, member.all(QuorumEffect.SendHello.class).size());
+  }
+
+  @Test
+  void a_non_leader_includes_the_current_leader_in_its_rejection() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
+    member.give(new QuorumInput.Asked(1, fetch(2, directory(2), 5, 0, -1)));
+    FetchResponse response = member.answers(FetchResponse.class).get(0);
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, response.error());
+    assertEquals(new FetchResponse.CurrentLeader(3, 5), response.currentLeader());
+    member.give(new QuorumInput.Asked(1, fetch(2, directory(2), 4, 0, -1)));
+    assertEquals(ErrorCode.FENCED_LEADER_EPOCH, member.answers(FetchResponse.class).get(0).error());
+  }
+
+  @Test
+  void an_observer_adopts_a_new_epoch_only_together_with_its_leader() {
+    LoneMember member = LoneMember.restarted(new UUID(8, 8), knewLeader(5, 3));
+    member.give(
+        new QuorumInput.Answered(1, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, -1, 9)));
+    assertEquals(5, member.core.epoch());
+    member.pass(2_000);
+    member.give(
+        new QuorumInput.HelloAnswered(
+            new HelloResponse(2, directory(2), "host2:1", false, LoneMember.VOTERS, 2, 6)));
+    assertEquals(6, member.core.epoch());
+    assertEquals(2, member.sent(FetchRequest.class).get(0).to());
+  }
+
+  @Test
+  void an_observer_with_a_higher_epoch_than_the_live_leader_sends_end_quorum_epoch() {
+    LoneMember member = LoneMember.restarted(new UUID(8, 8), votedFor(6, 1));
+    member.pass(2_000);
+    member.give(
+        new QuorumInput.HelloAnswered(
+            new HelloResponse(2, directory(2), "host2:1", false, LoneMember.VOTERS, 3, 5)));
+    assertEquals(
+        List.of(new QuorumEffect.SendEnd(3, new EndQuorumEpoch(6, -1, directory(3), List.of(3)))),
+        member.all(QuorumEffect.SendEnd.class));
+  }
+
+  @Test
+  void a_voter_applies_what_its_last_write_commits_although_its_role_has_ended() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
+    member.flushesAtOnce = false;
+    var written = (LogEvent.BatchesAppended) records(5, 0, 3, 3);
+    member.give(
+        new QuorumInput.Answered(1, FetchResponse.of(3, 0, 3, 5).withRecords(written.batches())));
+
+    member.give(new QuorumInput.VoteArrived(1, request(6, 2, -1, 0, false))).flush().flush();
+
+    assertEquals(3, member.disk.state().highWatermark());
+    assertEquals(3, member.only(QuorumEffect.HighWatermarkMoved.class).highWatermark());
+  }
+
+  @Test
+  void a_new_voter_that_still_takes_itself_for_an_observer_helps_to_replace_a_dead_leader() {
+    UUID added = new UUID(8, 8);
+    LoneMember member = LoneMember.restarted(added, knewLeader(5, 3));
+    member.give(new QuorumInput.Answered(1, FetchResponse.of(0, 0, 3, 5)));
+    VoteRequest preVote = new VoteRequest(5, 2, directory(2), 1, added, 5, 9, true);
+
+    assertFalse(member.vote(preVote).granted());
+    assertTrue(member.pass(2_000).vote(preVote).granted());
+  }
+
+  @Test
+  void illegal_transitions_throw() {
+    assertThrows(IllegalStateException.class, () -> QuorumState.RESIGNED.to(QuorumState.LEADER));
+    assertThrows(IllegalStateException.class, () -> QuorumState.FOLLOWER.to(QuorumState.CANDIDATE));
+    assertThrows(IllegalStateException.class, () -> QuorumState.STOPPED.to(QuorumState.UNATTACHED));
+  }
+
+  @Test
+  void a_member_takes_the_addresses_of_voters_from_the_voter_set() {
+    LoneMember member = LoneMember.restartedWith();
+    assertEquals("host2:1", member.core.addressOf(2));
+    assertNull(member.core.addressOf(4));
+  }
+
+  @Test
+  void hello_updates_the_address_of_an_observer_or_a_moved_voter_but_not_of_an_impostor() {
+    LoneMember member = LoneMember.restartedWith();
+    hello(member, 4, directory(4), "host4:1");
+    hello(member, 2, directory(2), "host2:9");
+    hello(member, 3, new UUID(8, 8), "host3:9");
+    assertEquals("host4:1", member.core.addressOf(4));
+    assertEquals("host2:9", member.core.addressOf(2));
+    assertEquals("host3:1", member.core.addressOf(3));
+  }
+
+  private static void hello(LoneMember member, int id, UUID directory, String address) {
+    member.give(new QuorumInput.HelloArrived(1, new HelloRequest(id, directory, address, false)));
+  }
+}

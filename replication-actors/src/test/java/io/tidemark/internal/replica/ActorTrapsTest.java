@@ -1,0 +1,476 @@
+package io.tidemark.internal.replica;
+
+import static io.tidemark.internal.replica.ScenarioBatches.batch;
+import static io.tidemark.internal.replica.ScenarioBatches.batchOf;
+import static io.tidemark.internal.replica.ScenarioBatches.stored;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.FishingOutcomes;
+import akka.actor.testkit.typed.javadsl.LoggingTestKit;
+import akka.actor.testkit.typed.javadsl.TestProbe;
+import akka.actor.typed.ActorRef;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.replica.actor.LocalReplicas;
+import io.tidemark.internal.replica.actor.LogAccess;
+import io.tidemark.internal.replica.actor.LogTailCache;
+import io.tidemark.internal.replica.actor.PartitionReplica;
+import io.tidemark.internal.replica.actor.ThreadSafeThrottle;
+import io.tidemark.internal.replica.model.PartitionView;
+import io.tidemark.internal.replica.model.PartitionView.Peer;
+import io.tidemark.internal.replica.model.ReplicaNotice;
+import io.tidemark.internal.replica.model.ReplicaTopicConfig;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.security.Authorizer;
+import io.tidemark.internal.security.RequestGate;
+import io.tidemark.internal.wire.BrokerMessage;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** What goes wrong when replication is done by actors whose writes end later: on the actors. */
+class ActorTrapsTest {
+  private static final int SELF = 1;
+  private static final int PEER = 2;
+  private static final PartitionId PARTITION = new PartitionId(new UUID(3, 4), 0);
+  private static final String CONFIG =
+      """
+      akka.actor.testkit.typed { single-expect-default = 20s, default-timeout = 20s }
+      test.journal {
+        class = "io.tidemark.internal.replica.HeldJournal"
+        plugin-dispatcher = "akka.actor.default-dispatcher"
+        circuit-breaker { max-failures = 1000, call-timeout = 1h, reset-timeout = 1ms }
+        replay-filter.mode = off
+        recovery-event-timeout = 60s
+      }
+      """;
+
+  private final HeldJournal.Disk disk = new HeldJournal.Disk();
+  private ActorTestKit kit;
+  private TestProbe<BrokerMessage> broker;
+  private TestProbe<ReplicaMessage> peer;
+  private TestProbe<ReplicaMessage.Reply> produced;
+  private TestProbe<ReplicaMessage.Reply> fetched;
+  private ActorRef<ReplicaMessage> replica;
+  private volatile String diskFull;
+  private int partitionEpoch;
+  private long nextRequest = 1;
+
+  @BeforeEach
+  void start() {
+    HeldJournal.disk = disk;
+    kit =
+        ActorTestKit.create(
+            "traps", ConfigFactory.parseString(CONFIG).withFallback(ConfigFactory.load()));
+    broker = kit.createTestProbe();
+    peer = kit.createTestProbe();
+    produced = kit.createTestProbe();
+    fetched = kit.createTestProbe();
+    spawn();
+  }
+
+  @AfterEach
+  void stop() {
+    kit.shutdownTestKit();
+  }
+
+  private void spawn() {
+    PartitionReplica.NodeContext node =
+        new PartitionReplica.NodeContext(
+            SELF,
+            new ReplicaSettings(1 << 20, 100, 1, 30_000, 200, 20, 1 << 20, 60_000),
+            ThreadSafeThrottle.at(0, 2, MemoryBudget.unlimited()),
+            new LogAccess.StorageContext(
+                "test.journal",
+                "akka.persistence.no-snapshot-store",
+                disk,
+                new LogTailCache.Budget(new MemoryBudget(10 << 20)),
+                () -> diskFull,
+                () -> Long.MAX_VALUE),
+            (id, request) -> peer.getRef().tell(request),
+            new LocalReplicas(),
+            broker.getRef(),
+            PartitionId::toString,
+            new RequestGate(Authorizer.ALL, partition -> ""),
+            null,
+            url -> null);
+    replica = kit.spawn(PartitionReplica.create(node, PARTITION));
+  }
+
+  private void tell(int leader, int leaderEpoch, Integer... isr) {
+    PartitionState state =
+        new PartitionState(
+            List.of(SELF, PEER),
+            List.of(isr),
+            List.of(),
+            leader,
+            leaderEpoch,
+            ++partitionEpoch,
+            false);
+    replica.tell(
+        new PartitionReplica.TakeView(
+            new PartitionView(
+                PARTITION,
+                state,
+                10,
+                "",
+                ReplicaTopicConfig.keepingAll(1, 1 << 20),
+                Map.of(PEER, new Peer(20, true, "")))));
+  }
+
+  private void lead(int epoch, Integer... isr) {
+    tell(SELF, epoch, isr);
+    awaitDescribed(it -> assertTrue(it.leader() && it.leaderEpoch() == epoch, it::toString));
+  }
+
+  private interface Check {
+    void of(ReplicaMessage.Described described);
+  }
+
+  private ReplicaMessage.Described describe() {
+    TestProbe<ReplicaMessage.Described> described = kit.createTestProbe();
+    replica.tell(new ReplicaMessage.Describe(described.getRef()));
+    return described.receiveMessage(Duration.ofSeconds(1));
+  }
+
+  private void awaitDescribed(Check check) {
+    broker.awaitAssert(
+        () -> {
+          check.of(describe());
+          return null;
+        });
+  }
+
+  private void produce(Acks acks, ByteBuffer batch) {
+    replica.tell(
+        new ReplicaMessage.Ask(
+            nextRequest++, new ProduceRequest(PARTITION, acks, batch), produced.getRef()));
+  }
+
+  private ProduceResponse answer() {
+    return (ProduceResponse) produced.receiveMessage().response();
+  }
+
+  private void fetchAsPeer(int epoch, long offset, int lastEpoch) {
+    replica.tell(
+        new ReplicaMessage.Ask(
+            nextRequest++,
+            new FetchRequest(
+                PEER,
+                20,
+                null,
+                0,
+                1,
+                PARTITION,
+                epoch,
+                offset,
+                offset,
+                lastEpoch,
+                0,
+                1 << 20,
+                Long.MAX_VALUE,
+                ""),
+            fetched.getRef()));
+  }
+
+  private FetchResponse fetchedByPeer(int epoch, long offset, int lastEpoch) {
+    fetchAsPeer(epoch, offset, lastEpoch);
+    return (FetchResponse) fetched.receiveMessage().response();
+  }
+
+  /** The fetch of this replica as a follower. */
+  private ReplicaMessage.Ask ownFetch() {
+    return peer
+        .fishForMessage(
+            Duration.ofSeconds(20),
+            message ->
+                message instanceof ReplicaMessage.Ask
+                    ? FishingOutcomes.complete()
+                    : FishingOutcomes.continueAndIgnore())
+        .stream()
+        .map(ReplicaMessage.Ask.class::cast)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private <T extends BrokerMessage> T expectSent(Class<T> type) {
+    return broker
+        .fishForMessage(
+            Duration.ofSeconds(20),
+            message ->
+                type.isInstance(message)
+                    ? FishingOutcomes.complete()
+                    : FishingOutcomes.continueAndIgnore())
+        .stream()
+        .map(type::cast)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private void awaitHeldWrite() {
+    broker.awaitAssert(
+        () -> {
+          assertTrue(disk.isHolding());
+          return null;
+        });
+  }
+
+  @Test
+  void a_leader_on_a_full_disk_refuses_producers_and_takes_its_node_s_own_writes() {
+    lead(0, SELF);
+    diskFull = "9 MiB left";
+
+    produce(Acks.LEADER, batch("m"));
+
+    ProduceResponse refused = answer();
+    assertEquals(ErrorCode.DISK_FULL, refused.error());
+    assertEquals("9 MiB left", refused.message());
+    replica.tell(
+        new LocalReplicas.Request(
+            new ProduceRequest(PARTITION, Acks.LEADER, batch("commit")),
+            true,
+            response -> produced.getRef().tell(new ReplicaMessage.Reply(0, response))));
+    assertEquals(ErrorCode.NONE, answer().error());
+  }
+
+  @Test
+  void a_follower_on_a_full_disk_appends_no_records_but_still_learns_the_log_start_offset() {
+    tell(PEER, 0, SELF, PEER);
+    ReplicaMessage.Ask fetch = ownFetch();
+    FetchResponse records = FetchResponse.of(1, 0, PEER, 0).withRecords(stored(0, 0, "m0"));
+    diskFull = "9 MiB left";
+
+    fetch.replyTo().tell(new ReplicaMessage.Reply(fetch.requestId(), records));
+
+    ReplicaMessage.Ask again = ownFetch();
+    assertEquals(0, ((FetchRequest) again.request()).fetchOffset());
+    diskFull = null;
+    again.replyTo().tell(new ReplicaMessage.Reply(again.requestId(), records));
+    awaitDescribed(it -> assertEquals(1, it.endOffset()));
+  }
+
+  @Test
+  void trap_a_a_write_counts_only_once_it_is_on_disk() {
+    lead(0, SELF, PEER);
+    disk.hold();
+
+    produce(Acks.LEADER, batch("m"));
+    awaitHeldWrite();
+
+    FetchResponse shown = fetchedByPeer(0, 0, 0);
+    assertTrue(shown.records().hasRemaining());
+    assertEquals(0, shown.highWatermark());
+    assertEquals(0, fetchedByPeer(0, 1, 0).highWatermark());
+    assertEquals(0, describe().endOffset());
+    produced.expectNoMessage(Duration.ZERO);
+    disk.release();
+    assertEquals(0, answer().baseOffset());
+    assertEquals(1, describe().endOffset());
+    assertTrue(fetchedByPeer(0, 0, 0).records().hasRemaining());
+  }
+
+  @Test
+  void trap_b_a_write_that_completes_after_a_role_change_is_handled_in_the_new_role() {
+    tell(PEER, 0, SELF, PEER);
+    ReplicaMessage.Ask fetch = ownFetch();
+    disk.hold();
+    FetchResponse records = FetchResponse.of(0, 0, PEER, 0).withRecords(stored(0, 0, "m0"));
+    fetch.replyTo().tell(new ReplicaMessage.Reply(fetch.requestId(), records));
+    awaitHeldWrite();
+
+    tell(SELF, 1, SELF);
+    produce(Acks.LEADER, batch("too early"));
+    assertTrue(answer().error().isRetriable());
+    assertFalse(describe().leader());
+    disk.release();
+
+    awaitDescribed(it -> assertTrue(it.leader()));
+    produce(Acks.LEADER, batch("m1"));
+    assertEquals(1, answer().baseOffset());
+  }
+
+  @Test
+  void trap_c_the_leader_keeps_waiting_after_an_ask_timeout_because_the_outcome_is_unknown() {
+    lead(0, SELF);
+    fetchAsPeer(0, 0, -1);
+    BrokerMessage.AskController ask = expectSent(BrokerMessage.AskController.class);
+    assertEquals(2, ((AlterPartition) ask.request()).isr().size());
+
+    ask.replyTo()
+        .tell(
+            new ReplicaMessage.ControllerAnswered(
+                ask.requestId(),
+                new ControllerResponse.Failed(ErrorCode.REQUEST_TIMED_OUT, "unknown")));
+    BrokerMessage.AskController again = expectSent(BrokerMessage.AskController.class);
+    produce(Acks.ALL, batch("m"));
+    awaitDescribed(it -> assertEquals(1, it.endOffset()));
+
+    assertEquals(ask.request(), again.request());
+    assertEquals(0, describe().highWatermark());
+    produced.expectNoMessage(Duration.ZERO);
+    fetchAsPeer(0, 1, 0);
+    assertEquals(ErrorCode.NONE, answer().error());
+  }
+
+  @Test
+  void trap_d_an_answer_that_is_not_to_the_outstanding_request_is_dropped() {
+    tell(PEER, 0, SELF, PEER);
+    ReplicaMessage.Ask fetch = ownFetch();
+    FetchResponse records = FetchResponse.of(0, 0, PEER, 0).withRecords(stored(0, 0, "m0"));
+
+    fetch.replyTo().tell(new ReplicaMessage.Reply(fetch.requestId() - 1, records));
+    assertEquals(0, describe().endOffset());
+    fetch.replyTo().tell(new ReplicaMessage.Reply(fetch.requestId(), records));
+    fetch.replyTo().tell(new ReplicaMessage.Reply(fetch.requestId(), records));
+
+    awaitDescribed(it -> assertEquals(1, it.endOffset()));
+    assertEquals(0, describe().refusedBatches());
+  }
+
+  @Test
+  @Tag("long")
+  void trap_e_a_recovery_brings_back_epochs_producers_and_a_high_watermark_within_the_log() {
+    lead(3, SELF);
+    produce(Acks.ALL, batchOf(9, 0, 0, "once"));
+    assertEquals(0, answer().baseOffset());
+    kit.stop(replica);
+
+    spawn();
+    lead(4, SELF);
+    produce(Acks.ALL, batchOf(9, 0, 0, "once"));
+
+    assertEquals(0, answer().baseOffset());
+    ReplicaMessage.Described now = describe();
+    assertEquals(1, now.endOffset());
+    assertEquals(1, now.highWatermark());
+    assertEquals(
+        new FetchResponse.Diverging(3, 1), fetchedByPeer(4, 2, 3).diverging(), "epoch 3 ends at 1");
+  }
+
+  @Test
+  void trap_f_a_write_that_fails_ends_the_leadership_with_unknown_outcomes() {
+    lead(0, SELF);
+    disk.hold();
+    produce(Acks.LEADER, batch("in flight"));
+    awaitHeldWrite();
+    produce(Acks.LEADER, batch("gathered"));
+    disk.fail();
+    disk.release();
+
+    assertEquals(ErrorCode.NONE, answer().error());
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, answer().error());
+    assertEquals(0, expectSent(ReplicaNotice.ReplicaFailed.class).ledEpoch());
+    broker.expectTerminated(replica);
+  }
+
+  @Test
+  void trap_f_a_follower_whose_write_fails_notifies_its_broker_at_once() {
+    tell(PEER, 0, SELF, PEER);
+    ReplicaMessage.Ask fetch = ownFetch();
+    disk.fail();
+    FetchResponse records = FetchResponse.of(0, 0, PEER, 0).withRecords(stored(0, 0, "m0"));
+    fetch.replyTo().tell(new ReplicaMessage.Reply(fetch.requestId(), records));
+
+    assertEquals(-1, expectSent(ReplicaNotice.ReplicaFailed.class).ledEpoch());
+    broker.expectTerminated(replica);
+  }
+
+  @Test
+  void a_leader_that_stops_with_an_exception_tells_its_broker_the_epoch() {
+    lead(3, SELF);
+
+    replica.tell(
+        new LocalReplicas.Request(
+            new ProduceRequest(PARTITION, Acks.LEADER, batch("m")),
+            true,
+            response -> {
+              throw new IllegalStateException("fails as the test says");
+            }));
+
+    assertEquals(3, expectSent(ReplicaNotice.ReplicaFailed.class).ledEpoch());
+    broker.expectTerminated(replica);
+  }
+
+  @Test
+  void trap_g_received_bytes_are_never_written_to() {
+    lead(5, SELF);
+    produce(Acks.LEADER, batch("before"));
+    answer();
+    ByteBuffer sent = batch("m");
+    byte[] before = sent.array().clone();
+
+    produce(Acks.LEADER, sent);
+
+    assertEquals(1, answer().baseOffset());
+    assertArrayEquals(before, sent.array());
+  }
+
+  @Test
+  @Tag("long")
+  void s38_a_failed_append_stops_the_replica_and_is_absent_after_the_restart() {
+    lead(0, SELF);
+    produce(Acks.LEADER, batch("kept"));
+    assertEquals(0, answer().baseOffset());
+    disk.fail();
+
+    produce(Acks.LEADER, batch("lost"));
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, answer().error());
+    produce(Acks.LEADER, batch("later"));
+    assertEquals(0, expectSent(ReplicaNotice.ReplicaFailed.class).ledEpoch());
+    broker.expectTerminated(replica);
+    produced.expectNoMessage(Duration.ZERO);
+    disk.repair();
+    spawn();
+    lead(1, SELF);
+
+    assertEquals(1, describe().endOffset());
+    produce(Acks.LEADER, batch("after the repair"));
+    assertEquals(1, answer().baseOffset());
+  }
+
+  @Test
+  @Tag("long")
+  void a_disk_read_error_is_reported_once_despite_repeated_requests() {
+    lead(0, SELF);
+    produce(Acks.LEADER, batch("m0"));
+    answer();
+    produce(Acks.LEADER, batch("m1"));
+    answer();
+    kit.stop(replica);
+    spawn();
+    lead(1, SELF);
+    disk.losesAll();
+
+    LoggingTestKit.error("cannot read")
+        .withOccurrences(1)
+        .expect(
+            kit.system(),
+            () -> {
+              for (int offset : new int[] {0, 1, 0, 1}) {
+                assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, fetchedByPeer(1, offset, 0).error());
+              }
+              return null;
+            });
+  }
+}

@@ -1,0 +1,538 @@
+package io.tidemark.internal.replica;
+
+import static io.tidemark.internal.replica.ArchivedPartition.ALL;
+import static io.tidemark.internal.replica.ArchivedPartition.INTERVAL_MS;
+import static io.tidemark.internal.replica.ArchivedPartition.rules;
+import static io.tidemark.internal.replica.ArchivedPartition.tiered;
+import static io.tidemark.internal.replica.CompactedPartition.builder;
+import static io.tidemark.internal.replica.CompactedPartition.inTransaction;
+import static io.tidemark.internal.replica.CompactedPartition.marker;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.internal.archive.ArchiveListing;
+import io.tidemark.internal.archive.format.ArchivedObject;
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.compaction.CompactionSettings;
+import io.tidemark.internal.metadata.TieredStorageConfig;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replica.model.ReplicaTopicConfig;
+import io.tidemark.internal.replication.ReplicaScenario;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Test;
+
+/** The scenarios of docs/internals/archive.md. */
+class ArchiveScenariosTest {
+  private static final CompactionSettings EAGER = new CompactionSettings(0, 0, 0, 2_000);
+
+  private ArchivedPartition partition;
+  private ReplicaScenario scenario;
+
+  private void given(ReplicaTopicConfig rules, int... ids) {
+    partition = new ArchivedPartition(rules, ids);
+    scenario = partition.scenario;
+  }
+
+  private void lead(int leader, int epoch, Integer... isr) {
+    scenario.elect(leader, epoch, isr);
+    partition.pump();
+  }
+
+  private void writeAndUpload(String... values) {
+    partition.write(values);
+    partition.pass(2 * INTERVAL_MS);
+  }
+
+  private void store(int id, ByteBuffer... batches) {
+    ScenarioReplica replica = scenario.replica(id);
+    for (ByteBuffer batch : batches) {
+      replica.with(
+          new LogEvent.BatchesAppended(
+              ParsedBatches.stampBuffer(
+                  batch, replica.end(), Math.max(0, partition.log(id).lastEpoch())),
+              Long.MAX_VALUE));
+    }
+  }
+
+  @Test
+  void a_leader_uploads_after_the_interval_or_when_an_object_is_full() {
+    given(rules(ALL, null, null), 1);
+    lead(1, 1, 1);
+
+    partition.write("a", "b");
+    partition.pass(INTERVAL_MS - 100);
+    assertEquals("", partition.objects());
+    partition.pass(100);
+    assertEquals("0-2@1", partition.objects());
+    partition.write("x".repeat(1 << 10));
+    partition.pump();
+
+    assertEquals("0-2@1 2-3@1", partition.objects());
+  }
+
+  @Test
+  void an_open_transaction_holds_back_the_upload() {
+    given(rules(ALL, null, null), 1);
+    store(1, builder("a").build(0, -1), inTransaction(7, 0, "b"));
+
+    lead(1, 1, 1);
+    partition.pass(3 * INTERVAL_MS);
+
+    assertEquals("0-1@0", partition.objects());
+  }
+
+  @Test
+  void a04_a_late_upload_of_a_deposed_leader_does_no_harm() {
+    given(tiered(), 1, 2);
+    lead(1, 1, 1, 2);
+    partition.write("a", "b");
+    scenario.pass(INTERVAL_MS);
+    ArchivedPartition.Task late = partition.tasks.poll();
+    partition.write("c");
+
+    lead(2, 2, 1, 2);
+    writeAndUpload("d");
+    scenario.input(1, partition.run(late));
+    writeAndUpload("e");
+
+    assertEquals("0-2@1 0-3@1 3-4@2 4-5@2", partition.objects());
+    assertEquals(3, partition.coverOf(2).objects().size());
+    assertEquals(5, partition.log(1).localStartOffset());
+    assertEquals(List.of("0@1 a", "1@1 b", "2@1 c", "3@2 d", "4@2 e"), partition.readAll(1));
+  }
+
+  @Test
+  void a05_after_an_unclean_election_no_reader_gets_the_lost_records_from_the_store() {
+    given(tiered(), 1, 2);
+    lead(1, 1, 1, 2);
+    partition.write("a");
+    scenario.crash(2);
+    lead(1, 2, 1);
+    writeAndUpload("lost", "lost");
+    assertEquals(3, partition.log(1).localStartOffset());
+    scenario.crash(1);
+
+    scenario.electUncleanly(2, 3);
+    scenario.restart(2);
+    partition.pump();
+    writeAndUpload("b", "c", "d");
+    scenario.restart(1);
+    partition.pass(2 * INTERVAL_MS);
+
+    List<String> kept = List.of("0@1 a", "1@3 b", "2@3 c", "3@3 d");
+    assertEquals("0-1@1 1-3@2 1-4@3", partition.objects());
+    assertEquals(4, partition.log(1).localStartOffset());
+    assertEquals(kept, partition.readAll(2));
+    assertEquals(kept, partition.readAll(1));
+  }
+
+  @Test
+  void an_unclean_leader_gives_up_the_offsets_whose_objects_were_deleted() {
+    given(tiered(), 1, 2);
+    lead(1, 1, 1, 2);
+    writeAndUpload("a");
+    writeAndUpload("b");
+    scenario.crash(2);
+    lead(1, 2, 1);
+    scenario.deleteBefore(1, 1);
+    partition.pump();
+    LogRange backup = LogRange.of(partition.log(1), 2);
+    ArchiveListing.list(partition.folder).deleteUnneeded(partition.folder, backup, backup);
+    scenario.crash(1);
+
+    scenario.electUncleanly(2, 3);
+    scenario.restart(2);
+    partition.pass(INTERVAL_MS);
+
+    assertEquals(List.of("1@1 b"), partition.readAll(2));
+  }
+
+  @Test
+  void a06_while_the_store_is_away_producers_continue_and_nothing_is_deleted() {
+    given(rules(1, null, new TieredStorageConfig(0, 0)), 1, 2);
+    lead(1, 1, 1, 2);
+    partition.storeIsAway = true;
+
+    for (int minutes = 0; minutes < 60; minutes++) {
+      partition.write("a");
+      scenario.pass(60_000);
+      partition.checkRetention(1);
+      partition.pump();
+    }
+
+    assertEquals(0, partition.log(1).localStartOffset());
+    assertEquals("the store is away", scenario.replica(1).core.archiveFailure());
+    assertEquals(
+        1, scenario.replica(1).warnings.stream().filter(it -> it.contains("upload")).count());
+    partition.storeIsAway = false;
+    partition.pass(2 * INTERVAL_MS);
+    assertEquals(60, partition.log(1).startOffset());
+    assertNull(scenario.replica(1).core.archiveFailure());
+  }
+
+  @Test
+  void a06_a_store_that_hangs_gets_one_task_and_holds_no_commit() {
+    given(tiered(), 1, 2);
+    lead(1, 1, 1, 2);
+
+    for (int i = 0; i < 10; i++) {
+      partition.write("x".repeat(1 << 10));
+      scenario.pass(INTERVAL_MS);
+    }
+
+    assertEquals(1, partition.tasks.size());
+    assertEquals(0, partition.log(1).localStartOffset());
+  }
+
+  @Test
+  void a06_an_upload_whose_answer_is_lost_is_not_repeated() {
+    given(tiered(), 1);
+    lead(1, 1, 1);
+    partition.write("a");
+    scenario.pass(INTERVAL_MS);
+    ArchivedPartition.Task upload = partition.tasks.poll();
+
+    partition.run(upload);
+    scenario.input(1, new ReplicaInput.ArchiveUsed(upload.task(), null, "no answer"));
+    partition.pass(2 * INTERVAL_MS);
+
+    assertEquals("0-1@1", partition.objects());
+    assertEquals(1, partition.log(1).localStartOffset());
+  }
+
+  @Test
+  void a06_a_nearly_full_disk_lets_deletions_pass_the_uploads_but_never_the_local_start() {
+    given(tiered(), 1);
+    lead(1, 1, 1);
+    partition.storeIsAway = true;
+    partition.write("a", "b", "c");
+    long deletion = scenario.deleteBefore(1, 1);
+    partition.pass(INTERVAL_MS);
+    assertNull(scenario.deletion(deletion));
+
+    scenario.replica(1).space = new ReplicaInput.Disk(0, "full");
+    partition.checkRetention(1);
+    partition.pump();
+
+    assertEquals(ErrorCode.NONE, scenario.deletion(deletion).error());
+    assertEquals(1, partition.log(1).localStartOffset());
+    assertTrue(scenario.replica(1).warnings.toString().contains("deleted before their upload"));
+  }
+
+  @Test
+  void a_deletion_begins_the_upload_that_it_waits_for() {
+    given(rules(ALL, null, null), 1);
+    lead(1, 1, 1);
+    partition.write("a", "b");
+
+    long deletion = scenario.deleteBefore(1, 1);
+    partition.pump();
+
+    assertEquals("0-2@1", partition.objects());
+    assertEquals(ErrorCode.NONE, scenario.deletion(deletion).error());
+  }
+
+  @Test
+  void a09_a_new_replica_copies_only_the_local_part_and_leads_with_all_that_the_log_knew() {
+    given(tiered(), 1, 2);
+    ByteBuffer last = builder("c").producer(9, (short) 0, 0).build(0, -1);
+    store(1, inTransaction(7, 0, "a"), marker(7, 0, false), inTransaction(8, 0, "b"));
+    store(1, marker(8, 0, true), last);
+    scenario.isolate(2);
+    lead(1, 1, 1);
+    partition.write("local");
+    scenario.ruledBy(rules(ALL, null, new TieredStorageConfig(ALL, ALL))).sendViews();
+
+    scenario.heal(2);
+    partition.pass(5 * INTERVAL_MS);
+    assertEquals(List.of(1, 2), scenario.state().isr());
+    lead(2, 2, 2);
+
+    assertEquals(5, partition.log(2).localStartOffset());
+    assertEquals(partition.log(1).liveBytes(), partition.log(2).bytes());
+    FetchRequest fetch = FetchRequest.reader(ReplicaScenario.PARTITION, -1, 0, 0, 1 << 20);
+    FetchResponse read = scenario.fetch(2, fetch.with(IsolationLevel.READ_COMMITTED));
+    assertEquals(List.of(new FetchResponse.AbortedTransaction(7, 0)), read.abortedTransactions());
+    assertEquals(
+        0, partition.remote().find(partition.log(2), ScenarioBatches.TIMESTAMP, 6).join().offset());
+    long retry = scenario.produce(2, Acks.ALL, last);
+    partition.pump();
+    assertEquals(4, scenario.answerTo(retry).baseOffset());
+  }
+
+  @Test
+  void a10_a_read_names_a_damaged_object_whichever_byte_has_changed() {
+    given(tiered(), 1);
+    lead(1, 1, 1);
+    writeAndUpload("a", "b");
+    ObjectName name = partition.coverOf(1).objects().get(0);
+    byte[] bytes = partition.store.bytesOf(partition.folder.path() + name);
+
+    for (int i = 0; i < bytes.length; i++) {
+      bytes[i] ^= 1;
+      assertLost("the object memory:" + partition.folder.path() + name + " is damaged");
+      assertThrows(
+          ObjectStoreException.class, () -> ArchivedObject.open(partition.folder, name).verify());
+      bytes[i] ^= 1;
+    }
+  }
+
+  @Test
+  void a10_a_read_names_a_missing_object_and_uploads_continue() {
+    given(tiered(), 1);
+    lead(1, 1, 1);
+    writeAndUpload("a");
+    partition.store.delete(partition.folder.path() + partition.coverOf(1).objects().get(0));
+
+    lead(1, 2, 1);
+    writeAndUpload("b");
+
+    assertLost("the object with offset 0 in memory:" + partition.folder.path() + " is missing");
+    assertEquals(0, partition.log(1).startOffset());
+    assertEquals("1-2@2", partition.objects());
+  }
+
+  @Test
+  void a_deletion_mark_deletes_no_record_on_the_disk_and_they_are_uploaded_again() {
+    given(rules(ALL, null, null), 1);
+    lead(1, 1, 1);
+    writeAndUpload("a", "b");
+    LogRange cleared = new LogRange(2, 2, partition.log(1).epochs());
+    ArchiveListing.list(partition.folder).deleteUnneeded(partition.folder, cleared, cleared);
+
+    partition.pass(15 * ArchivedPartition.INTERVAL_MS);
+
+    assertEquals(2, partition.readAll(1).size());
+    assertEquals(0, partition.coverOf(1).start());
+  }
+
+  @Test
+  void a_leader_with_another_store_says_so_and_keeps_its_records_until_the_loss_is_accepted() {
+    given(tiered(), 1);
+    lead(1, 1, 1);
+    writeAndUpload("a");
+    partition.store.list("", "", 10).forEach(partition.store::delete);
+
+    lead(1, 2, 1);
+    writeAndUpload("b");
+    assertTrue(
+        scenario
+            .replica(1)
+            .core
+            .archiveFailure()
+            .contains("below offset 1 were only in the store"));
+    assertEquals(1, partition.log(1).localStartOffset());
+    scenario.deleteBefore(1, 1);
+    writeAndUpload("c");
+
+    assertNull(scenario.replica(1).core.archiveFailure());
+    assertEquals(3, partition.log(1).localStartOffset());
+  }
+
+  private void assertLost(String message) {
+    Throwable failure =
+        assertThrows(
+                CompletionException.class,
+                () -> partition.remote().read(partition.log(1), 0, 1, 100).join())
+            .getCause();
+    assertTrue(((ObjectStoreException) failure).isLost());
+    assertTrue(failure.getMessage().startsWith(message), failure::getMessage);
+  }
+
+  @Test
+  void a_lost_object_is_uploaded_again_while_its_records_are_on_the_disk() {
+    given(rules(ALL, null, null), 1);
+    lead(1, 1, 1);
+    writeAndUpload("a");
+    writeAndUpload("b");
+    partition.store.delete(partition.folder.path() + partition.coverOf(1).objects().get(0));
+    assertFalse(partition.coverOf(1).isComplete());
+
+    partition.pass(13 * INTERVAL_MS);
+
+    assertTrue(partition.coverOf(1).isComplete());
+  }
+
+  @Test
+  void retention_counts_the_records_in_the_store() {
+    given(rules(5 * INTERVAL_MS, null, new TieredStorageConfig(0, ALL)), 1);
+    lead(1, 1, 1);
+    writeAndUpload("a");
+    assertEquals(
+        List.of(0L, 1L),
+        List.of(partition.log(1).startOffset(), partition.log(1).localStartOffset()));
+
+    partition.pass(5 * INTERVAL_MS);
+    partition.checkRetention(1);
+    partition.pump();
+
+    assertEquals(1, partition.log(1).startOffset());
+  }
+
+  private void writeKeys(String... records) {
+    for (String record : records) {
+      scenario.produce(1, Acks.ALL, builder(record).build(0, -1));
+      scenario.pump();
+    }
+  }
+
+  @Test
+  void no_replica_cleans_records_before_their_upload() {
+    given(rules(ALL, EAGER, null), 1, 2);
+    lead(1, 1, 1, 2);
+    partition.storeIsAway = true;
+    writeKeys("k=1", "k=2");
+
+    partition.pass(5 * INTERVAL_MS);
+    assertEquals(
+        0,
+        partition.log(1).cleaning().highWatermark() + partition.log(2).cleaning().highWatermark());
+    assertEquals(
+        "the record at offset 0 is not uploaded",
+        scenario.replica(1).core.compactionStatus().overdueReason());
+    partition.storeIsAway = false;
+    partition.pass(5 * INTERVAL_MS);
+
+    assertEquals("0-2@1", partition.objects());
+    assertEquals(List.of("1@1 2"), scenario.replica(2).log());
+  }
+
+  @Test
+  void an_idle_follower_cleans_although_the_news_of_the_upload_is_lost() {
+    given(rules(ALL, EAGER, null), 1, 2);
+    lead(1, 1, 1, 2);
+    writeKeys("k=1", "k=2");
+    for (int i = 0; i < 50; i++) {
+      scenario.pass(100);
+      scenario.pump();
+    }
+
+    scenario.isolate(2);
+    partition.pump();
+    scenario.heal(2);
+    partition.pass(25 * INTERVAL_MS);
+
+    assertEquals(List.of("1@1 2"), scenario.replica(2).log());
+  }
+
+  @Test
+  void a_pass_that_waits_for_uploads_keeps_the_producers_as_they_were_at_its_end() {
+    given(rules(ALL, EAGER, null), 1);
+    store(1, inTransaction(7, 0, "k=1"), marker(7, 0, true), builder("k=2").build(0, -1));
+
+    lead(1, 1, 1);
+    scenario.crash(1);
+    for (int i = 1; i < 10; i++) {
+      store(1, inTransaction(7, i, "k=3"), marker(7, 0, true));
+    }
+
+    scenario.decide(1, 2, 1);
+    scenario.restart(1);
+    scenario.pump();
+    scenario.input(1, partition.run(partition.tasks.poll()));
+    partition.storeIsAway = true;
+
+    partition.pass(5 * INTERVAL_MS);
+
+    assertEquals(3, partition.log(1).cleaning().highWatermark());
+    List<RecordBatch> cleaned =
+        RecordBatches.list(scenario.replica(1).disk.read(partition.log(1), 0, 3, 1 << 20));
+    assertEquals(List.of(7L, 7L, -1L), cleaned.stream().map(RecordBatch::producerId).toList());
+  }
+
+  @Test
+  void a_requested_pass_runs_without_the_store_and_a_base_closes_the_gap() {
+    given(rules(ALL, CompactionSettings.DEFAULT, null), 1);
+    lead(1, 1, 1);
+    writeKeys("k=1");
+    partition.pass(2 * INTERVAL_MS);
+    LogRange earlier = LogRange.of(partition.log(1), 1);
+    partition.storeIsAway = true;
+    writeKeys("k=2", "k=3");
+
+    long request = scenario.compact(1);
+    partition.pass(5 * INTERVAL_MS);
+    assertNotNull(scenario.compacted(request));
+    partition.storeIsAway = false;
+    writeKeys("k=4");
+    partition.pass(3 * INTERVAL_MS);
+
+    assertEquals("0-1@1 base:0-3@1 3-4@1", partition.objects());
+    assertEquals(3, partition.coverOf(1).cleanedHighWatermark());
+    assertTrue(ArchiveListing.list(partition.folder).cover(earlier).isComplete());
+    assertFalse(
+        ArchiveListing.list(partition.folder).cover(LogRange.of(partition.log(1), 2)).isComplete());
+  }
+
+  @Test
+  void a_replaced_value_leaves_the_store_after_the_base_of_the_next_day() {
+    given(rules(ALL, EAGER, null), 1);
+    lead(1, 1, 1);
+    writeKeys("k=1", "k=2");
+    partition.pass(5 * INTERVAL_MS);
+    assertEquals("0-2@1", partition.objects());
+
+    scenario.pass(CompactedPartition.DAY);
+    partition.pump();
+    LogRange backup = LogRange.of(partition.log(1), 2);
+    ArchiveListing.list(partition.folder).deleteUnneeded(partition.folder, backup, backup);
+
+    assertEquals("base:0-2@1", partition.objects());
+  }
+
+  @Test
+  void a_restored_tiered_log_ignores_a_deletion_after_the_backup() {
+    given(tiered(), 1);
+    lead(1, 1, 1);
+    writeAndUpload("a", "b");
+    partition.write("c");
+    LogRange backup = LogRange.of(partition.log(1), 3);
+    scenario.deleteBefore(1, 1);
+    partition.pass(2 * INTERVAL_MS);
+    assertEquals("0-2@1 2-3@1", partition.objects());
+
+    List<Long> startsForLateReplicas =
+        partition.restored(backup, true).remote().stream()
+            .map(it -> ArchivedObject.open(partition.folder, it).trailer().state().startOffset())
+            .toList();
+
+    assertEquals(List.of(0L), startsForLateReplicas);
+  }
+
+  @Test
+  void deletions_that_come_faster_than_the_disk_writes_share_one_write() {
+    given(rules(ALL, null, null), 1);
+    lead(1, 1, 1);
+    writeAndUpload("a", "b", "c", "d", "e");
+    long writesBefore = partition.log(1).sequenceNr();
+
+    for (int offset = 1; offset <= 5; offset++) {
+      scenario.deleteBefore(1, offset);
+    }
+    scenario.produce(1, Acks.ALL, "f");
+    scenario.persisted(1);
+    scenario.persisted(1);
+    assertEquals(6, partition.log(1).endOffset(), "the append has waited for a second deletion");
+    scenario.pump();
+
+    assertEquals(5, partition.log(1).startOffset());
+    assertEquals(3, partition.log(1).sequenceNr() - writesBefore);
+  }
+}

@@ -1,0 +1,217 @@
+package io.tidemark.internal.replica;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.Backup;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.archive.ArchiveListing;
+import io.tidemark.internal.archive.ArchiveSettings;
+import io.tidemark.internal.archive.ArchiveTask;
+import io.tidemark.internal.archive.CoveringObjects;
+import io.tidemark.internal.archive.MemoryStore;
+import io.tidemark.internal.archive.RemoteLogReader;
+import io.tidemark.internal.archive.RemoteReadCache;
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.catalog.BackupCatalog;
+import io.tidemark.internal.catalog.BackupLogReader;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.compaction.CompactionSettings;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TieredStorageConfig;
+import io.tidemark.internal.metadata.TimestampRules;
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replica.model.ReplicaTopicConfig;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaScenario;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Assertions;
+
+/** The replicas of a partition with an object store. A test says when the store works. */
+final class ArchivedPartition {
+  static final long INTERVAL_MS = 1_000;
+  static final UUID CLUSTER = new UUID(1, 1);
+  static final long ALL = ReplicaTopicConfig.UNLIMITED;
+
+  /** A task that the store has not begun. */
+  record Task(ScenarioReplica replica, ArchiveTask task) {}
+
+  final ReplicaScenario scenario;
+  final MemoryStore store = new MemoryStore();
+  final BackupCatalog catalog = new BackupCatalog(store);
+  final PartitionFolder folder = catalog.folder(CLUSTER, ReplicaScenario.PARTITION);
+  final Deque<Task> tasks = new ArrayDeque<>();
+  private final Deque<Runnable> reads = new ArrayDeque<>();
+  boolean storeIsAway;
+
+  ArchivedPartition(ReplicaTopicConfig rules, int... ids) {
+    scenario = new ReplicaScenario(ids).ruledBy(rules);
+    scenario.shell = this::perform;
+    for (int id : ids) {
+      scenario.replica(id).archive =
+          new ArchiveSettings("memory:", INTERVAL_MS, CompactedPartition.DAY, 1 << 10);
+    }
+  }
+
+  static ReplicaTopicConfig rules(
+      long retentionMs, CompactionSettings compaction, TieredStorageConfig tiering) {
+    return new ReplicaTopicConfig(
+        1, 1 << 20, ALL, retentionMs, TimestampRules.upTo(ALL), false, compaction, tiering);
+  }
+
+  /** Nothing stays on the disk after its upload. */
+  static ReplicaTopicConfig tiered() {
+    return rules(ALL, null, new TieredStorageConfig(0, ALL));
+  }
+
+  RemoteLogReader remote() {
+    return new RemoteLogReader(
+        folder,
+        new RemoteReadCache(
+            it -> CompletableFuture.supplyAsync(it, Runnable::run),
+            new MemoryBudget(8 << 20).open(MemoryCategory.ARCHIVE, "cache")));
+  }
+
+  private boolean perform(ScenarioReplica replica, ReplicaEffect effect) {
+    if (effect instanceof ReplicaEffect.UseArchive use) {
+      tasks.add(new Task(replica, use.task()));
+    } else if (effect instanceof ReplicaEffect.ReadTrailer read) {
+      var event = remote().install(read.startOffset(), read.localStartOffset(), read.epoch());
+      reads.add(
+          () ->
+              scenario.input(
+                  replica.id, new ReplicaInput.TrailerRead(read.requestId(), event.join(), null)));
+    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read && read.isRemote()) {
+      RemoteLogReader.Read found =
+          remote().read(read.log(), read.from(), read.limit(), read.maxBytes()).join();
+      scenario.answered(
+          replica.id, read.token(), read.answerWith(found.batches(), found.aborted()));
+    } else if (effect instanceof ReplicaEffect.CheckRetention) {
+      reads.add(() -> checkRetention(replica.id));
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  void checkRetention(int id) {
+    boolean full = scenario.replica(id).space.nearlyFull();
+    scenario.input(id, new ReplicaInput.CheckRetention(scenario.wallClockMs(), full));
+  }
+
+  /** The store does the task, and its answer is returned instead of delivered. */
+  ReplicaInput run(Task next) {
+    ArchiveTask task = next.task();
+    try {
+      if (storeIsAway) {
+        throw new ObjectStoreException("the store is away", null);
+      }
+      return new ReplicaInput.ArchiveUsed(
+          task,
+          task.run(
+              (from, limit, bytes) -> next.replica().disk.read(task.log(), from, limit, bytes),
+              folder,
+              scenario.wallClockMs()),
+          null);
+    } catch (ObjectStoreException e) {
+      return new ReplicaInput.ArchiveUsed(task, null, e.getMessage());
+    }
+  }
+
+  /** Everything that can happen without time passing, also in the store. */
+  void pump() {
+    for (scenario.pump(); !tasks.isEmpty() || !reads.isEmpty(); scenario.pump()) {
+      if (reads.isEmpty()) {
+        Task next = tasks.poll();
+        scenario.input(next.replica().id, run(next));
+      } else {
+        reads.poll().run();
+      }
+    }
+  }
+
+  void pass(long millis) {
+    for (long passed = 0; passed < millis; passed += 100) {
+      pump();
+      scenario.pass(100);
+    }
+    pump();
+  }
+
+  /** Each value in a batch of its own. The store does nothing meanwhile. */
+  void write(String... values) {
+    for (String value : values) {
+      long token = scenario.produce(scenario.state().leader(), Acks.ALL, value);
+      scenario.pump();
+      Assertions.assertEquals(ErrorCode.NONE, scenario.errorOf(token));
+    }
+  }
+
+  LogState log(int id) {
+    return scenario.replica(id).disk.state();
+  }
+
+  CoveringObjects coverOf(int id) {
+    return ArchiveListing.list(folder).cover(LogRange.of(log(id), log(id).endOffset()));
+  }
+
+  /** Each object as {@code first-end@epoch}. */
+  String objects() {
+    return String.join(
+        " ",
+        ArchiveListing.list(folder).names().stream()
+            .map(
+                it ->
+                    (it.base() == null ? "" : "base:")
+                        + it.first()
+                        + "-"
+                        + it.end()
+                        + "@"
+                        + it.epoch())
+            .toList());
+  }
+
+  /** What a reader of that replica gets, as {@code offset@epoch value}. */
+  List<String> readAll(int id) {
+    List<String> all = new ArrayList<>();
+    for (long next = log(id).startOffset(); next < log(id).endOffset(); ) {
+      FetchResponse answer = scenario.fetchedBy(scenario.read(id, next, 0));
+      List<String> records = ScenarioBatches.records(answer.records());
+      Assertions.assertFalse(records.isEmpty(), answer::toString);
+      all.addAll(records);
+      next += records.size();
+    }
+    return all;
+  }
+
+  /** Restores a backup of this range, as a tiered topic or to the disk. */
+  BackupLogReader restored(LogRange range, boolean tiers) {
+    PartitionId id = ReplicaScenario.PARTITION;
+    Backup backup = new Backup(CLUSTER, 1, 0);
+    var topic =
+        new TopicCreated("orders", id.topicId(), Map.of(TopicConfig.REMOTE_STORAGE, "true"));
+    catalog.write(
+        new Cut(
+            backup,
+            MetadataImage.EMPTY.apply(0, topic),
+            Map.of(id, new Cut.Part(range, range.end()))));
+    var restore =
+        new RestoreState(
+            RestoreState.Phase.FILLING, "", backup, 0, RestoreState.Copy.NONE, tiers, 0);
+    return new BackupLogReader(url -> catalog, restore, id);
+  }
+}

@@ -1,0 +1,311 @@
+package io.tidemark.internal.replica;
+
+import static io.tidemark.internal.log.compaction.CompactionSettings.DEFAULT;
+import static io.tidemark.internal.replica.CompactedPartition.DAY;
+import static io.tidemark.internal.replica.CompactedPartition.TINY;
+import static io.tidemark.internal.replica.CompactedPartition.builder;
+import static io.tidemark.internal.replica.CompactedPartition.inTransaction;
+import static io.tidemark.internal.replica.CompactedPartition.marker;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.compaction.CompactionSettings;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replication.ReplicaScenario;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Replicas that were away while their leader cleaned its log. */
+class CleanedLogReplicationTest {
+  private static final int A = 1;
+  private static final int B = 2;
+
+  private final CompactedPartition partition = new CompactedPartition(DEFAULT, TINY, A, B);
+  private final ReplicaScenario scenario = partition.scenario;
+
+  /** B has the first two records, and is then away while A goes on alone. */
+  private void leaveBehind(String... later) {
+    scenario.elect(A, 1, A, B);
+    scenario.settle();
+    partition.write("gone=1", "kept=1");
+    scenario.crash(B);
+    scenario.elect(A, 2, A);
+    scenario.pump();
+    partition.write(later);
+    partition.compact(A);
+  }
+
+  private void copyHalf() {
+    leaveBehind(
+        IntStream.range(0, 20)
+            .mapToObj(i -> "k" + i % 10 + "=" + "v".repeat(30))
+            .toArray(String[]::new));
+    scenario.restart(B);
+    partition.runUntil(() -> partition.log(B).isHalfCopied() && partition.log(B).endOffset() > 12);
+  }
+
+  private void catchUp() {
+    partition.runUntil(() -> scenario.state().isr().size() == 2);
+    scenario.settle();
+  }
+
+  @Test
+  void c01_a_follower_that_missed_an_expired_tombstone_does_not_bring_the_key_back() {
+    leaveBehind("gone=");
+    partition.pass(2 * DAY);
+    partition.compact(A);
+    assertEquals("1:kept=1", partition.records(A));
+
+    scenario.restart(B);
+    catchUp();
+    scenario.elect(B, 3, A, B);
+    scenario.settle();
+
+    assertEquals("1:kept=1", partition.records(B));
+    assertEquals(3, scenario.fetchedBy(scenario.read(B, 0, 0)).cleaned().tombstonesRemovedBelow());
+  }
+
+  @Test
+  void c02_a_follower_that_missed_removed_markers_has_no_open_transaction() {
+    for (int id : List.of(A, B)) {
+      partition.store(id, 0, inTransaction(7, 0, "a=committed"), inTransaction(8, 0, "b=aborted"));
+    }
+    partition.store(A, 0, marker(7, 0, true), marker(8, 0, false));
+    for (int i = 1; i <= 2; i++) {
+      partition.store(
+          A,
+          0,
+          inTransaction(7, i, "c=" + i),
+          marker(7, 0, false),
+          inTransaction(8, i, "d=" + i),
+          marker(8, 0, true));
+    }
+    scenario.isolate(B);
+    scenario.elect(A, 1, A);
+    scenario.pump();
+    partition.compact(A);
+    assertTrue(
+        partition.batches(A).stream().noneMatch(it -> it.isControl() && it.baseOffset() < 4));
+
+    scenario.heal(B);
+    catchUp();
+
+    assertEquals("0:a=committed 10:d=2", partition.records(B));
+    assertEquals(12, partition.log(B).lastStableOffset(12));
+  }
+
+  @Test
+  void c03_a_copy_begins_again_when_the_leader_finishes_another_pass() {
+    copyHalf();
+    scenario.isolate(B);
+    partition.write("kept=", "k9=new");
+    partition.compact(A);
+    partition.pass(2 * DAY);
+    partition.compact(A);
+
+    scenario.heal(B);
+    catchUp();
+
+    assertFalse(partition.records(B).contains("kept"));
+    assertEquals(partition.records(A), partition.records(B));
+  }
+
+  @Test
+  void c04_a_copy_begins_again_in_the_next_leader_epoch() {
+    copyHalf();
+
+    scenario.elect(A, 3, A);
+    partition.runUntil(() -> partition.log(B).isEmpty());
+    catchUp();
+
+    assertEquals(partition.records(A), partition.records(B));
+  }
+
+  @Test
+  void c05_a_half_copy_ranks_last_in_an_unclean_election_and_leads_with_an_empty_log() {
+    copyHalf();
+    assertEquals(-1, scenario.replica(B).core.lastEpoch());
+
+    scenario.crash(A);
+    scenario.electUncleanly(B, 3);
+    scenario.settle();
+
+    assertTrue(scenario.replica(B).core.isLeader());
+    assertEquals(0, partition.log(B).endOffset());
+  }
+
+  private void followUncleanLeader() {
+    scenario.isolate(A);
+    scenario.restart(B);
+    scenario.electUncleanly(B, 3);
+    scenario.settle();
+    scenario.heal(A);
+  }
+
+  @Test
+  void c06_a_truncation_below_the_cleaned_high_watermark_restores_the_replaced_records() {
+    leaveBehind("gone=2");
+    assertEquals("1:kept=1 2:gone=2", partition.records(A));
+
+    followUncleanLeader();
+    catchUp();
+
+    assertEquals("0:gone=1 1:kept=1", partition.records(A));
+  }
+
+  @Test
+  void c06_a_truncation_ends_a_running_pass() {
+    leaveBehind("other=1");
+    partition.write("gone=2");
+    scenario.cleanersHold = true;
+    scenario.compact(A);
+    partition.runUntil(() -> scenario.replica(A).cleaning != null);
+
+    followUncleanLeader();
+    catchUp();
+    scenario.cleanersHold = false;
+    scenario.settle();
+
+    assertEquals("0:gone=1 1:kept=1", partition.records(A));
+  }
+
+  @Test
+  void c07_a_replica_that_has_copied_recognises_a_retry_and_a_fenced_producer() {
+    ByteBuffer batch = builder("a=1", "a=2").producer(5, (short) 0, 0).build(0, -1);
+    partition.store(
+        A,
+        0,
+        builder("a=0").build(0, -1),
+        batch,
+        inTransaction(7, 0, "a=3"),
+        marker(7, 1, false),
+        builder("a=4").build(0, -1));
+    scenario.isolate(B);
+    scenario.elect(A, 1, A);
+    scenario.pump();
+    partition.compact(A);
+    scenario.heal(B);
+    catchUp();
+    scenario.elect(B, 3, A, B);
+    scenario.settle();
+
+    assertEquals(1, partition.write(batch).baseOffset());
+    assertEquals(
+        ErrorCode.INVALID_PRODUCER_EPOCH,
+        partition.write(builder("a=5").producer(7, (short) 0, 1).build(0, -1)).error());
+    assertEquals("5:a=4", partition.records(B));
+  }
+
+  @Test
+  void a_pass_waits_an_hour_for_a_replica_that_is_out_of_sync_so_a_restart_causes_no_copy() {
+    leaveBehind("other=1");
+    partition.write("gone=2", "gone=3", "gone=4", "gone=5", "gone=6");
+    partition.pass(600_000);
+    partition.pass(3_000_000);
+    assertEquals(0, partition.log(A).cleaning().end());
+
+    partition.pass(700_000);
+
+    assertEquals(8, partition.log(A).cleaning().end());
+  }
+
+  @Test
+  void a_nearly_full_disk_ends_the_wait_for_a_replica() {
+    leaveBehind("other=1");
+    partition.write("gone=2", "gone=3", "gone=4", "gone=5", "gone=6");
+    scenario.replica(A).space = new ReplicaInput.Disk(10_000, "full");
+
+    partition.pass(600_000);
+
+    assertEquals(8, partition.log(A).cleaning().end());
+  }
+
+  @Test
+  void a_follower_cleans_by_itself_and_a_pass_continues_through_a_change_of_the_leader() {
+    scenario.elect(A, 1, A, B);
+    scenario.settle();
+    partition.write("a=1", "a=2");
+    scenario.cleanersHold = true;
+    long token = scenario.compact(B);
+    partition.runUntil(() -> scenario.replica(B).cleaning != null);
+
+    scenario.elect(B, 3, A, B);
+    scenario.cleanersHold = false;
+    scenario.settle();
+
+    assertEquals(ErrorCode.NONE, scenario.compacted(token).error());
+    assertEquals("1:a=2", partition.records(B));
+    assertEquals("0:a=1 1:a=2", partition.records(A));
+  }
+
+  @Test
+  void a_pass_ends_when_the_high_watermark_goes_back_so_no_leader_is_below_its_cleaned_one() {
+    partition.store(B, 0, builder("a=1").build(0, -1), builder("a=2").build(0, -1));
+    scenario.isolate(A);
+    scenario.cleanersHold = true;
+    scenario.elect(A, 1, A, B);
+    scenario.compact(B);
+    partition.runUntil(() -> scenario.replica(B).cleaning != null);
+    scenario.replica(A).isolated = false;
+    partition.scenario.pass(3_000);
+    long fetch = ((ReplicaInput.Asked) scenario.intercept(it -> it.from() == B).input()).token();
+    scenario.answered(A, fetch, FetchResponse.of(0, 0, A, 1));
+    scenario.deliver(scenario.intercept(it -> it.to() == B));
+    scenario.isolate(A);
+    assertEquals(0, scenario.replica(B).highWatermark());
+
+    scenario.elect(B, 2, A, B);
+    scenario.cleanersHold = false;
+    scenario.settle();
+
+    assertEquals(0, partition.log(B).cleaning().highWatermark());
+  }
+
+  @Test
+  void a_copy_that_takes_longer_than_the_maximum_lag_still_ends() {
+    copyHalf();
+    scenario
+        .ruledBy(CompactedPartition.rules(new CompactionSettings(DAY, 0.5, 0, 200), 1 << 20, false))
+        .sendViews();
+    scenario.holdDisks();
+
+    for (int writes = 0; scenario.state().isr().size() < 2; writes++) {
+      assertTrue(writes < 100, "the copy never ends");
+      scenario.produce(A, Acks.LEADER, builder("k0=" + writes).build(0, -1));
+      for (int i = 0; i < 3; i++) {
+        scenario.pass(30);
+        scenario.pump();
+        while (scenario.replica(A).disk.isWriting()) {
+          scenario.persisted(A);
+          scenario.pump();
+        }
+        if (scenario.replica(B).disk.isWriting()) {
+          scenario.persisted(B);
+        }
+      }
+    }
+  }
+
+  @Test
+  void a_node_that_restarts_with_a_long_maximum_lag_waits_for_the_next_node_of_a_rolling_restart() {
+    leaveBehind("other=1");
+    partition.write("gone=2");
+    scenario.ruledBy(
+        CompactedPartition.rules(new CompactionSettings(DAY, 0.5, 0, 7 * DAY), 1 << 20, false));
+    scenario.crash(A);
+    scenario.restart(A);
+
+    partition.pass(600_000);
+    partition.pass(600_000);
+    assertEquals(0, partition.log(A).cleaning().end());
+    partition.pass(3_600_000);
+
+    assertEquals(4, partition.log(A).cleaning().end());
+  }
+}

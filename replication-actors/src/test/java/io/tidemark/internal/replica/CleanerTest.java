@@ -1,0 +1,454 @@
+package io.tidemark.internal.replica;
+
+import static io.tidemark.internal.log.compaction.CompactionSettings.DEFAULT;
+import static io.tidemark.internal.replica.CompactedPartition.DAY;
+import static io.tidemark.internal.replica.CompactedPartition.TINY;
+import static io.tidemark.internal.replica.CompactedPartition.builder;
+import static io.tidemark.internal.replica.CompactedPartition.inTransaction;
+import static io.tidemark.internal.replica.CompactedPartition.marker;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.Header;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.compaction.CleanerSizes;
+import io.tidemark.internal.log.compaction.CompactionSettings;
+import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.protocol.replica.CompactResponse;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.record.BatchRewriter;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replica.model.ReplicaTopicConfig;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaScenario;
+import io.tidemark.internal.stream.StreamLink;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Which records survive a pass, and how they are read. */
+class CleanerTest {
+  private static final long TIME = ScenarioBatches.TIMESTAMP;
+
+  private CompactedPartition partition = CompactedPartition.alone(DEFAULT, TINY);
+
+  private void startWith(CleanerSizes sizes, ByteBuffer... batches) {
+    partition = new CompactedPartition(DEFAULT, sizes, 1);
+    partition.store(1, 0, batches);
+    partition.scenario.elect(1, 1, 1);
+    partition.scenario.settle();
+  }
+
+  @Test
+  void a_pass_keeps_the_last_record_of_each_key_at_its_offset() {
+    partition.write("a=1", "b=1", "a=2", "c=1", "b=");
+    long before = partition.log(1).liveBytes();
+
+    CompactResponse response = partition.compact(1);
+
+    assertEquals("2:a=2 3:c=1 4:b=", partition.records(1));
+    assertEquals(before - partition.log(1).liveBytes(), response.freedBytes());
+    assertEquals(partition.log(1).liveBytes(), response.remainingBytes());
+    assertTrue(response.freedBytes() > 0);
+  }
+
+  @Test
+  void older_records_without_a_key_stay() {
+    startWith(TINY, builder("x", "a=1", "", "a=2").build(0, -1));
+
+    partition.compact(1);
+
+    assertEquals("0:x 2: 3:a=2", partition.records(1));
+  }
+
+  @ParameterizedTest
+  @EnumSource(Compression.class)
+  void survivors_keep_their_codec_timestamps_and_headers(Compression codec) {
+    for (int i = 0; i < 20; i++) {
+      RecordBatchBuilder builder = builder(codec, TIME - 7 * i, "same=" + i);
+      builder.append(
+          TIME + i,
+          UTF_8.encode("k" + i),
+          UTF_8.encode("v"),
+          List.of(new Header("h", UTF_8.encode("" + i))));
+      partition.write(builder.producer(9, (short) 0, 2 * i).build(0, -1));
+    }
+    List<Record> before =
+        partition.batches(1).stream().flatMap(it -> it.records().stream()).toList();
+
+    partition.compact(1);
+
+    List<RecordBatch> after = partition.batches(1);
+    assertEquals(
+        before.stream().filter(it -> it.offset() % 2 == 1 || it.offset() == 38).toList(),
+        after.stream().flatMap(it -> it.records().stream()).toList());
+    assertEquals(Set.of(codec), Set.copyOf(after.stream().map(RecordBatch::compression).toList()));
+  }
+
+  @Test
+  void survivors_keep_the_time_of_their_append_and_its_type() {
+    List<ByteBuffer> batches = new ArrayList<>();
+    for (String record : List.of("a=1", "a=2", "b=1")) {
+      RecordBatch batch = RecordBatch.at(builder(record).build(0, -1), 0);
+      batches.add(batch.withLogAppendTime(TIME + batches.size()).buffer());
+    }
+    startWith(TINY, batches.toArray(ByteBuffer[]::new));
+
+    partition.compact(1);
+
+    assertEquals("1:a=2 2:b=1", partition.records(1));
+    assertEquals(
+        List.of("8 1", "8 2"),
+        partition.batches(1).stream()
+            .map(it -> it.attributes() + " " + (it.records().get(0).timestamp() - TIME))
+            .toList());
+  }
+
+  @Test
+  void aborted_and_open_transactions_replace_nothing() {
+    startWith(
+        TINY,
+        builder("a=1", "b=1", "c=1").build(0, -1),
+        inTransaction(7, 0, "a=aborted"),
+        inTransaction(8, 0, "b=2"),
+        marker(7, 0, false),
+        marker(8, 0, true),
+        inTransaction(9, 0, "c=open"));
+
+    partition.compact(1);
+
+    assertEquals("0:a=1 2:c=1 4:b=2 7:c=open", partition.records(1));
+    assertEquals(7, partition.log(1).lastStableOffset(8));
+    assertEquals(List.of(), partition.log(1).transactions().aborted().overlapping(0, 8));
+  }
+
+  @Test
+  void keep_from_replaces_only_the_records_below_its_offset_and_never_expires() {
+    for (long keepFrom : new long[] {0, 0, 0, 2, 0}) {
+      RecordBatchBuilder builder = builder();
+      builder.append(
+          TIME,
+          UTF_8.encode("id"),
+          keepFrom == 0 ? UTF_8.encode("event") : null,
+          List.of(KeepFromHeader.header(keepFrom)));
+      partition.write(builder.build(0, -1));
+    }
+    partition.write("gone=");
+
+    partition.compact(1);
+    partition.pass(2 * DAY);
+
+    assertEquals("2:id=event 3:id= 4:id=event", partition.records(1));
+  }
+
+  @Test
+  void the_short_link_keeps_a_history_only_in_an_internal_topic() {
+    CompactedPartition internal =
+        CompactedPartition.internal(CompactionSettings.DEFAULT, CompactedPartition.TINY);
+    for (CompactedPartition each : List.of(partition, internal)) {
+      for (int i = 0; i < 4; i++) {
+        RecordBatchBuilder builder = builder();
+        builder.append(
+            TIME,
+            UTF_8.encode("id"),
+            UTF_8.encode("e"),
+            new StreamLink(i - 1, i).headers(i == 2 ? 1 : 0));
+        each.write(builder.build(0, -1));
+      }
+      each.compact(1);
+    }
+
+    assertEquals("1:id=e 2:id=e 3:id=e", internal.records(1));
+    assertEquals("3:id=e", partition.records(1));
+  }
+
+  @Test
+  void records_from_the_limit_of_a_local_reader_on_stay_and_replace_nothing() {
+    partition.write("a=1", "a=2", "a=3", "a=4");
+    partition.scenario.input(1, new ReplicaInput.LimitCompaction(2, 0));
+    partition.compact(1);
+    assertEquals("1:a=2 2:a=3 3:a=4", partition.records(1));
+
+    partition.scenario.input(1, new ReplicaInput.LimitCompaction(4, 0));
+    partition.compact(1);
+
+    assertEquals("3:a=4", partition.records(1));
+  }
+
+  @Test
+  void c08_a_read_of_one_byte_continues_until_it_has_a_record() {
+    for (int producer = 0; producer < 5; producer++) {
+      partition.write(
+          builder("p" + producer + "=1", "a=1").producer(producer, (short) 0, 0).build(0, -1));
+      partition.write(builder("a=2").producer(producer, (short) 0, 2).build(0, -1));
+    }
+    partition.write("a=");
+    partition.compact(1);
+    partition.pass(2 * DAY);
+    partition.write("z=1");
+    LogState log = partition.log(1);
+
+    for (long offset = 0; offset < log.endOffset(); offset++) {
+      long from = offset;
+      List<RecordBatch> read =
+          RecordBatches.list(
+              partition.scenario.replica(1).disk.read(log, from, log.endOffset(), 1));
+      FetchResponse toOwnClient =
+          partition.scenario.fetch(
+              1, FetchRequest.reader(ReplicaScenario.PARTITION, -1, from, 0, 1));
+
+      assertTrue(read.get(0).baseOffset() <= from);
+      assertEquals(
+          1,
+          read.stream()
+              .flatMap(it -> it.records().stream())
+              .filter(it -> it.offset() >= from)
+              .count());
+      assertEquals(read.get(0).buffer(), toOwnClient.records());
+    }
+  }
+
+  @Test
+  void c09_a_crash_after_any_event_of_a_pass_leaves_the_old_or_the_new_part() {
+    String[] records =
+        IntStream.range(0, 30).mapToObj(i -> "k" + i % 15 + "=" + i).toArray(String[]::new);
+    Set<String> seen = new LinkedHashSet<>();
+    for (int events = 1; seen.size() < 2; events++) {
+      partition = CompactedPartition.alone(DEFAULT, TINY);
+      partition.write(records);
+      seen.add(partition.records(1));
+      long crashAt = partition.log(1).sequenceNr() + events;
+      partition.scenario.compact(1);
+      partition.runUntil(() -> partition.log(1).sequenceNr() == crashAt);
+      seen.add(partition.records(1));
+
+      partition.scenario.replica(1).core.close();
+      partition.scenario.crash(1);
+      partition.scenario.restart(1);
+      partition.compact(1);
+
+      assertEquals(15, partition.records(1).split(" ").length);
+      assertTrue(seen.size() == 1 || events > 3 && seen.contains(partition.records(1)));
+    }
+  }
+
+  @Test
+  void c10_a_read_that_a_pass_overtakes_is_not_out_of_range() {
+    partition.write("a=1", "a=2");
+    LogState before = partition.log(1);
+    FetchResponse head = FetchResponse.of(before, 2, FetchResponse.CurrentLeader.UNKNOWN);
+    ReplicaEffect.ReadAndAnswer read =
+        new ReplicaEffect.ReadAndAnswer(1, head, 0, 2, 100, before, false, false, false, false);
+    FetchResponse late = read.answerUpToGap(builder("a=2").build(1, 1));
+    ListOffsetsResponse none = ListOffsetsResponse.of(-1, FetchResponse.CurrentLeader.UNKNOWN);
+    partition.compact(1);
+
+    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, read.checked(late, before).error());
+    assertEquals(head, read.checked(late, partition.log(1)));
+    assertTrue(
+        new ReplicaEffect.FindAndAnswer(1, none, 0, 2, before)
+            .checked(none, partition.log(1))
+            .error()
+            .isRetriable());
+  }
+
+  /** Writes ten keys twice, and begins a pass that has written its first event. */
+  private long sweeping() {
+    for (int i = 0; i < 20; i++) {
+      partition.write(
+          builder(Compression.NONE, TIME + 10 * i, "k" + i % 10 + "=" + "v".repeat(30))
+              .build(0, -1));
+    }
+    long token = partition.scenario.compact(1);
+    partition.runUntil(() -> partition.log(1).cleaning().running() != null);
+    long started = partition.log(1).sequenceNr();
+    partition.runUntil(() -> partition.log(1).sequenceNr() > started);
+    assertNotNull(partition.log(1).cleaning().running());
+    return token;
+  }
+
+  @Test
+  void c11_records_that_are_deleted_during_a_pass_stay_deleted() {
+    sweeping();
+    long pinned = partition.log(1).firstLiveSequenceNr();
+
+    partition.scenario.deleteBefore(1, 18);
+    partition.runUntil(() -> partition.log(1).startOffset() == 18);
+    assertEquals(pinned, partition.log(1).firstLiveSequenceNr());
+    partition.scenario.settle();
+
+    assertEquals(20, partition.log(1).cleaning().end());
+    assertEquals(2, partition.records(1).split(" ").length);
+  }
+
+  @Test
+  void c11_appends_during_a_pass_are_read_in_order_before_and_after_its_end() {
+    sweeping();
+    partition.scenario.cleanersHold = true;
+    while (partition.log(1).cleaning().running() != null) {
+      partition.write("new=1");
+      partition.batches(1);
+      partition.pass(1_000);
+      partition.scenario.stepCleaner(1);
+      partition.scenario.pump();
+    }
+
+    assertTrue(partition.log(1).endOffset() > 22);
+    assertEquals(partition.log(1).endOffset() - 10, partition.records(1).split(" ").length);
+  }
+
+  @Test
+  void c11_a_change_to_the_policy_delete_ends_the_pass_and_keeps_all_records() {
+    long token = sweeping();
+
+    partition.scenario.ruledBy(ReplicaTopicConfig.keepingAll(1, 1 << 20)).sendViews();
+    partition.pass(DAY);
+
+    assertEquals(ErrorCode.INVALID_CONFIG, partition.scenario.compacted(token).error());
+    assertNull(partition.log(1).cleaning().running());
+    assertEquals(20, partition.records(1).split(" ").length);
+  }
+
+  @Test
+  void c11_a_search_by_time_finds_the_next_survivor_in_both_parts() {
+    sweeping();
+    partition.scenario.settle();
+    partition.write(builder(Compression.NONE, TIME + 500, "new=1").build(0, -1));
+
+    assertEquals(
+        List.of(10L, 16L, 20L, -1L),
+        LongStream.of(0, 151, 191, 501)
+            .mapToObj(
+                it ->
+                    partition
+                        .scenario
+                        .list(1, ListOffsetsRequest.Position.AT_TIME, TIME + it)
+                        .offset())
+            .toList());
+  }
+
+  @Test
+  void c11_retention_deletes_from_the_cleaned_part_by_time_and_by_size() {
+    sweeping();
+    partition.scenario.settle();
+    partition.write(builder(Compression.NONE, TIME + 500, "new=1").build(0, -1));
+    LogState log = partition.log(1);
+    long appended = log.liveBytes() - log.cleaning().bytes();
+
+    assertEquals(0, log.startAfterRetention(log.liveBytes(), TIME - 1, 21));
+    assertEquals(15, log.startAfterRetention(-1, TIME + 141, 21));
+    assertEquals(19, log.startAfterRetention(appended + 1, Long.MIN_VALUE, 21));
+    assertEquals(20, log.startAfterRetention(appended, Long.MIN_VALUE, 21));
+    assertEquals(21, log.startAfterRetention(-1, TIME + DAY, 21));
+  }
+
+  @Test
+  void c13_ten_times_more_keys_than_the_map_holds_are_cleaned_in_one_pass() {
+    partition.write(
+        IntStream.range(0, 160).mapToObj(i -> "k" + i % 80 + "=" + i).toArray(String[]::new));
+
+    partition.compact(1);
+
+    assertTrue(partition.records(1).startsWith("80:k0=80 81:k1=81 "));
+    assertEquals(80, partition.records(1).split(" ").length);
+    assertEquals(1, partition.status(1).passes());
+  }
+
+  @Test
+  void c13_further_passes_continue_when_the_memory_for_marks_is_used_up() {
+    startWith(
+        new CleanerSizes(240, 1, 200, 100, 100),
+        builder(IntStream.range(0, 60).mapToObj(i -> "k" + i % 2 + "=" + i).toArray(String[]::new))
+            .build(0, -1));
+
+    assertEquals("58:k0=58 59:k1=59", partition.records(1));
+    assertTrue(partition.status(1).passes() > 5);
+  }
+
+  @Test
+  void c13_a_marker_does_not_replace_a_record_with_the_same_key() {
+    RecordBatchBuilder builder = builder("a=1", "a=2", "a=3");
+    builder.append(
+        TIME,
+        RecordBatch.at(marker(7, 0, true), 0).records().get(0).key(),
+        UTF_8.encode("mine"),
+        List.of());
+    startWith(TINY, builder.build(0, -1), inTransaction(7, 0, "a=4"), marker(7, 0, true));
+
+    partition.compact(1);
+
+    assertTrue(partition.records(1).endsWith("=mine 4:a=4"), partition.records(1));
+  }
+
+  @Test
+  void c14_a_large_record_is_not_compressed_again_and_survives_a_lower_size_limit() {
+    ByteBuffer large =
+        builder(Compression.GZIP, TIME, "large=" + "abc".repeat(10_000)).build(0, -1);
+    // The last bytes of gzip's header name the level and the system; no compressor here writes
+    // these.
+    large.putShort(RecordBatch.HEADER_BYTES + 8, (short) 0x0203);
+    CRC32C crc = new CRC32C();
+    crc.update(large.slice(21, large.limit() - 21));
+    large.putInt(17, (int) crc.getValue());
+    partition.write("a=1", "a=2");
+    partition.write(large);
+    partition.scenario.ruledBy(CompactedPartition.rules(DEFAULT, 100, false)).sendViews();
+
+    partition.compact(1);
+
+    assertEquals(2, partition.batches(1).size());
+    assertEquals(ParsedBatches.stampBuffer(large, 2, 1), partition.batches(1).get(1).buffer());
+  }
+
+  @Test
+  void c14_more_than_four_billion_removed_offsets_are_covered_by_several_batches() {
+    BatchRewriter removed = new BatchRewriter(0, 100);
+    removed.merge(RecordBatch.at(builder("a=1").build(0, 0), 0), record -> true);
+    removed.coverTo(1L << 32);
+    partition = new CompactedPartition(DEFAULT, TINY, 1);
+    partition.scenario.replica(1).with(new LogEvent.BatchesAppended(removed.take(1_000), 1L << 32));
+    partition.scenario.elect(1, 1, 1);
+    partition.scenario.settle();
+    partition.write("b=1", "a=2");
+
+    partition.compact(1);
+
+    assertEquals("4294967296:b=1 4294967297:a=2", partition.records(1));
+  }
+
+  @Test
+  void no_batch_spans_two_leader_epochs() {
+    partition.write("a=1", "b=1");
+    partition.scenario.elect(1, 2, 1);
+    partition.scenario.pump();
+    partition.write("a=2", "b=2");
+
+    partition.compact(1);
+
+    assertEquals(
+        List.of("0@1", "2@2"),
+        partition.batches(1).stream().map(it -> it.baseOffset() + "@" + it.leaderEpoch()).toList());
+  }
+}

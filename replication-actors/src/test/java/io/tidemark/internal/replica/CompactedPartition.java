@@ -1,0 +1,226 @@
+package io.tidemark.internal.replica;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.Compression;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.compaction.CleanerSizes;
+import io.tidemark.internal.log.compaction.CompactionSettings;
+import io.tidemark.internal.metadata.TimestampRules;
+import io.tidemark.internal.protocol.replica.CompactResponse;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.record.TransactionMarker;
+import io.tidemark.internal.replica.compaction.CompactionStatus;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replica.model.ReplicaTopicConfig;
+import io.tidemark.internal.replication.ReplicaScenario;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.throttle.CleanerPermit;
+import io.tidemark.internal.replication.throttle.ReplicationThrottle;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The replicas of a compacted partition. A record is written as {@code key=value}, a tombstone as
+ * {@code key=}, and a record without a key as its value.
+ */
+public final class CompactedPartition {
+  public static final long DAY = 86_400_000;
+  public static final CleanerSizes TINY = new CleanerSizes(24 * 10, 4_096, 200, 100, 100);
+
+  public final ReplicaScenario scenario;
+  private boolean isInternal;
+
+  /** Each fetch of a follower gets one batch. */
+  public CompactedPartition(CompactionSettings settings, CleanerSizes sizes, int... ids) {
+    scenario =
+        new ReplicaScenario(
+            new ReplicaSettings(1, 500, 1, 30_000, 2_000, 50, 16 << 20, 30_000), ids);
+    scenario.ruledBy(rules(settings, 1 << 20, false));
+    for (int id : ids) {
+
+      scenario.replica(id).throttle = ReplicationThrottle.at(0, 2).with(new CleanerPermit(sizes));
+    }
+  }
+
+  public static ReplicaTopicConfig rules(
+      CompactionSettings settings, int maxBatchBytes, boolean internal) {
+    long all = ReplicaTopicConfig.UNLIMITED;
+    return new ReplicaTopicConfig(
+        1, maxBatchBytes, all, all, TimestampRules.upTo(all), internal, settings, null);
+  }
+
+  /** One replica, which leads. */
+  public static CompactedPartition alone(CompactionSettings settings, CleanerSizes sizes) {
+    CompactedPartition partition = new CompactedPartition(settings, sizes, 1);
+    partition.scenario.elect(1, 1, 1);
+    partition.scenario.pump();
+    return partition;
+  }
+
+  /** The same for an internal topic, whose state has applied all records. */
+  public static CompactedPartition internal(CompactionSettings settings, CleanerSizes sizes) {
+    CompactedPartition partition = new CompactedPartition(settings, sizes, 1);
+    partition.isInternal = true;
+    partition.scenario.ruledBy(rules(settings, 1 << 20, true));
+    partition.scenario.elect(1, 1, 1);
+    partition.scenario.input(1, new ReplicaInput.LimitCompaction(Long.MAX_VALUE, 0));
+    partition.scenario.pump();
+    return partition;
+  }
+
+  static RecordBatchBuilder builder(Compression codec, long timestamp, String... records) {
+    RecordBatchBuilder builder = new RecordBatchBuilder(codec, 64);
+    for (String record : records) {
+      String[] parts = record.split("=", -1);
+      String value = parts[parts.length - 1];
+      builder.append(
+          timestamp,
+          parts.length == 1 ? null : UTF_8.encode(parts[0]),
+          value.isEmpty() ? null : UTF_8.encode(value),
+          List.of());
+    }
+    return builder;
+  }
+
+  public static RecordBatchBuilder builder(String... records) {
+    return builder(Compression.NONE, ScenarioBatches.TIMESTAMP, records);
+  }
+
+  public static ByteBuffer inTransaction(long producerId, int sequence, String... records) {
+    return builder(records).producer(producerId, (short) 0, sequence).buildTransactional();
+  }
+
+  static ByteBuffer marker(long producerId, int producerEpoch, boolean commit) {
+    return new TransactionMarker(producerId, (short) producerEpoch, commit, 0)
+        .batch(ScenarioBatches.TIMESTAMP)
+        .buffer();
+  }
+
+  /** Before the start: committed batches at the end of a replica's log. */
+  public void store(int id, int epoch, ByteBuffer... batches) {
+    ScenarioReplica replica = scenario.replica(id);
+    for (ByteBuffer batch : batches) {
+      replica.with(
+          new LogEvent.BatchesAppended(
+              ParsedBatches.stampBuffer(batch, replica.end(), epoch), Long.MAX_VALUE));
+    }
+  }
+
+  /** Each record in a batch of its own, at the current time. */
+  public void write(String... records) {
+    for (String record : records) {
+      write(builder(Compression.NONE, scenario.wallClockMs(), record).build(0, -1));
+    }
+  }
+
+  public ProduceResponse write(ByteBuffer batch) {
+    long token = scenario.produce(scenario.state().leader(), Acks.ALL, batch, isInternal);
+    scenario.pump();
+    return scenario.answerTo(token);
+  }
+
+  public CompactResponse compact(int id) {
+    long token = scenario.compact(id);
+    runUntil(() -> scenario.compacted(token) != null);
+    return scenario.compacted(token);
+  }
+
+  /** Advances by one message, write or step of the cleaner at a time. */
+  public void runUntil(java.util.function.BooleanSupplier condition) {
+    for (int steps = 0; !condition.getAsBoolean(); steps++) {
+      assertTrue(steps < 100_000, "it did not happen");
+      if (!stepOnce()) {
+        scenario.pass(5);
+      }
+    }
+  }
+
+  private boolean stepOnce() {
+    for (int id : scenario.state().replicas()) {
+      ScenarioReplica replica = scenario.replica(id);
+      if (replica.up && replica.disk.isWriting()) {
+        scenario.persisted(id);
+        return true;
+      }
+      if (replica.up && replica.cleaning != null && !scenario.cleanersHold) {
+        scenario.stepCleaner(id);
+        return true;
+      }
+    }
+    if (!scenario.proposals.isEmpty()) {
+      scenario.accept(scenario.proposals.poll());
+      return true;
+    }
+    boolean any = !scenario.network.isEmpty();
+    if (any) {
+      scenario.deliver(scenario.network.poll());
+    }
+    return any;
+  }
+
+  /** Lets the time pass at once, and then everything run that has become due. */
+  public void pass(long millis) {
+    scenario.pass(millis);
+    scenario.settle();
+  }
+
+  public LogState log(int id) {
+    return scenario.replica(id).disk.state();
+  }
+
+  public CompactionStatus status(int id) {
+    return scenario.replica(id).core.compactionStatus();
+  }
+
+  /** Checks that the batches are valid and cover every offset. */
+  List<RecordBatch> batches(int id) {
+    LogState log = log(id);
+    List<RecordBatch> batches =
+        RecordBatches.list(
+            scenario
+                .replica(id)
+                .disk
+                .read(log, log.startOffset(), log.endOffset(), Integer.MAX_VALUE));
+    long next = log.startOffset();
+    for (RecordBatch batch : batches) {
+      batch.validate();
+      assertTrue(
+          batch.baseOffset() == next || next == log.startOffset() && batch.baseOffset() < next);
+      next = batch.nextOffset();
+    }
+    assertEquals(log.endOffset(), next);
+    return batches;
+  }
+
+  /** The log's records without markers, as {@code offset:key=value}. */
+  public String records(int id) {
+    List<String> all = new ArrayList<>();
+    for (RecordBatch batch : batches(id)) {
+      for (Record record : batch.isControl() ? List.<Record>of() : batch.records()) {
+        if (record.offset() >= log(id).startOffset()) {
+          all.add(
+              record.offset()
+                  + ":"
+                  + (record.key() == null ? "" : text(record.key()) + "=")
+                  + text(record.value()));
+        }
+      }
+    }
+    return String.join(" ", all);
+  }
+
+  private static String text(ByteBuffer bytes) {
+    return bytes == null ? "" : UTF_8.decode(bytes.duplicate()).toString();
+  }
+}

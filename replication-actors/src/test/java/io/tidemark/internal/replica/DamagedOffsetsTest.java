@@ -1,0 +1,92 @@
+package io.tidemark.internal.replica;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+
+import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.replication.LogWriter;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaEffect.Report;
+import io.tidemark.internal.replication.ReplicaEffect.Send;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaStep;
+import io.tidemark.internal.replication.follower.FollowerCore;
+import io.tidemark.internal.retry.RequestIdGenerator;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A follower does not delete its log because an answer was damaged on its way. */
+class DamagedOffsetsTest {
+  private static final long FAR = Long.MAX_VALUE / 2;
+
+  private final FollowerCore follower =
+      new FollowerCore(
+          new FollowerCore.Identities(PartitionId.METADATA, 1, 7, null, 2, 4),
+          ReplicaSettings.DEFAULT,
+          new LogWriter(logWithOneRecord()),
+          1,
+          new RequestIdGenerator(0));
+  private final ReplicaStep step = new ReplicaStep(0);
+  private final List<ReplicaEffect> effects = step.effects();
+  private long asked;
+
+  private static LogState logWithOneRecord() {
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
+    builder.append(0, null, ByteBuffer.wrap(new byte[1]), List.of());
+    return LogState.EMPTY.apply(new BatchesAppended(builder.build(0, 4), 1));
+  }
+
+  @BeforeEach
+  void fetch() {
+    follower.start(step);
+    asked = assertInstanceOf(Send.class, effects.remove(0)).requestId();
+  }
+
+  private void assertRefused() {
+    assertEquals(1, effects.size(), effects.toString());
+    assertInstanceOf(Report.class, effects.remove(0));
+    ReplicaStep later = new ReplicaStep(follower.nextDeadline());
+    follower.timePassed(later);
+    assertInstanceOf(Send.class, later.effects().get(0));
+  }
+
+  @Test
+  void a_log_start_offset_above_the_high_watermark_is_not_taken() {
+    follower.fetchAnswered(asked, FetchResponse.of(1, FAR, 2, 4), step);
+
+    assertRefused();
+  }
+
+  @Test
+  void a_log_start_offset_above_the_log_end_offset_is_not_taken() {
+    FetchResponse outOfRange = FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 2, 4);
+    follower.fetchAnswered(asked, outOfRange, step);
+    long id = assertInstanceOf(Send.class, effects.remove(0)).requestId();
+
+    follower.offsetsForLeaderEpochAnswered(
+        id, new OffsetsForLeaderEpochResponse(ErrorCode.NONE, 4, 1, FAR, 1), step);
+
+    assertRefused();
+  }
+
+  @Test
+  void a_valid_log_start_offset_is_taken_even_after_the_request_was_repeated() {
+    follower.fetchAnswered(asked, FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 2, 4), step);
+    long id = assertInstanceOf(Send.class, effects.remove(0)).requestId();
+    follower.timePassed(new ReplicaStep(follower.nextDeadline()));
+
+    follower.offsetsForLeaderEpochAnswered(
+        id, new OffsetsForLeaderEpochResponse(ErrorCode.NONE, 4, 9, 5, 9), step);
+
+    assertEquals(1, effects.stream().filter(ReplicaEffect.Persist.class::isInstance).count());
+  }
+}

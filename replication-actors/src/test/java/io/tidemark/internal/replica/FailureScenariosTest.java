@@ -1,0 +1,117 @@
+package io.tidemark.internal.replica;
+
+import static io.tidemark.internal.replica.ScenarioBatches.stored;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.index.LeaderEpochs;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.replica.model.ReplicaInput.Answered;
+import io.tidemark.internal.replication.ReplicaScenario;
+import java.nio.ByteBuffer;
+import org.junit.jupiter.api.Test;
+
+/** Scenario 51, and what disks and leaders that are not as they should be do to a replica. */
+class FailureScenariosTest {
+  private static final int CHECKSUM = 17;
+  private static final int A = 1;
+  private static final int B = 2;
+  private static final int C = 3;
+
+  private final ReplicaScenario scenario = new ReplicaScenario(A, B, C);
+  private final ScenarioReplica a = scenario.replica(A);
+  private final ScenarioReplica b = scenario.replica(B);
+
+  private static void assertEpochsWithin(LogState log) {
+    for (LeaderEpochs.Entry entry : log.epochs().entries()) {
+      assertTrue(entry.startOffset() >= log.startOffset(), log::toString);
+      assertTrue(entry.startOffset() <= log.endOffset(), log::toString);
+    }
+  }
+
+  @Test
+  void s51_a_truncation_undone_by_a_power_loss_is_repeated() {
+    a.upTo(4, 0).upTo(6, 2);
+    b.upTo(4, 0).upTo(8, 1);
+    scenario.elect(A, 2, A);
+    scenario.persisted(A);
+    scenario.deliver(scenario.intercept(p -> p.from() == B));
+    scenario.deliver(scenario.intercept(p -> p.to() == B));
+    scenario.persisted(B);
+    assertEquals("0@0", b.epochs());
+
+    scenario.crash(B);
+    b.disk.lose(1);
+    assertEquals("0@0 1@4", b.epochs());
+    assertEpochsWithin(b.disk.state());
+    scenario.restart(B);
+    scenario.settle();
+
+    assertEquals("0@0 2@4", b.epochs());
+    assertEquals(a.log(), b.log());
+  }
+
+  @Test
+  void s51_a_truncation_that_survives_a_power_loss_leaves_no_epoch_beyond_the_log_end() {
+    a.upTo(4, 0).upTo(6, 2);
+    b.upTo(4, 0).upTo(8, 1);
+    scenario.elect(A, 2, A);
+    scenario.settle();
+    assertEquals(a.log(), b.log());
+
+    scenario.crash(B);
+    while (b.end() > 4) {
+      b.disk.lose(1);
+    }
+    assertEquals("0@0", b.epochs());
+    assertEpochsWithin(b.disk.state());
+    scenario.restart(B);
+    scenario.settle();
+
+    assertEquals(a.log(), b.log());
+  }
+
+  @Test
+  void a_follower_truncates_a_whole_batch_when_the_leader_log_ends_inside_it() {
+    a.upTo(8, 0);
+    b.upTo(6, 0).upTo(12, 1);
+    scenario.elect(A, 2, A);
+    scenario.persisted(A);
+    scenario.deliver(scenario.intercept(p -> p.asks(FetchRequest.class) && p.from() == B));
+    Answered answer =
+        (Answered) scenario.intercept(p -> p.answers(FetchResponse.class) && p.to() == B).input();
+    FetchResponse outOfRange = FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, A, 2);
+    scenario.input(B, new Answered(answer.requestId(), outOfRange));
+
+    OffsetsForLeaderEpochResponse leader =
+        new OffsetsForLeaderEpochResponse(ErrorCode.NONE, 0, 8, 0, 8);
+    scenario.input(B, new Answered(answer.requestId() + 1, leader));
+    scenario.persisted(B);
+
+    assertEquals(6, b.end());
+  }
+
+  @Test
+  void refused_batches_are_counted_over_all_roles() {
+    b.upTo(5, 0);
+    a.upTo(6, 0);
+    scenario.elect(A, 0, A, B);
+    scenario.persisted(A);
+    scenario.deliver(scenario.intercept(p -> p.asks(FetchRequest.class) && p.from() == B));
+    Answered answer =
+        (Answered) scenario.intercept(p -> p.answers(FetchResponse.class) && p.to() == B).input();
+    ByteBuffer damaged = stored(0, 5, "m5");
+    damaged.putInt(CHECKSUM, 1);
+    scenario.input(
+        B, new Answered(answer.requestId(), FetchResponse.of(5, 0, A, 0).withRecords(damaged)));
+    assertEquals(1, b.core.refusedBatches());
+
+    scenario.elect(B, 1, A, B);
+
+    assertEquals(1, b.core.refusedBatches());
+  }
+}

@@ -1,0 +1,83 @@
+package io.tidemark.internal.replica;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.replication.ReplicaScenario;
+import io.tidemark.internal.replication.ReplicaScenario.Proposal;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A proposal of another ISR that nobody has answered may be accepted at any time. */
+class LateProposalTest {
+  private static final int A = 1;
+  private static final int B = 2;
+
+  private final ReplicaScenario scenario = new ReplicaScenario(A, B);
+  private final ScenarioReplica a = scenario.replica(A);
+  private final ScenarioReplica b = scenario.replica(B);
+  private Proposal late;
+
+  /** The first proposal with B is still on its way, and a copy of it is rejected. */
+  @BeforeEach
+  void aCopyOfAProposalIsRejected() {
+    scenario.holdController();
+    scenario.elect(A, 1, A);
+    scenario.settle();
+    late = scenario.proposals.poll();
+    assertEquals(List.of(A, B), late.isr());
+    while (scenario.proposals.isEmpty()) {
+      scenario.pass(100);
+      scenario.pump();
+    }
+    b.eligible = false;
+    scenario.isolate(B);
+    scenario.tell(A);
+    scenario.answer(scenario.proposals.poll(), ErrorCode.INELIGIBLE_REPLICA);
+  }
+
+  @Test
+  void the_late_proposal_admits_no_replica_that_lacks_committed_records() {
+    long token = scenario.produce(A, Acks.ALL, "m");
+    scenario.settle();
+    assertNull(scenario.answerTo(token));
+    b.eligible = true;
+
+    scenario.accept(late);
+
+    assertEquals(List.of(A, B), scenario.state().isr());
+    assertTrue(b.end() >= a.highWatermark());
+  }
+
+  @Test
+  void the_leader_commits_alone_once_the_late_proposal_cannot_be_accepted_any_more() {
+    long token = scenario.produce(A, Acks.ALL, "m");
+    scenario.settle();
+
+    scenario.accept(scenario.proposals.poll());
+    b.eligible = true;
+    scenario.accept(late);
+
+    assertEquals(ErrorCode.NONE, scenario.errorOf(token));
+    assertEquals(List.of(A), scenario.state().isr());
+  }
+
+  @Test
+  void a_repeated_proposal_keeps_its_id_and_the_brokers_return_of_the_first_copy_adds_no_third() {
+    scenario.pass(100);
+    Proposal first = scenario.proposals.poll();
+    while (scenario.proposals.isEmpty()) {
+      scenario.pass(100);
+    }
+    assertEquals(first, scenario.proposals.poll());
+
+    scenario.answer(first, ErrorCode.REQUEST_TIMED_OUT);
+    scenario.pass(100);
+
+    assertNull(scenario.proposals.poll());
+  }
+}

@@ -1,0 +1,221 @@
+package io.tidemark.internal.replica;
+
+import static io.tidemark.internal.replica.ScenarioBatches.batch;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.TestProbe;
+import akka.actor.typed.ActorRef;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.broker.actor.LocalBroker;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.replica.actor.LocalReplicas;
+import io.tidemark.internal.replica.actor.LogAccess;
+import io.tidemark.internal.replica.actor.LogTailCache;
+import io.tidemark.internal.replica.actor.PartitionReplica;
+import io.tidemark.internal.replica.actor.ThreadSafeThrottle;
+import io.tidemark.internal.replica.model.PartitionView;
+import io.tidemark.internal.replica.model.ReplicaTopicConfig;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.security.Authorizer;
+import io.tidemark.internal.security.Caller;
+import io.tidemark.internal.security.RequestGate;
+import io.tidemark.internal.wire.BrokerMessage;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The entrance from within the process, over a replica whose disk the test holds. */
+class LocalBrokerTest {
+  private static final int SELF = 1;
+  private static final PartitionId PARTITION = new PartitionId(new UUID(3, 4), 0);
+  private static final PartitionId ELSEWHERE = new PartitionId(new UUID(3, 4), 1);
+  private static final Duration LONG = Duration.ofMinutes(10);
+  private static final String CONFIG =
+      """
+      test.journal {
+        class = "io.tidemark.internal.replica.HeldJournal"
+        plugin-dispatcher = "akka.actor.default-dispatcher"
+        circuit-breaker { max-failures = 1000, call-timeout = 1h, reset-timeout = 1ms }
+        replay-filter.mode = off
+        recovery-event-timeout = 60s
+      }
+      """;
+
+  private final HeldJournal.Disk disk = new HeldJournal.Disk();
+  private final LocalReplicas replicas = new LocalReplicas();
+  private final RequestGate gate = new RequestGate(Authorizer.ALL, partition -> "orders");
+  private ActorTestKit kit;
+  private LocalBroker broker;
+  private ActorRef<ReplicaMessage> replica;
+
+  @BeforeEach
+  void start() {
+    HeldJournal.disk = disk;
+    kit =
+        ActorTestKit.create(
+            "entrance", ConfigFactory.parseString(CONFIG).withFallback(ConfigFactory.load()));
+    TestProbe<BrokerMessage> node = kit.createTestProbe();
+    broker =
+        new LocalBroker(
+            kit.system(), node.getRef()::tell, replicas, () -> MetadataImage.EMPTY, gate);
+    replica =
+        kit.spawn(
+            PartitionReplica.create(
+                new PartitionReplica.NodeContext(
+                    SELF,
+                    new ReplicaSettings(1 << 20, 100, 1, 30_000, 200, 20, 1 << 20, 60_000),
+                    ThreadSafeThrottle.at(0, 2, MemoryBudget.unlimited()),
+                    new LogAccess.StorageContext(
+                        "test.journal",
+                        "akka.persistence.no-snapshot-store",
+                        disk,
+                        new LogTailCache.Budget(new MemoryBudget(10 << 20)),
+                        () -> null,
+                        () -> Long.MAX_VALUE),
+                    (id, request) -> {},
+                    replicas,
+                    node.getRef(),
+                    PartitionId::toString,
+                    gate,
+                    null,
+                    url -> null),
+                PARTITION));
+    lead(1);
+    node.awaitAssert(
+        Duration.ofSeconds(20),
+        () -> {
+          assertEquals(ErrorCode.NONE, answer(fetch(0)).error());
+          return null;
+        });
+  }
+
+  @AfterEach
+  void stop() {
+    kit.shutdownTestKit();
+  }
+
+  private void lead(int epoch) {
+    List<Integer> self = List.of(SELF);
+    replica.tell(
+        new PartitionReplica.TakeView(
+            new PartitionView(
+                PARTITION,
+                new PartitionState(self, self, List.of(), SELF, epoch, epoch, false),
+                10,
+                "",
+                ReplicaTopicConfig.keepingAll(1, 1 << 20),
+                Map.of())));
+  }
+
+  private static FetchRequest fetch(long offset) {
+    return FetchRequest.reader(PARTITION, -1, offset, 0, 1 << 20);
+  }
+
+  private static ProduceRequest produce(PartitionId partition) {
+    return new ProduceRequest(partition, Acks.ALL, batch("m"));
+  }
+
+  private <A extends ReplicaResponse> CompletableFuture<A> ask(ReplicaRequest<A> request) {
+    CompletableFuture<A> answer = new CompletableFuture<>();
+    broker.ask(Caller.APPLICATION, request, answer::complete);
+    return answer;
+  }
+
+  private <A extends ReplicaResponse> A answer(ReplicaRequest<A> request) {
+    return got(ask(request));
+  }
+
+  private static <T> T got(CompletableFuture<T> future) {
+    return future.orTimeout(20, TimeUnit.SECONDS).join();
+  }
+
+  private CompletableFuture<Optional<PartitionId>> await(PartitionId partition, Duration limit) {
+    CompletableFuture<Optional<PartitionId>> ready = new CompletableFuture<>();
+    broker.await(Map.of(partition, 0L), IsolationLevel.READ_UNCOMMITTED, limit, ready::complete);
+    return ready;
+  }
+
+  @Test
+  void records_are_written_and_read_and_each_request_is_counted() {
+    ProduceResponse produced = answer(produce(PARTITION));
+
+    assertEquals(ErrorCode.NONE, produced.error());
+    FetchResponse fetched = answer(fetch(produced.baseOffset()));
+    assertEquals(1, fetched.highWatermark());
+    assertEquals(
+        1,
+        gate.counts().stream()
+            .filter(count -> count.request().equals("Produce"))
+            .findFirst()
+            .orElseThrow()
+            .answered());
+  }
+
+  @Test
+  void a_module_that_fails_when_it_is_answered_does_no_harm_to_the_replica() {
+    broker.ask(
+        Caller.APPLICATION,
+        produce(PARTITION),
+        produced -> {
+          throw new IllegalStateException("a fault of the module");
+        });
+
+    assertEquals(1, answer(produce(PARTITION)).baseOffset());
+  }
+
+  @Test
+  void a_replica_that_stops_or_does_not_run_here_leaves_no_request_without_an_answer() {
+    disk.hold();
+    CompletableFuture<ProduceResponse> held = ask(produce(PARTITION));
+
+    kit.stop(replica);
+
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, got(held).error());
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, answer(produce(PARTITION)).error());
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, answer(produce(ELSEWHERE)).error());
+  }
+
+  @Test
+  void a_waiting_caller_is_notified_of_new_records_and_of_its_timeout() {
+    CompletableFuture<Optional<PartitionId>> records = await(PARTITION, LONG);
+    assertEquals(Optional.empty(), got(await(PARTITION, Duration.ofMillis(1))));
+    assertFalse(records.isDone());
+
+    answer(produce(PARTITION));
+
+    assertEquals(Optional.of(PARTITION), got(records));
+    assertEquals(Optional.of(PARTITION), got(await(PARTITION, LONG)), "there are some already");
+    assertEquals(Optional.of(ELSEWHERE), got(await(ELSEWHERE, LONG)), "not led here");
+  }
+
+  @Test
+  void a_waiting_caller_is_notified_of_a_new_leader_epoch() {
+    CompletableFuture<Optional<PartitionId>> ready = await(PARTITION, LONG);
+
+    lead(2);
+
+    assertEquals(Optional.of(PARTITION), got(ready));
+  }
+}

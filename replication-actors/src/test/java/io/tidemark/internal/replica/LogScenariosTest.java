@@ -1,0 +1,321 @@
+package io.tidemark.internal.replica;
+
+import static io.tidemark.internal.replica.ScenarioBatches.appended;
+import static io.tidemark.internal.replica.ScenarioBatches.batchOf;
+import static io.tidemark.internal.replica.ScenarioBatches.numbered;
+import static io.tidemark.internal.replica.ScenarioBatches.records;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replication.ReplicaScenario;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** Scenarios 27, 32 to 35, 40, 42, 48 and 50: logs that end, start or were written elsewhere. */
+class LogScenariosTest {
+  private static final int A = 1;
+  private static final int B = 2;
+  private static final int C = 3;
+
+  private final ReplicaScenario scenario = new ReplicaScenario(A, B, C);
+  private final ScenarioReplica a = scenario.replica(A);
+  private final ScenarioReplica b = scenario.replica(B);
+
+  @Test
+  void s27_a_deposed_leader_commits_nothing_and_truncates_its_suffix() {
+    scenario.elect(A, 1, A, B, C);
+    scenario.settle();
+    scenario.produce(A, Acks.ALL, "committed");
+    scenario.settle();
+    scenario.isolate(A);
+    long lost = scenario.produce(A, Acks.ALL, "lost");
+    scenario.settle();
+
+    scenario.elect(B, 2, B, C);
+    scenario.settle();
+    long kept = scenario.produce(B, Acks.ALL, "kept");
+    scenario.settle();
+    assertEquals(1, a.highWatermark());
+    assertNull(scenario.answerTo(lost));
+    assertEquals(ErrorCode.NONE, scenario.errorOf(kept));
+    scenario.heal(A);
+    scenario.settle();
+
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.errorOf(lost));
+    assertEquals(List.of("0@1 committed", "1@2 kept"), a.log());
+    assertEquals(List.of(B, C, A), scenario.state().isr());
+  }
+
+  @Test
+  void s32_a_follower_with_an_empty_disk_starts_where_the_leader_does() {
+    a.startingAt(100);
+    a.upTo(110, 0).withHighWatermark(110);
+    scenario.holdController();
+    scenario.elect(A, 1, A);
+    scenario.pump();
+    assertEquals(100, b.start());
+    scenario.settle();
+
+    assertEquals(a.log(), b.log());
+    assertTrue(scenario.proposals.peek().isr().contains(B));
+  }
+
+  @Test
+  void s32_an_empty_follower_is_not_in_sync_before_it_has_caught_up() {
+    a.startingAt(100);
+    a.upTo(105, 0).upTo(110, 0).withHighWatermark(110);
+    b.startingAt(100);
+    scenario.holdController();
+    scenario.elect(A, 1, A);
+    scenario.crash(B);
+    scenario.crash(C);
+    scenario.pump();
+
+    scenario.fetchAs(B, A, 100, -1);
+    scenario.fetchAs(B, A, 105, 0);
+    assertTrue(scenario.proposals.isEmpty());
+    scenario.fetchAs(B, A, 110, 0);
+
+    assertEquals(List.of(A, B), scenario.proposals.peek().isr());
+  }
+
+  @Test
+  void s33_an_empty_follower_takes_a_batch_that_holds_the_start() {
+    a.upTo(3, 0).upTo(9, 0).withHighWatermark(9);
+    a.with(new LogStartAdvanced(5));
+    scenario.elect(A, 1, A);
+
+    scenario.settle();
+
+    assertEquals(5, b.start());
+    assertEquals(9, b.end());
+    assertEquals("0@5", b.epochs());
+    assertEquals(a.log(), b.log());
+  }
+
+  @Test
+  void s33_a_follower_whose_log_ends_inside_the_batch_at_the_log_start_continues_after_it() {
+    a.upTo(3, 0).upTo(9, 0).withHighWatermark(9);
+    a.with(new LogStartAdvanced(5));
+    b.upTo(5, 0).withHighWatermark(3);
+    scenario.elect(A, 1, A);
+
+    scenario.settle();
+
+    assertEquals(5, b.start());
+    assertEquals(a.log(), b.log());
+  }
+
+  @Test
+  void a_diverged_follower_does_not_serve_offsets_that_the_leader_has_deleted() {
+    a.upTo(3, 0).upTo(9, 1).withHighWatermark(9);
+    a.with(new LogStartAdvanced(9));
+    b.upTo(9, 0).withHighWatermark(3);
+    scenario.elect(A, 2, A);
+    scenario.produce(A, Acks.LEADER, "next");
+    scenario.pump();
+
+    assertEquals(9, b.start());
+    assertEquals(a.log(), b.log());
+  }
+
+  @Test
+  void a_reader_waiting_at_a_follower_does_not_get_records_deleted_in_the_meantime() {
+    a.upTo(3, 0).upTo(9, 1).withHighWatermark(9);
+    a.with(new LogStartAdvanced(9));
+    b.upTo(9, 0).withHighWatermark(3);
+    scenario.elect(A, 2, A);
+    long waiting = scenario.read(B, 3, 60_000);
+    scenario.produce(A, Acks.LEADER, "next");
+    scenario.settle();
+
+    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.fetchedBy(waiting).error());
+  }
+
+  @Test
+  void a_follower_that_diverged_below_the_leader_log_start_keeps_no_batch_that_spans_it() {
+    a.upTo(2, 0).upTo(9, 1).withHighWatermark(9);
+    a.with(new LogStartAdvanced(5));
+    b.upTo(4, 0).upTo(9, 0).withHighWatermark(2);
+    scenario.elect(A, 2, A);
+
+    scenario.settle();
+
+    assertEquals(5, b.start());
+    assertEquals(a.log(), b.log());
+  }
+
+  @Test
+  void s34_a_follower_whose_log_starts_later_keeps_its_start_and_serves_nothing_below_it() {
+    a.upTo(10, 0).withHighWatermark(10);
+    b.upTo(10, 0).withHighWatermark(10);
+    b.with(new LogStartAdvanced(4));
+    scenario.elect(A, 1, A, B);
+    scenario.settle();
+    assertEquals(4, b.start());
+
+    scenario.elect(B, 2, B);
+    scenario.settle();
+
+    long below = scenario.read(B, 3, 0);
+    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.fetchedBy(below).error());
+  }
+
+  @Test
+  void s35_a_follower_ahead_of_an_unclean_leader_truncates_warns_and_keeps_running() {
+    a.upTo(8, 0).withHighWatermark(8);
+    b.upTo(8, 0).upTo(12, 0).withHighWatermark(12);
+    scenario.electUncleanly(A, 1);
+
+    scenario.settle();
+
+    assertEquals(8, b.end());
+    assertTrue(b.warnings.toString().contains("4 records below the high watermark are lost"));
+    scenario.produce(A, Acks.LEADER, "goes on");
+    scenario.settle();
+    assertEquals(a.log(), b.log());
+  }
+
+  @Test
+  void s35_a_follower_that_starts_behind_an_unclean_leaders_end_is_filled_from_the_leaders_start() {
+    a.upTo(8, 0).withHighWatermark(8);
+    b.startingAt(20);
+    b.upTo(25, 1).withHighWatermark(25);
+    scenario.electUncleanly(A, 2);
+
+    scenario.settle();
+
+    assertEquals(8, b.end());
+    scenario.produce(A, Acks.LEADER, "goes on");
+    scenario.settle();
+    assertEquals(a.log(), b.log());
+  }
+
+  @Test
+  void s40_a_write_that_is_refused_changes_nothing() {
+    scenario.elect(A, 0, A);
+    scenario.pump();
+    scenario.produce(A, Acks.LEADER, batchOf(9, 0, 0, "first"));
+    scenario.pump();
+    var before = a.disk.state();
+
+    long gap = scenario.produce(A, Acks.LEADER, batchOf(9, 0, 5, "gap"));
+    long large = scenario.produce(A, Acks.LEADER, "x".repeat(2 << 20));
+    scenario.pump();
+
+    assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, scenario.errorOf(gap));
+    assertEquals(ErrorCode.MESSAGE_TOO_LARGE, scenario.errorOf(large));
+    assertEquals(before, a.disk.state());
+    long next = scenario.produce(A, Acks.LEADER, batchOf(9, 0, 1, "next"));
+    scenario.pump();
+    assertEquals(ErrorCode.NONE, scenario.errorOf(next));
+  }
+
+  @Test
+  void s42_a_retry_after_a_fail_over_gets_the_original_offset() {
+    scenario.elect(A, 0, A, B, C);
+    scenario.settle();
+    scenario.produce(A, Acks.ALL, batchOf(9, 0, 0, "once"));
+    scenario.settle();
+    scenario.crash(A);
+    scenario.elect(B, 1, B, C);
+    scenario.settle();
+
+    long retry = scenario.produce(B, Acks.ALL, batchOf(9, 0, 0, "once"));
+    scenario.settle();
+
+    assertEquals(ErrorCode.NONE, scenario.errorOf(retry));
+    assertEquals(0, scenario.answerTo(retry).baseOffset());
+    assertEquals(List.of("0@0 once"), b.log());
+  }
+
+  @Test
+  void s48_a_reader_of_a_follower_waits_between_its_high_watermark_and_its_end() {
+    a.upTo(12, 0).withHighWatermark(10);
+    b.upTo(10, 0).upTo(12, 0).withHighWatermark(10);
+    scenario.elect(A, 0, A, B);
+    scenario.crash(A);
+
+    long waiting = scenario.read(B, 12, 500);
+    long between = scenario.read(B, 10, 0);
+    long beyond = scenario.read(B, 13, 500);
+
+    assertNull(scenario.fetchedBy(waiting));
+    assertEquals(ErrorCode.NONE, scenario.fetchedBy(between).error());
+    assertFalse(scenario.fetchedBy(between).records().hasRemaining());
+    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.fetchedBy(beyond).error());
+    scenario.pass(500);
+    assertFalse(scenario.fetchedBy(waiting).records().hasRemaining());
+  }
+
+  @Test
+  void s50_a_reader_at_the_high_watermark_gets_nothing_that_is_not_committed() {
+    a.upTo(10, 0).withHighWatermark(10);
+    scenario.elect(A, 0, A, B);
+    scenario.crash(B);
+    scenario.crash(C);
+    scenario.pump();
+    scenario.fetchAs(B, A, 10, 0);
+    scenario.produce(A, Acks.LEADER, "r10", "r11", "r12");
+    scenario.pump();
+
+    long reader = scenario.read(A, 10, 0);
+
+    assertEquals(10, a.highWatermark());
+    assertFalse(scenario.fetchedBy(reader).records().hasRemaining());
+  }
+
+  @Test
+  void a_request_for_another_incarnation_of_the_topic_is_rejected() {
+    PartitionId other = new PartitionId(new UUID(8, 8), 0);
+    scenario.elect(A, 0, A);
+    scenario.pump();
+
+    long fetch = scenario.ask(A, FetchRequest.reader(other, 0, 0, 0, 1));
+    ProduceRequest request = new ProduceRequest(other, Acks.LEADER, ScenarioBatches.batch("m"));
+    scenario.input(A, new ReplicaInput.Asked(-1, request, false, 0));
+    scenario.pump();
+
+    assertEquals(ErrorCode.UNKNOWN_TOPIC_ID, scenario.fetchedBy(fetch).error());
+    assertEquals(ErrorCode.UNKNOWN_TOPIC_ID, scenario.errorOf(-1));
+    assertEquals(0, a.end());
+  }
+
+  @Test
+  void a_crash_loses_writes_in_flight_and_a_power_loss_also_the_newest_events() {
+    scenario.elect(A, 0, A, B, C);
+    scenario.settle();
+    scenario.produce(A, Acks.ALL, "kept");
+    scenario.settle();
+    scenario.crash(B);
+    b.disk.lose(1);
+    scenario.elect(A, 1, A, C);
+    scenario.restart(B);
+
+    scenario.settle();
+
+    assertEquals(a.log(), b.log());
+  }
+
+  @Test
+  void batches_that_lie_in_one_event_are_served_one_by_one() {
+    a.with(appended(0, numbered(0, 0, 4), numbered(0, 4, 3)));
+    scenario.elect(A, 1, A);
+    scenario.settle();
+
+    long reader = scenario.read(A, 4, 0);
+
+    assertEquals(
+        List.of("4@0 r4", "5@0 r5", "6@0 r6"), records(scenario.fetchedBy(reader).records()));
+  }
+}

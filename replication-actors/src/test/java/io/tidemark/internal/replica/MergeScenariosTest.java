@@ -1,0 +1,296 @@
+package io.tidemark.internal.replica;
+
+import static io.tidemark.internal.replica.ArchivedPartition.ALL;
+import static io.tidemark.internal.replica.ArchivedPartition.INTERVAL_MS;
+import static io.tidemark.internal.replica.ArchivedPartition.rules;
+import static io.tidemark.internal.replica.ArchivedPartition.tiered;
+import static io.tidemark.internal.replica.CompactedPartition.builder;
+import static io.tidemark.internal.replica.CompactedPartition.inTransaction;
+import static io.tidemark.internal.replica.CompactedPartition.marker;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Acks;
+import io.tidemark.internal.archive.ArchiveListing;
+import io.tidemark.internal.archive.ObjectMergePass;
+import io.tidemark.internal.archive.ObjectMergePolicy;
+import io.tidemark.internal.archive.ObjectPrefetcher;
+import io.tidemark.internal.archive.ObjectRewrite;
+import io.tidemark.internal.archive.RemoteLogReader;
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.catalog.BackupLogReader;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.compaction.CompactionSettings;
+import io.tidemark.internal.log.producer.AbortedTransactionIndex;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.replica.model.ReplicaTopicConfig;
+import io.tidemark.internal.replication.ReplicaScenario;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/** Merged and trimmed objects, and those who still know the old ones. */
+class MergeScenariosTest {
+  private static final ObjectMergePolicy EAGER = new ObjectMergePolicy(2, 1 << 20, Long.MAX_VALUE);
+
+  private ArchivedPartition partition;
+  private ReplicaScenario scenario;
+
+  private void given(ReplicaTopicConfig rules, int... ids) {
+    partition = new ArchivedPartition(rules, ids);
+    scenario = partition.scenario;
+  }
+
+  private void lead(int leader, int epoch, Integer... isr) {
+    scenario.elect(leader, epoch, isr);
+    partition.pump();
+  }
+
+  private void uploadEach(String... values) {
+    for (String value : values) {
+      upload(builder(value).build(0, -1));
+    }
+  }
+
+  private void upload(ByteBuffer batch) {
+    scenario.produce(scenario.state().leader(), Acks.ALL, batch);
+    partition.pass(2 * INTERVAL_MS);
+  }
+
+  private LogRange backup() {
+    LogState log = partition.log(scenario.state().leader());
+    return LogRange.of(log, log.endOffset());
+  }
+
+  private boolean pass(LogRange oldest, LogRange newest) {
+    return new ObjectMergePass(
+            partition.folder, ArchiveListing.list(partition.folder), ObjectPrefetcher.Threads.NONE)
+        .run(oldest, newest, EAGER);
+  }
+
+  private void merge(LogRange newest) {
+    assertTrue(pass(null, newest));
+    assertFalse(pass(null, newest));
+  }
+
+  private void expireBefore(LogRange oldest) {
+    ArchiveListing.list(partition.folder).deleteUnneeded(partition.folder, oldest, backup());
+    pass(oldest, backup());
+    pass(oldest, backup());
+  }
+
+  private boolean storeHas(String text) {
+    return partition.store.list("", "", Integer.MAX_VALUE).stream()
+        .anyMatch(
+            it ->
+                new String(partition.store.bytesOf(it), StandardCharsets.ISO_8859_1)
+                    .contains(text));
+  }
+
+  private static List<String> recordsOf(BackupLogReader source) {
+    List<String> records = new ArrayList<>();
+    LogState log = LogState.EMPTY;
+    for (LogEvent event = source.next(log); event != null; event = source.next(log)) {
+      log = log.apply(event);
+      if (event instanceof LogEvent.BatchesAppended it) {
+        records.addAll(ScenarioBatches.records(RecordBatches.join(it.content().list())));
+      }
+    }
+    return records;
+  }
+
+  @Test
+  void a11_a_running_restore_of_an_older_backup_continues_in_an_object_of_several_epochs() {
+    given(rules(ALL, null, null), 1);
+    lead(1, 1, 1);
+    uploadEach("a", "b", "c");
+    BackupLogReader running = partition.restored(backup(), false);
+    running.remote();
+    lead(1, 2, 1);
+    uploadEach("d");
+
+    merge(backup());
+
+    assertEquals("0-1@1 1-4@2", partition.objects());
+    assertEquals(List.of("0@1 a", "1@1 b", "2@1 c"), recordsOf(running));
+  }
+
+  @Test
+  void a11_a_reader_with_an_old_listing_gets_no_error() {
+    given(tiered(), 1);
+    lead(1, 1, 1);
+    uploadEach("a", "b", "c", "d", "e");
+    RemoteLogReader reader = partition.remote();
+    reader.read(partition.log(1), 0, 5, 100).join();
+
+    merge(backup());
+
+    assertEquals(
+        List.of("4@1 e"),
+        ScenarioBatches.records(reader.read(partition.log(1), 4, 5, 100).join().batches()));
+  }
+
+  @Test
+  void a11_a_late_merge_for_a_lost_history_keeps_the_records_of_an_unclean_leader() {
+    given(tiered(), 1, 2);
+    lead(1, 1, 1, 2);
+    uploadEach("a", "b", "c");
+    scenario.crash(2);
+    lead(1, 2, 1);
+    uploadEach("lost");
+    LogRange lost = backup();
+    scenario.crash(1);
+    scenario.electUncleanly(2, 3);
+    scenario.restart(2);
+    partition.pass(INTERVAL_MS);
+    uploadEach("d", "e");
+
+    merge(lost);
+
+    assertEquals("0-1@1 1-4@2 3-4@3 4-5@3", partition.objects());
+    assertEquals(List.of("0@1 a", "1@1 b", "2@1 c", "3@3 d", "4@3 e"), partition.readAll(2));
+  }
+
+  @Test
+  void
+      a_follower_that_begins_within_a_merged_object_gets_the_same_state_and_readers_the_same_aborts() {
+    given(tiered(), 1);
+    String large = "x".repeat(1 << 10);
+    for (ByteBuffer batch :
+        List.of(
+            inTransaction(7, 0, large),
+            inTransaction(8, 0, large),
+            inTransaction(7, 1, large),
+            marker(7, 0, false),
+            inTransaction(8, 1, large),
+            marker(8, 0, true))) {
+      scenario
+          .replica(1)
+          .with(
+              new LogEvent.BatchesAppended(
+                  ParsedBatches.stampBuffer(batch, scenario.replica(1).end(), 0), Long.MAX_VALUE));
+    }
+    lead(1, 1, 1);
+    Supplier<List<Object>> states =
+        () ->
+            LongStream.of(2, 3, 5, 6)
+                .<Object>mapToObj(it -> partition.remote().install(0, it, 0).join())
+                .toList();
+    List<Object> before = states.get();
+
+    merge(backup());
+
+    assertEquals("0-1@0 1-6@0", partition.objects());
+    assertEquals(before, states.get());
+    assertEquals(
+        List.of(new AbortedTransactionIndex.Entry(7, 0, 3, 1)),
+        partition.remote().read(partition.log(1), 2, 6, 100).join().aborted().entries());
+  }
+
+  @Test
+  void a_restored_tiered_log_copies_a_merged_object_only_up_to_its_backup() {
+    given(tiered(), 1);
+    lead(1, 1, 1);
+    uploadEach("a", "b", "c");
+    LogRange older = backup();
+    uploadEach("later");
+    merge(backup());
+    PartitionFolder own = new PartitionFolder(partition.store, "new/");
+
+    partition
+        .restored(older, true)
+        .remote()
+        .forEach(it -> ObjectRewrite.copy(it, partition.folder, own));
+
+    assertEquals(
+        List.of(1L, 3L), ArchiveListing.list(own).names().stream().map(ObjectName::end).toList());
+  }
+
+  @Test
+  void a_merged_object_that_the_store_has_damaged_gives_way_to_its_sources() {
+    given(rules(ALL, null, null), 1);
+    lead(1, 1, 1);
+    uploadEach("a", "b", "c");
+    pass(null, backup());
+    partition.store.bytesOf(partition.folder.path() + partition.coverOf(1).objectAt(1))[70] ^= 1;
+
+    assertThrows(ObjectStoreException.class, () -> pass(null, backup()));
+
+    assertEquals("0-1@1 1-2@1 2-3@1", partition.objects());
+  }
+
+  @Test
+  void a12_a_deleted_record_leaves_its_object_and_its_batch_with_the_last_backup_that_has_it() {
+    given(rules(ALL, null, null), 1);
+    lead(1, 1, 1);
+    partition.write("SECRET-1");
+    upload(builder("SECRET-2", "kept").producer(9, (short) 0, 0).build(0, -1));
+    LogRange before = backup();
+    scenario.deleteBefore(1, 2);
+    partition.pump();
+
+    expireBefore(before);
+    assertEquals(
+        List.of("0@1 SECRET-1", "1@1 SECRET-2", "2@1 kept"),
+        recordsOf(partition.restored(before, false)));
+    expireBefore(backup());
+
+    assertFalse(storeHas("SECRET"));
+    assertEquals(List.of("1@1 ", "2@1 kept"), recordsOf(partition.restored(backup(), false)));
+  }
+
+  @Test
+  void
+      a12_a_replaced_value_leaves_an_object_that_reaches_beyond_the_base_and_a_deleted_one_the_base() {
+    given(rules(ALL, CompactionSettings.DEFAULT, null), 1);
+    lead(1, 1, 1);
+    uploadEach("a=DELETED", "k=REPLACED", "k=new");
+    scenario.compact(1);
+    partition.pass(5 * INTERVAL_MS);
+    uploadEach("b=kept");
+    merge(backup());
+    scenario.pass(CompactedPartition.DAY);
+    partition.pump();
+    assertEquals("0-1@1 base:0-3@1 1-4@1", partition.objects());
+
+    expireBefore(backup());
+    assertFalse(storeHas("REPLACED"));
+    scenario.deleteBefore(1, 1);
+    partition.pump();
+    expireBefore(backup());
+
+    assertFalse(storeHas("DELETED"));
+    assertEquals(
+        List.of("0@1 ", "2@1 new", "3@1 kept"), recordsOf(partition.restored(backup(), false)));
+  }
+
+  @Test
+  void a_base_whose_first_batch_has_lost_deleted_records_serves_no_backup_from_before_that() {
+    given(rules(ALL, CompactionSettings.DEFAULT, null), 1);
+    lead(1, 1, 1);
+    upload(builder("a=deleted", "b=kept").producer(9, (short) 0, 0).build(0, -1));
+    uploadEach("k=1", "k=2");
+    LogRange before = backup();
+    scenario.deleteBefore(1, 1);
+    partition.pump();
+
+    scenario.compact(1);
+    partition.pass(5 * INTERVAL_MS);
+    scenario.pass(CompactedPartition.DAY);
+    partition.pump();
+
+    assertEquals(4, partition.coverOf(1).cleanedHighWatermark());
+    assertEquals("0@1 deleted", recordsOf(partition.restored(before, false)).get(0));
+  }
+}

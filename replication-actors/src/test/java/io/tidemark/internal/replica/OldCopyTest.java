@@ -1,0 +1,112 @@
+package io.tidemark.internal.replica;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.replication.LogWriter;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaScenario;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaStep;
+import io.tidemark.internal.replication.follower.FollowerCore;
+import io.tidemark.internal.retry.RequestIdGenerator;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** A follower with one committed record of epoch 4 meets a leader of epoch 6 that lacks it. */
+class OldCopyTest {
+  private final ReplicaStep step = new ReplicaStep(0);
+  private final List<ReplicaEffect> effects = step.effects();
+
+  private FollowerCore afterDivergence(long highWatermark, int uncleanEpoch) {
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
+    builder.append(0, null, ByteBuffer.wrap(new byte[1]), List.of());
+    LogState log =
+        LogState.EMPTY.apply(new LogEvent.BatchesAppended(builder.build(0, 4), highWatermark));
+    FollowerCore follower =
+        new FollowerCore(
+            new FollowerCore.Identities(PartitionId.METADATA, 1, 7, null, 2, 6),
+            ReplicaSettings.DEFAULT,
+            new LogWriter(log),
+            highWatermark,
+            new RequestIdGenerator(0));
+    follower.keepCommittedSince(uncleanEpoch);
+    follower.start(step);
+    follower.fetchAnswered(
+        lastRequest(), FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 2, 6), step);
+    follower.offsetsForLeaderEpochAnswered(
+        lastRequest(), new OffsetsForLeaderEpochResponse(ErrorCode.NONE, 4, 0, 0, 0), step);
+    return follower;
+  }
+
+  private long lastRequest() {
+    return assertInstanceOf(ReplicaEffect.Send.class, effects.remove(0)).requestId();
+  }
+
+  private boolean writes() {
+    return effects.stream().anyMatch(ReplicaEffect.Persist.class::isInstance);
+  }
+
+  @Test
+  void without_a_later_unclean_election_it_keeps_the_record_and_raises_an_alert() {
+    FollowerCore follower = afterDivergence(1, 4);
+
+    assertFalse(writes());
+    assertTrue(follower.isAheadOfLeader());
+    assertTrue(assertInstanceOf(ReplicaEffect.Report.class, effects.get(0)).warning());
+  }
+
+  /**
+   * Node 1 leads from an old copy. Node 2 has later records, and maybe none of the old ones.
+   *
+   * @param uncleanEpoch the last unclean election, as the follower sees it
+   */
+  private static void keepsItsRecords(long start, int uncleanEpoch) {
+    ReplicaScenario scenario = new ReplicaScenario(1, 2);
+    scenario.replica(1).upTo(5, 0).withHighWatermark(5);
+    ScenarioReplica complete = scenario.replica(2).with(new LogEvent.LogRestarted(start));
+    List<String> committed = complete.upTo(start + 5, 0).upTo(30, 0).withHighWatermark(30).log();
+    scenario.uncleanEpoch = uncleanEpoch;
+
+    scenario.elect(1, 1, 1);
+    scenario.settle();
+
+    assertEquals(committed, complete.log());
+  }
+
+  @Test
+  void a_complete_replica_neither_truncates_nor_restarts_its_log_for_an_old_copy() {
+    keepsItsRecords(0, 0);
+    keepsItsRecords(20, 0);
+  }
+
+  @Test
+  void both_scenarios_find_the_mutant_that_takes_each_election_for_an_unclean_one() {
+    assertThrows(AssertionError.class, () -> keepsItsRecords(0, Integer.MAX_VALUE));
+    assertThrows(AssertionError.class, () -> keepsItsRecords(20, Integer.MAX_VALUE));
+  }
+
+  @Test
+  void after_an_unclean_election_it_truncates() {
+    assertFalse(afterDivergence(1, 5).isAheadOfLeader());
+    assertTrue(writes());
+  }
+
+  @Test
+  void it_truncates_a_record_that_is_not_committed() {
+    assertFalse(afterDivergence(0, 0).isAheadOfLeader());
+    assertTrue(writes());
+  }
+}

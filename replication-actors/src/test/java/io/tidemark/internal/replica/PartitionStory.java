@@ -1,0 +1,154 @@
+package io.tidemark.internal.replica;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replication.ReplicaScenario;
+import io.tidemark.stories.Command;
+import io.tidemark.stories.Story;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * The replicas of one partition. The trace has the messages between them, and then what is new: the
+ * controller's decisions, logs, and answers to producers. It leaves out a message that repeats the
+ * one before it.
+ */
+public final class PartitionStory implements Story {
+  private final ReplicaScenario scenario;
+  private final List<Integer> ids;
+  private final Map<String, String> shown = new HashMap<>();
+  private final Map<Long, String> writes = new LinkedHashMap<>();
+  private ByteBuffer batch;
+  private int producerId;
+
+  public PartitionStory(List<Integer> ids) {
+    this.ids = ids;
+    scenario = new ReplicaScenario(ids.stream().mapToInt(id -> id).toArray());
+  }
+
+  @Override
+  public void run(Command command, Consumer<String> trace) {
+    scenario.onSend =
+        packet ->
+            showNew(packet.from() + " -> " + packet.to() + ": ", describe(packet.input()), trace);
+    perform(command);
+    scenario.settle();
+    if (scenario.state().leader() >= 0) {
+      showNew("controller: ", decision(), trace);
+      ids.forEach(id -> showNew(id + " has ", log(scenario.replica(id)), trace));
+    }
+    writes.forEach((token, write) -> showNew(write, answer(scenario.answerTo(token)), trace));
+  }
+
+  private void perform(Command command) {
+    int id = command.number(0);
+    switch (command.verb()) {
+      case "partition" -> {}
+      case "elect" -> elect(id, scenario.state().leaderEpoch() + 1, command.numbers());
+      case "write" -> {
+        batch = ScenarioBatches.batchOf(++producerId, 0, 0, command.word(1));
+        produce(id, command);
+      }
+      case "retry" -> produce(id, command);
+      case "delete" -> scenario.deleteBefore(scenario.state().leader(), id);
+      case "isolate" -> scenario.isolate(id);
+      case "heal" -> scenario.heal(id);
+      case "crash" -> scenario.crash(id);
+      case "restart" -> restart(id, command.line().endsWith("with an empty disk"));
+      case "wait" -> {
+        for (int second = 0; second < id; second++) {
+          scenario.pass(750);
+          scenario.settle();
+        }
+      }
+      default -> throw command.unknown();
+    }
+  }
+
+  private void restart(int id, boolean empty) {
+    ScenarioDisk disk = scenario.replica(id).disk;
+    disk.lose(empty ? (int) disk.state().sequenceNr() : 0);
+    scenario.restart(id);
+  }
+
+  private void elect(int leader, int epoch, List<Integer> isr) {
+    scenario.elect(leader, epoch, isr.toArray(Integer[]::new));
+  }
+
+  private void produce(int leader, Command command) {
+    writes.put(scenario.produce(leader, Acks.ALL, batch), command.line() + ": ");
+  }
+
+  private void showNew(String subject, String what, Consumer<String> trace) {
+    if (!what.equals(shown.put(subject, what))) {
+      trace.accept(subject + what);
+    }
+  }
+
+  private String decision() {
+    PartitionState state = scenario.state();
+    return "leader " + state.leader() + ", epoch " + state.leaderEpoch() + ", ISR " + state.isr();
+  }
+
+  private static String log(ScenarioReplica replica) {
+    return replica.log() + ", high watermark " + replica.highWatermark();
+  }
+
+  private static String answer(ProduceResponse response) {
+    if (response == null) {
+      return "no answer yet";
+    }
+    boolean committed = response.error() == ErrorCode.NONE;
+    return committed ? "committed at offset " + response.baseOffset() : response.error().toString();
+  }
+
+  private static String describe(ReplicaInput message) {
+    if (message instanceof ReplicaInput.Asked ask) {
+      return describe(ask.request());
+    } else if (message instanceof ReplicaInput.Answered answer) {
+      return answer.response() instanceof OffsetsForLeaderEpochResponse end
+          ? end.epoch() < 0 ? "none" : "epoch " + end.epoch() + " ends at " + end.endOffset()
+          : describe((FetchResponse) answer.response());
+    }
+    throw new IllegalArgumentException("Unknown message: " + message);
+  }
+
+  private static String describe(ReplicaRequest<?> request) {
+    if (request.equals(
+        OffsetsForLeaderEpochRequest.wakeUp(request.partition(), request.leaderEpoch()))) {
+      return "wake up";
+    }
+    return request instanceof OffsetsForLeaderEpochRequest ask
+        ? ask.epoch() == OffsetsForLeaderEpochRequest.PRODUCERS
+            ? "which producers wrote before the log's start?"
+            : "where does epoch " + ask.epoch() + " end?"
+        : describe((FetchRequest) request);
+  }
+
+  private static String describe(FetchRequest request) {
+    return "fetch from " + request.fetchOffset() + ", last epoch " + request.lastFetchedEpoch();
+  }
+
+  private static String describe(FetchResponse response) {
+    if (response.error() != ErrorCode.NONE) {
+      return response.error().toString();
+    } else if (response.diverging() != null) {
+      FetchResponse.Diverging end = response.diverging();
+      return "the logs diverge: epoch " + end.epoch() + " ends at " + end.endOffset();
+    }
+    List<String> records = ScenarioBatches.records(response.records());
+    return records + ", high watermark " + response.highWatermark();
+  }
+}

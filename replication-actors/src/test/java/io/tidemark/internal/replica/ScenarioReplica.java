@@ -1,0 +1,107 @@
+package io.tidemark.internal.replica;
+
+import static io.tidemark.internal.replica.ScenarioBatches.appended;
+import static io.tidemark.internal.replica.ScenarioBatches.numbered;
+import static io.tidemark.internal.replica.ScenarioBatches.records;
+import static io.tidemark.internal.replica.ScenarioBatches.stored;
+
+import io.tidemark.internal.archive.ArchiveSettings;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.compaction.LogCleaner;
+import io.tidemark.internal.log.index.LeaderEpochs;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.throttle.ReplicationThrottle;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** One replica of a scenario: a core and its disk, and the metadata that it receives. */
+public final class ScenarioReplica {
+  public final int id;
+  public final ScenarioDisk disk = new ScenarioDisk();
+  public final List<String> warnings = new ArrayList<>();
+  public ReplicaCore core;
+  public long brokerEpoch;
+  public boolean up;
+  public boolean eligible = true;
+  public String rack = "";
+  public ReplicationThrottle throttle = ReplicationThrottle.at(0, 2);
+  public boolean isolated;
+
+  /** Null without an object store. */
+  public ArchiveSettings archive;
+
+  public ReplicaInput.Disk space = new ReplicaInput.Disk(Long.MAX_VALUE, null);
+
+  /** Why each step of a cleaning pass fails; null if none does. */
+  public String cleanerFailure;
+
+  /** The cleaner whose step is outstanding; null for none. */
+  public LogCleaner cleaning;
+
+  public ScenarioReplica(int id) {
+    this.id = id;
+    this.brokerEpoch = 10L * id;
+  }
+
+  public void newCore(PartitionId partition, ReplicaSettings settings) {
+    core = new ReplicaCore(id, partition, settings, throttle, archive);
+    core.watchDisk(() -> space);
+    up = true;
+    cleaning = null;
+  }
+
+  /** Before the start: records of one epoch at the log's end. */
+  public ScenarioReplica with(int epoch, String... values) {
+    LogState log = disk.state();
+    return with(appended(log.highWatermark(), stored(epoch, log.endOffset(), values)));
+  }
+
+  /** Before the start: numbered records of one epoch up to an offset, not included. */
+  public ScenarioReplica upTo(long end, int epoch) {
+    LogState log = disk.state();
+    int count = (int) (end - log.endOffset());
+    return with(appended(log.highWatermark(), numbered(epoch, log.endOffset(), count)));
+  }
+
+  public ScenarioReplica with(LogEvent event) {
+    disk.put(event);
+    return this;
+  }
+
+  public ScenarioReplica withHighWatermark(long highWatermark) {
+    return with(new LogEvent.HighWatermarkCheckpointed(highWatermark));
+  }
+
+  public ScenarioReplica startingAt(long offset) {
+    return with(new LogEvent.LogRestarted(offset));
+  }
+
+  public long end() {
+    return disk.state().endOffset();
+  }
+
+  public long start() {
+    return disk.state().startOffset();
+  }
+
+  public long highWatermark() {
+    return core.highWatermark();
+  }
+
+  /** All that is served, as {@code offset@epoch value}. */
+  public List<String> log() {
+    LogState log = disk.state();
+    return records(disk.read(log, log.startOffset(), log.endOffset(), Integer.MAX_VALUE));
+  }
+
+  /** As {@code epoch@start}, the oldest first. */
+  public String epochs() {
+    return disk.state().epochs().entries().stream()
+        .map((LeaderEpochs.Entry e) -> e.epoch() + "@" + e.startOffset())
+        .collect(Collectors.joining(" "));
+  }
+}

@@ -1,0 +1,111 @@
+package io.tidemark.internal.replica;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
+import io.tidemark.internal.replication.ReplicaScenario;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/**
+ * B was far behind when A, the last in-sync replica, died, and leads by an unclean election. A
+ * comes back with a log that starts behind the offset where B began.
+ */
+class UncleanHistoryTest {
+  private static final int A = 1;
+  private static final int B = 2;
+  private static final int C = 3;
+
+  private final ReplicaScenario scenario = new ReplicaScenario(A, B);
+  private final ScenarioReplica a = scenario.replica(A);
+  private final ScenarioReplica b = scenario.replica(B);
+
+  private void writeAsUncleanLeader(int records) {
+    scenario.electUncleanly(B, 1);
+    scenario.crash(A);
+    scenario.settle();
+    for (int i = 0; i < records; i++) {
+      long token = scenario.produce(B, Acks.ALL, "new" + i);
+      scenario.settle();
+      assertEquals(ErrorCode.NONE, scenario.errorOf(token));
+    }
+  }
+
+  private void failOverToA() {
+    scenario.restart(A);
+    scenario.settle();
+    assertTrue(scenario.state().isr().contains(A), "A never joined: " + a.log());
+    scenario.crash(B);
+    scenario.elect(A, 2, A);
+    scenario.settle();
+  }
+
+  @Test
+  void records_acknowledged_by_an_unclean_leader_survive_the_next_clean_election() {
+    a.upTo(10, 0).withHighWatermark(10).with(new LogStartAdvanced(8));
+    b.upTo(5, 0).withHighWatermark(5);
+    writeAsUncleanLeader(2);
+    List<String> acknowledged = b.log();
+
+    failOverToA();
+
+    assertEquals(acknowledged, a.log());
+  }
+
+  @Test
+  void a_longer_history_of_an_unclean_leader_survives_the_next_clean_election() {
+    a.upTo(10, 0).withHighWatermark(10).with(new LogStartAdvanced(8));
+    b.upTo(5, 0).withHighWatermark(5);
+    writeAsUncleanLeader(8);
+    List<String> acknowledged = b.log();
+
+    failOverToA();
+
+    assertEquals(acknowledged, a.log());
+  }
+
+  @Test
+  void a_reader_gets_the_new_history_where_the_old_log_began_within_a_batch() {
+    a.upTo(6, 0).upTo(10, 0).withHighWatermark(10).with(new LogStartAdvanced(8));
+    b.upTo(5, 0).withHighWatermark(5);
+    writeAsUncleanLeader(8);
+    failOverToA();
+
+    long read = scenario.read(A, 8, 0);
+    scenario.settle();
+
+    assertEquals("8@1 new3", ScenarioBatches.records(scenario.fetchedBy(read).records()).get(0));
+  }
+
+  /**
+   * It restarted its log where another leader's log began, and had fetched nothing from there yet.
+   */
+  @Test
+  void an_empty_log_that_starts_behind_the_leaders_is_filled_from_the_leaders_start() {
+    a.startingAt(8);
+    b.upTo(5, 0).withHighWatermark(5);
+    writeAsUncleanLeader(8);
+    List<String> acknowledged = b.log();
+
+    failOverToA();
+
+    assertEquals(acknowledged, a.log());
+  }
+
+  /** Scenario 34: the new leader has not learned that records were deleted. */
+  @Test
+  void s34_a_replica_in_sync_stays_complete_when_all_its_records_were_deleted_on_purpose() {
+    ReplicaScenario three = new ReplicaScenario(A, B, C);
+    three.replica(A).startingAt(10);
+    three.replica(B).upTo(10, 0).withHighWatermark(10).with(new LogStartAdvanced(5));
+
+    three.elect(B, 1, A, B);
+    three.settle();
+
+    assertEquals(10, three.replica(A).start());
+    assertTrue(three.state().isr().contains(A));
+  }
+}

@@ -1,0 +1,183 @@
+package io.tidemark.internal.replica.actor;
+
+import static io.tidemark.internal.replica.ScenarioBatches.numbered;
+import static io.tidemark.internal.replica.ScenarioBatches.records;
+import static io.tidemark.internal.replica.ScenarioBatches.stored;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.record.RecordBatches;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class LogTailCacheTest {
+  private final LogTailCache cache =
+      new LogTailCache(new LogTailCache.Budget(new MemoryBudget(10 << 20)));
+
+  @Test
+  void appended_batches_are_readable_from_any_offset() {
+    cache.append(RecordBatches.list(numbered(0, 0, 2)), 0);
+    cache.append(RecordBatches.list(numbered(0, 2, 2)), 0);
+
+    assertEquals(4, records(cache.read(1, 4, 1 << 20)).size());
+    assertEquals(List.of("2@0 r2", "3@0 r3"), records(cache.read(2, 4, 1 << 20)));
+  }
+
+  @Test
+  void a_read_returns_at_least_one_batch_and_respects_the_size_limit() {
+    cache.append(RecordBatches.list(numbered(0, 0, 1)), 0);
+    cache.append(RecordBatches.list(numbered(0, 1, 1)), 0);
+
+    assertEquals(List.of("0@0 r0"), records(cache.read(0, 2, 1)));
+  }
+
+  @Test
+  void a_read_returns_no_records_at_or_above_the_limit_offset() {
+    cache.append(RecordBatches.list(numbered(0, 0, 1)), 0);
+    cache.append(RecordBatches.list(numbered(0, 1, 1)), 0);
+
+    assertEquals(List.of("0@0 r0"), records(cache.read(0, 1, 1 << 20)));
+  }
+
+  @Test
+  void a_read_before_the_cached_range_is_a_cache_miss() {
+    cache.append(RecordBatches.list(numbered(0, 5, 1)), 0);
+
+    assertNull(cache.read(4, 6, 1 << 20));
+  }
+
+  @Test
+  void truncated_batches_are_removed_and_their_replacements_are_read() {
+    cache.append(RecordBatches.list(numbered(0, 0, 1)), 0);
+    cache.append(RecordBatches.list(stored(0, 1, "cut")), 0);
+    cache.truncate(1);
+    cache.append(RecordBatches.list(stored(1, 1, "new")), 0);
+
+    assertEquals(List.of("0@0 r0", "1@1 new"), records(cache.read(0, 2, 1 << 20)));
+  }
+
+  @Test
+  void the_oldest_batches_are_evicted_when_the_node_exceeds_its_cache_limit() {
+    LogTailCache small = new LogTailCache(new LogTailCache.Budget(new MemoryBudget(1_500)));
+    small.append(RecordBatches.list(numbered(0, 0, 1)), 0);
+    small.append(RecordBatches.list(numbered(0, 1, 1)), 0);
+    small.append(RecordBatches.list(numbered(0, 2, 1)), 0);
+
+    assertNull(small.read(0, 3, 1 << 20));
+    assertNotNull(small.read(2, 3, 1 << 20));
+  }
+
+  @Test
+  void a_cache_that_is_cleared_gives_its_room_to_others() {
+    LogTailCache.Budget budget = new LogTailCache.Budget(new MemoryBudget(1_500));
+    LogTailCache other = new LogTailCache(budget);
+    other.append(RecordBatches.list(numbered(0, 0, 2)), 0);
+    LogTailCache mine = new LogTailCache(budget);
+    other.clear();
+
+    mine.append(RecordBatches.list(numbered(0, 0, 1)), 0);
+    mine.append(RecordBatches.list(numbered(0, 1, 1)), 0);
+
+    assertNotNull(mine.read(0, 2, 1 << 20));
+  }
+
+  @Test
+  void an_idle_log_gives_its_room_to_others() {
+    long second = TimeUnit.SECONDS.toNanos(1);
+    LogTailCache.Budget budget = new LogTailCache.Budget(new MemoryBudget(1_500));
+    LogTailCache idle = new LogTailCache(budget);
+    idle.append(RecordBatches.list(numbered(0, 0, 2)), second);
+    assertTrue(idle.expire(second));
+
+    assertFalse(idle.expire(2 * second));
+
+    LogTailCache busy = new LogTailCache(budget);
+    busy.append(RecordBatches.list(numbered(0, 0, 1)), 0);
+    busy.append(RecordBatches.list(numbered(0, 1, 1)), 0);
+    assertNotNull(busy.read(0, 2, 1 << 20));
+  }
+
+  @Test
+  void old_batches_are_evicted_when_new_batches_arrive() {
+    long second = TimeUnit.SECONDS.toNanos(1);
+    cache.append(RecordBatches.list(numbered(0, 0, 1)), 0);
+    cache.append(RecordBatches.list(numbered(0, 1, 1)), second);
+    assertNotNull(cache.read(0, 2, 1 << 20));
+
+    cache.append(RecordBatches.list(numbered(0, 2, 1)), 2 * second);
+
+    assertNull(cache.read(0, 3, 1 << 20));
+    assertEquals(2, records(cache.read(1, 3, 1 << 20)).size());
+  }
+
+  @Test
+  void a_truncation_that_leaves_only_old_batches_leaves_room_for_new_ones() {
+    long second = TimeUnit.SECONDS.toNanos(1);
+    cache.append(RecordBatches.list(numbered(0, 0, 1)), 0);
+    cache.append(RecordBatches.list(numbered(0, 1, 1)), 0);
+    cache.append(RecordBatches.list(numbered(0, 2, 1)), second);
+    cache.truncate(1);
+
+    cache.append(RecordBatches.list(stored(1, 1, "new")), 2 * second);
+
+    assertEquals(List.of("1@1 new"), records(cache.read(1, 2, 1 << 20)));
+  }
+
+  @Test
+  void a_large_batch_is_not_copied_to_join_it_with_a_batch_in_another_buffer() {
+    String much = "x".repeat(130 << 10);
+    cache.append(RecordBatches.list(stored(0, 0, much)), 0);
+    cache.append(RecordBatches.list(stored(0, 1, "elsewhere")), 0);
+
+    assertEquals(List.of("0@0 " + much), records(cache.read(0, 2, 1 << 20)));
+    assertEquals(List.of("1@0 elsewhere"), records(cache.read(1, 2, 1 << 20)));
+  }
+
+  @Test
+  void batches_appended_together_are_returned_together_and_share_their_memory() {
+    String much = "x".repeat(130 << 10);
+    ByteBuffer first = stored(0, 0, much);
+    ByteBuffer second = stored(0, 1, "behind it");
+    ByteBuffer event = ByteBuffer.allocate(first.remaining() + second.remaining());
+    event.put(first).put(second).flip();
+    cache.append(RecordBatches.list(event), 0);
+
+    ByteBuffer read = cache.read(0, 2, 1 << 20);
+    event.put(event.limit() - 1, (byte) '!');
+
+    assertEquals(event, read);
+  }
+
+  @Test
+  void the_last_batches_of_many_logs_stay_within_the_limit() {
+    MemoryBudget memory = new MemoryBudget(10 << 20);
+    LogTailCache.Budget budget = new LogTailCache.Budget(memory);
+
+    for (int log = 0; log < 20; log++) {
+      new LogTailCache(budget).append(RecordBatches.list(stored(0, 0, "x".repeat(200_000))), 0);
+    }
+
+    assertEquals(4, memory.used(MemoryCategory.TAIL_CACHE) / 200_000);
+  }
+
+  @Test
+  void a_log_with_small_batches_keeps_them_while_another_log_fills_the_cache() {
+    LogTailCache.Budget budget = new LogTailCache.Budget(new MemoryBudget(10 << 20));
+    new LogTailCache(budget).append(RecordBatches.list(stored(0, 0, "x".repeat(917_000))), 0);
+    LogTailCache small = new LogTailCache(budget);
+
+    for (int offset = 0; offset < 10_000; offset++) {
+      small.append(RecordBatches.list(numbered(0, offset, 1)), 0);
+    }
+
+    assertNotNull(small.read(9_900, 10_000, 1 << 20));
+    assertNull(small.read(8_000, 10_000, 1 << 20));
+  }
+}

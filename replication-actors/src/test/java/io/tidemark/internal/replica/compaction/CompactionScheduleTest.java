@@ -1,0 +1,356 @@
+package io.tidemark.internal.replica.compaction;
+
+import static io.tidemark.internal.log.compaction.CompactionSettings.DEFAULT;
+import static io.tidemark.internal.replica.CompactedPartition.DAY;
+import static io.tidemark.internal.replica.CompactedPartition.TINY;
+import static io.tidemark.internal.replica.CompactedPartition.builder;
+import static io.tidemark.internal.replica.CompactedPartition.inTransaction;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.compaction.CompactionSettings;
+import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.protocol.replica.CompactResponse;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.replica.CompactedPartition;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** When passes run by themselves, and what happens when they cannot. */
+class CompactionScheduleTest {
+  private static final long MINUTE = 60_000;
+
+  private CompactedPartition partition = CompactedPartition.alone(DEFAULT, TINY);
+
+  private void with(CompactionSettings settings) {
+    partition = CompactedPartition.alone(settings, TINY);
+  }
+
+  private void writeKeys(int from, int to) {
+    partition.write(
+        IntStream.range(from, to).mapToObj(i -> "k" + (100 + i) + "=1").toArray(String[]::new));
+  }
+
+  @Test
+  void a_log_with_different_keys_is_read_once_and_not_rewritten() {
+    writeKeys(0, 20);
+
+    for (int i = 0; i < 3; i++) {
+      partition.pass(DAY);
+    }
+
+    assertEquals(1, partition.status(1).passes());
+    assertEquals(0, partition.log(1).cleaning().pass());
+    assertNull(partition.log(1).cleaning().running());
+  }
+
+  @Test
+  void a_pass_begins_when_the_new_bytes_reach_the_ratio() {
+    writeKeys(0, 20);
+    partition.pass(10 * MINUTE);
+    writeKeys(0, 19);
+    partition.pass(10 * MINUTE);
+    assertEquals(1, partition.status(1).passes());
+
+    writeKeys(19, 20);
+    partition.pass(MINUTE);
+
+    assertEquals(20, partition.records(1).split(" ").length);
+  }
+
+  @Test
+  void records_without_a_lag_start_a_pass_that_leaves_all_other_young_ones() {
+    with(new CompactionSettings(DAY, 0.5, DAY, 7 * DAY));
+    partition.write("a=1", "s=1", "a=2");
+    partition.pass(10 * MINUTE);
+    RecordBatchBuilder state = CompactedPartition.builder();
+    ByteBuffer text = ByteBuffer.wrap(new byte[] {'s'});
+    state.append(
+        partition.scenario.wallClockMs(), text, text.duplicate(), List.of(KeepFromHeader.NO_LAG));
+    partition.write(state.build(0, -1));
+
+    partition.scenario.input(1, new ReplicaInput.LimitCompaction(4, 1 << 20));
+    partition.pass(MINUTE);
+    assertEquals("0:a=1 2:a=2 3:s=s", partition.records(1));
+
+    partition.pass(2 * DAY);
+    assertEquals("2:a=2 3:s=s", partition.records(1));
+  }
+
+  @Test
+  void a_sweep_needs_a_third_of_dead_bytes_unless_the_ratio_is_lower() {
+    for (double ratio : List.of(0.5, 0.01)) {
+      with(new CompactionSettings(DAY, ratio, 0, Long.MAX_VALUE));
+      writeKeys(0, 20);
+      writeKeys(0, 5);
+
+      partition.pass(MINUTE);
+
+      assertEquals(ratio == 0.5 ? 25 : 20, partition.records(1).split(" ").length);
+    }
+  }
+
+  @Test
+  void a_log_that_grows_fast_is_cleaned_before_the_next_periodic_check() {
+    for (int i = 0; i < 12; i++) {
+      partition.write("a=" + "v".repeat(100_000));
+    }
+
+    assertTrue(partition.log(1).liveBytes() < 300_000);
+  }
+
+  private void writeMegabytes(int count) {
+    for (int i = 0; i < count; i++) {
+      partition.write("a=" + "v".repeat(1_000_000));
+    }
+  }
+
+  @Test
+  void an_internal_topic_rests_after_a_pass_until_it_has_many_new_bytes_or_time_has_passed() {
+    partition = CompactedPartition.internal(DEFAULT, TINY);
+    writeMegabytes(60);
+    assertEquals(1, partition.status(1).passes());
+
+    writeMegabytes(15);
+    assertEquals(2, partition.status(1).passes());
+
+    partition.pass(10_000);
+    assertEquals(3, partition.status(1).passes());
+  }
+
+  @Test
+  void an_internal_topic_does_not_rest_when_space_is_short() {
+    partition = CompactedPartition.internal(DEFAULT, TINY);
+    partition.scenario.replica(1).space = new ReplicaInput.Disk(500 << 20, null);
+
+    writeMegabytes(10);
+
+    assertTrue(partition.log(1).liveBytes() < 3_000_000);
+  }
+
+  @Test
+  void records_below_the_minimum_lag_stay_and_replace_nothing_until_they_are_old_enough() {
+    with(new CompactionSettings(DAY, 0.1, 60 * MINUTE, Long.MAX_VALUE));
+    partition.write("a=1", "a=2");
+    partition.pass(50 * MINUTE);
+    partition.write("a=3", "a=4");
+    partition.pass(11 * MINUTE);
+    partition.compact(1);
+    assertEquals("1:a=2 2:a=3 3:a=4", partition.records(1));
+
+    partition.pass(61 * MINUTE);
+
+    assertEquals("3:a=4", partition.records(1));
+  }
+
+  @Test
+  void c12_an_idle_log_loses_its_tombstones_after_their_retention() {
+    writeKeys(0, 20);
+    partition.write("k100=");
+    partition.compact(1);
+    partition.pass(DAY - MINUTE);
+    assertTrue(partition.records(1).endsWith(" 20:k100="));
+
+    partition.pass(2 * MINUTE);
+    long passes = partition.status(1).passes();
+    partition.pass(3 * DAY);
+
+    assertTrue(partition.records(1).endsWith(" 19:k119=1"));
+    assertEquals(passes, partition.status(1).passes());
+  }
+
+  @Test
+  void c12_the_maximum_lag_removes_a_single_value_and_frees_all_older_events() {
+    with(new CompactionSettings(DAY, 0.5, 0, 4 * MINUTE));
+    writeKeys(0, 20);
+    partition.pass(MINUTE);
+    partition.write("k100=");
+    long deletion = partition.log(1).sequenceNr();
+
+    partition.pass(MINUTE);
+    long passes = partition.status(1).passes();
+    partition.pass(60 * MINUTE);
+
+    assertTrue(partition.records(1).startsWith("1:k101=1"));
+    assertTrue(partition.log(1).firstLiveSequenceNr() > deletion);
+    assertEquals(passes, partition.status(1).passes());
+  }
+
+  @Test
+  void c12_the_maximum_lag_also_erases_records_below_the_start_offset() {
+    with(new CompactionSettings(DAY, 0.5, 0, 4 * MINUTE));
+    writeKeys(0, 3);
+    partition.pass(MINUTE);
+    long written = partition.log(1).sequenceNr();
+    partition.scenario.deleteBefore(1, 3);
+    partition.scenario.pump();
+
+    partition.pass(MINUTE);
+
+    assertTrue(partition.log(1).firstLiveSequenceNr() > written);
+  }
+
+  @Test
+  void an_open_transaction_that_delays_the_maximum_lag_is_reported() {
+    partition = new CompactedPartition(new CompactionSettings(DAY, 0.5, 0, 4 * MINUTE), TINY, 1);
+    partition.store(
+        1, 0, builder("a=1").build(0, -1), inTransaction(7, 0, "b=1"), builder("a=").build(0, -1));
+    partition.scenario.elect(1, 1, 1);
+
+    for (int i = 0; i < 5; i++) {
+      partition.pass(MINUTE);
+    }
+
+    assertTrue(partition.status(1).overdueMs() > 0);
+    assertEquals(
+        "the record at offset 1 is not committed, or its transaction is open",
+        partition.status(1).overdueReason());
+  }
+
+  @Test
+  void c09_a_sweep_without_disk_space_fails_before_it_writes_and_is_retried() {
+    writeKeys(0, 20);
+    writeKeys(0, 20);
+    partition.scenario.replica(1).space = new ReplicaInput.Disk(500, "full");
+
+    CompactResponse failed = partition.compact(1);
+    assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, failed.error());
+    assertTrue(failed.message().contains("the disk has only 500"), failed.message());
+    partition.scenario.settle();
+    assertEquals(0, partition.log(1).deadBytes());
+    partition.scenario.replica(1).space = new ReplicaInput.Disk(5_000, "full");
+    partition.pass(1_000);
+
+    assertNull(partition.status(1).failure());
+    assertEquals(20, partition.records(1).split(" ").length);
+  }
+
+  @Test
+  void c15_a_pass_that_always_fails_backs_off_is_reported_and_does_not_block_other_partitions() {
+    CompactedPartition other = new CompactedPartition(DEFAULT, TINY, 1);
+    other.scenario.replica(1).throttle = partition.scenario.replica(1).throttle;
+    other.scenario.elect(1, 1, 1);
+    other.scenario.pump();
+    other.write("a=1", "a=2");
+    partition.write("a=1", "a=2");
+    partition.scenario.replica(1).cleanerFailure = "unreadable entry";
+
+    for (int i = 0; i < 60; i++) {
+      partition.pass(1_000);
+    }
+    assertEquals(6, partition.scenario.replica(1).warnings.size());
+    partition.pass(180 * MINUTE);
+    other.pass(MINUTE);
+
+    assertEquals("unreadable entry", partition.status(1).failure());
+    assertEquals("the last pass failed: unreadable entry", partition.status(1).overdueReason());
+    assertEquals("0:a=1 1:a=2", partition.records(1));
+    assertEquals("1:a=2", other.records(1));
+  }
+
+  @Test
+  void a_node_runs_one_pass_at_a_time_and_a_removed_replica_gives_up_its_turn() {
+    CompactedPartition other = new CompactedPartition(DEFAULT, TINY, 1);
+    other.scenario.replica(1).throttle = partition.scenario.replica(1).throttle;
+    other.scenario.elect(1, 1, 1);
+    partition.write("a=1");
+    partition.scenario.cleanersHold = true;
+    long first = partition.scenario.compact(1);
+    long second = other.scenario.compact(1);
+    other.pass(MINUTE);
+    assertNull(other.scenario.compacted(second));
+
+    partition.scenario.input(1, new ReplicaInput.Removed());
+    other.pass(100);
+
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, partition.scenario.compacted(first).error());
+    assertEquals(ErrorCode.NONE, other.scenario.compacted(second).error());
+  }
+
+  @Test
+  void a_read_that_hangs_fails_the_pass_and_no_other_one_starts_until_it_returns() {
+    partition.write("a=1", "a=2");
+    partition.scenario.cleanersHold = true;
+    long token = partition.scenario.compact(1);
+    partition.runUntil(() -> partition.scenario.replica(1).cleaning != null);
+
+    partition.pass(3 * MINUTE);
+    partition.pass(3 * MINUTE);
+    assertEquals(
+        "a read of the log has not ended after 120 s",
+        partition.scenario.compacted(token).message());
+    assertNull(partition.log(1).cleaning().running());
+    assertEquals(0, partition.scenario.replica(1).throttle.cleaning().await(this));
+    partition.scenario.replica(1).throttle.cleaning().leave(this);
+    partition.scenario.cleanersHold = false;
+    partition.scenario.pump();
+    partition.pass(MINUTE);
+
+    assertEquals("1:a=2", partition.records(1));
+  }
+
+  @Test
+  void a_request_is_not_answered_by_a_pass_that_began_before_its_tombstone() {
+    partition.write("a=1", "b=1", "a=");
+    partition.scenario.cleanersHold = true;
+    long first = partition.scenario.compact(1);
+    partition.runUntil(() -> partition.scenario.replica(1).cleaning != null);
+    partition.write("b=");
+    partition.scenario.cleanersHold = false;
+
+    partition.compact(1);
+
+    assertEquals(ErrorCode.NONE, partition.scenario.compacted(first).error());
+    assertEquals("2:a= 3:b=", partition.records(1));
+  }
+
+  @Test
+  void c09_a_sweep_stops_as_soon_as_its_remaining_survivors_no_longer_fit() {
+    writeKeys(0, 40);
+    writeKeys(0, 40);
+    long token = partition.scenario.compact(1);
+    partition.runUntil(() -> partition.log(1).cleaning().running() != null);
+    long started = partition.log(1).sequenceNr();
+    partition.runUntil(() -> partition.log(1).sequenceNr() > started);
+
+    partition.scenario.replica(1).space = new ReplicaInput.Disk(1_000, null);
+    partition.scenario.settle();
+
+    assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, partition.scenario.compacted(token).error());
+    assertEquals(started + 2, partition.log(1).sequenceNr());
+  }
+
+  @Test
+  void a_pass_pauses_for_as_long_as_its_last_step_took() {
+    partition.write("a=1");
+    partition.scenario.cleanersHold = true;
+    partition.scenario.compact(1);
+    partition.runUntil(() -> partition.scenario.replica(1).cleaning != null);
+    partition.scenario.pass(40);
+    partition.scenario.stepCleaner(1);
+
+    partition.scenario.pass(39);
+    assertNull(partition.scenario.replica(1).cleaning);
+    partition.scenario.pass(1);
+    assertNotNull(partition.scenario.replica(1).cleaning);
+  }
+
+  @Test
+  void an_internal_topic_is_not_cleaned_before_its_reader_sets_a_limit() {
+    partition.write("a=1", "a=2");
+    partition.scenario.ruledBy(CompactedPartition.rules(DEFAULT, 1 << 20, true)).sendViews();
+    partition.pass(DAY);
+    assertEquals("0:a=1 1:a=2", partition.records(1));
+
+    partition.scenario.input(1, new ReplicaInput.LimitCompaction(2, 0));
+    partition.pass(MINUTE);
+
+    assertEquals("1:a=2", partition.records(1));
+  }
+}

@@ -1,0 +1,188 @@
+package io.tidemark.internal.replica.leader;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.DescribeProducersResponse;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replication.ReplicaScenario;
+import io.tidemark.internal.replication.ReplicaScenario.Packet;
+import io.tidemark.internal.replication.ReplicaSettings;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A leader tells the latest offset only when nobody else can have committed more. */
+class LeadershipCheckTest {
+  private static final int A = 1;
+  private static final int B = 2;
+  private static final int C = 3;
+
+  private final ReplicaScenario scenario = new ReplicaScenario(A, B, C);
+
+  @BeforeEach
+  void aLeadsWithOneRecord() {
+    scenario.elect(A, 1, A, B, C);
+    scenario.settle();
+    scenario.produce(A, Acks.ALL, "m");
+    scenario.settle();
+  }
+
+  private long askLatest() {
+    return scenario.askOffset(A, Position.LATEST, -1);
+  }
+
+  private List<Packet> questions() {
+    return scenario.network.stream()
+        .filter(packet -> packet.asks(OffsetsForLeaderEpochRequest.class))
+        .toList();
+  }
+
+  @Test
+  void the_latest_offset_is_answered_when_all_in_sync_replicas_confirm_the_leader() {
+    long asked = askLatest();
+    assertNull(scenario.listed(asked));
+
+    scenario.pump();
+
+    assertEquals(1, scenario.listed(asked).offset());
+  }
+
+  @Test
+  void an_isolated_leader_does_not_return_a_stale_offset() {
+    scenario.isolate(A);
+    scenario.elect(B, 2, B, C);
+    scenario.settle();
+    scenario.produce(B, Acks.ALL, "newer");
+    scenario.settle();
+
+    long asked = askLatest();
+    scenario.settle();
+    assertNull(scenario.listed(asked));
+    scenario.pass(ReplicaSettings.DEFAULT.requestTimeoutMs());
+
+    assertEquals(ErrorCode.OFFSET_NOT_AVAILABLE, scenario.listed(asked).error());
+  }
+
+  @Test
+  void a_leader_learns_from_a_follower_that_it_was_replaced() {
+    scenario.decide(B, 2, B, C);
+    scenario.tell(B);
+
+    long asked = askLatest();
+    scenario.pump();
+
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.listed(asked).error());
+  }
+
+  @Test
+  void an_eligible_replica_outside_of_the_isr_is_asked_too() {
+    scenario.isolate(C);
+    scenario.eligible(C);
+
+    long asked = askLatest();
+    scenario.pump();
+    assertNull(scenario.listed(asked));
+    scenario.heal(C);
+    scenario.settle();
+    scenario.pass(ReplicaSettings.DEFAULT.requestTimeoutMs() / 2);
+    scenario.pump();
+
+    assertEquals(1, scenario.listed(asked).offset());
+  }
+
+  @Test
+  void requests_that_come_during_a_round_share_the_next_one() {
+    long first = askLatest();
+    long second = askLatest();
+    long third = askLatest();
+    assertEquals(2, questions().size());
+
+    while (scenario.listed(first) == null) {
+      scenario.deliver(scenario.network.poll());
+    }
+
+    assertNull(scenario.listed(second));
+    assertEquals(2, questions().size());
+    scenario.pump();
+    assertEquals(1, scenario.listed(second).offset());
+    assertEquals(1, scenario.listed(third).offset());
+  }
+
+  @Test
+  void a_replica_that_left_the_isr_need_not_confirm() {
+    scenario.isolate(C);
+    long asked = askLatest();
+    scenario.pump();
+    assertNull(scenario.listed(asked));
+
+    scenario.elect(A, 1, A, B);
+
+    assertEquals(1, scenario.listed(asked).offset());
+  }
+
+  @Test
+  void the_only_replica_in_sync_answers_at_once() {
+    scenario.replica(B).eligible = false;
+    scenario.replica(C).eligible = false;
+    scenario.elect(A, 1, A);
+
+    assertEquals(1, scenario.listed(askLatest()).offset());
+  }
+
+  /** A's log ends at offset 1, and A does not know that B leads and has committed more. */
+  private void aIsReplacedUnnoticed() {
+    scenario.elect(A, 2, A, B, C);
+    scenario.settle();
+    scenario.decide(B, 3, B, C);
+    scenario.tell(B);
+    scenario.tell(C);
+  }
+
+  private FetchResponse readBeyondTheEnd(int lastEpoch) {
+    long asked =
+        scenario.ask(
+            A, FetchRequest.reader(ReplicaScenario.PARTITION, -1, 2, 0, 1_024).after(lastEpoch));
+    scenario.pump();
+    return scenario.fetchedBy(asked);
+  }
+
+  @Test
+  void a_deposed_leader_does_not_report_a_truncation_to_a_reader() {
+    aIsReplacedUnnoticed();
+
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, readBeyondTheEnd(1).error());
+  }
+
+  @Test
+  void a_replaced_leader_does_not_call_a_later_offset_out_of_range() {
+    aIsReplacedUnnoticed();
+
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, readBeyondTheEnd(-1).error());
+    long deletion = scenario.deleteBefore(A, 2);
+    scenario.pump();
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.deletion(deletion).error());
+  }
+
+  @Test
+  void a_confirmed_leader_reports_its_log_end_to_a_reader() {
+    assertEquals(1, readBeyondTheEnd(1).diverging().endOffset());
+    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, readBeyondTheEnd(-1).error());
+  }
+
+  @Test
+  void a_leader_fails_on_a_kind_of_response_that_it_never_asks_for() {
+    var unknown = new DescribeProducersResponse(ErrorCode.NONE, List.of());
+
+    assertThrows(
+        IllegalArgumentException.class,
+        () -> scenario.replica(A).core.on(new ReplicaInput.Answered(1, unknown), 0));
+  }
+}

@@ -1,0 +1,291 @@
+package io.tidemark.internal.replica.leader;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.replica.ScenarioDisk;
+import io.tidemark.internal.replica.ScenarioReplica;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replica.model.ReplicaTopicConfig;
+import io.tidemark.internal.replication.ReplicaScenario;
+import io.tidemark.internal.replication.ReplicaSettings;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Where logs start: retention, deleted records, and offsets by time. */
+class LogStartOffsetTrackerTest {
+  private static final int A = 1;
+  private static final int B = 2;
+  private static final int C = 3;
+
+  /** Of every record in these logs. */
+  private static final long WRITTEN_AT = ScenarioDisk.WRITTEN_AT;
+
+  private static final int LARGE = 600_000;
+
+  private final ReplicaScenario scenario = new ReplicaScenario(A, B, C);
+  private final ScenarioReplica a = scenario.replica(A);
+  private final ScenarioReplica b = scenario.replica(B);
+
+  private void write(int records) {
+    for (int i = 0; i < records; i++) {
+      scenario.produce(A, Acks.ALL, "x".repeat(LARGE));
+      scenario.settle();
+    }
+  }
+
+  private void checkRetention(int replica, long wallClockMs) {
+    scenario.input(replica, new ReplicaInput.CheckRetention(wallClockMs, false));
+  }
+
+  @Test
+  void size_retention_keeps_at_least_the_configured_bytes_and_followers_apply_it_too() {
+    scenario.keeping(2L * LARGE, ReplicaTopicConfig.UNLIMITED).elect(A, 0, A, B, C);
+    scenario.settle();
+    write(8);
+
+    checkRetention(A, WRITTEN_AT);
+    scenario.settle();
+    write(1);
+
+    assertEquals(6, a.start());
+    assertEquals(6, b.start());
+    assertEquals(a.log(), b.log());
+  }
+
+  @Test
+  void a_log_that_grows_quickly_does_not_wait_for_the_next_check() {
+    scenario.keeping(2L * LARGE, ReplicaTopicConfig.UNLIMITED).elect(A, 0, A);
+    scenario.settle();
+    int enough = (64 << 20) / LARGE + 1;
+
+    write(enough - 2);
+    assertEquals(0, a.start());
+    write(2);
+
+    assertTrue(a.start() > enough - 6, a.start() + " of " + enough);
+  }
+
+  @Test
+  void time_retention_deletes_all_expired_records() {
+    scenario.keeping(ReplicaTopicConfig.UNLIMITED, 1_000).elect(A, 0, A, B, C);
+    scenario.settle();
+    write(3);
+
+    checkRetention(A, WRITTEN_AT + 1_000);
+    scenario.pump();
+    assertEquals(0, a.start());
+    checkRetention(A, WRITTEN_AT + 1_001);
+    scenario.settle();
+    write(1);
+
+    assertEquals(3, a.start());
+    assertEquals(3, b.start());
+  }
+
+  @Test
+  void one_record_with_microseconds_for_milliseconds_does_not_stop_retention_by_time() {
+    scenario.keeping(ReplicaTopicConfig.UNLIMITED, 1_000).elect(A, 0, A, B, C);
+    scenario.settle();
+    RecordBatchBuilder odd = new RecordBatchBuilder(Compression.NONE, 64);
+    odd.append(WRITTEN_AT * 1_000, null, ByteBuffer.allocate(LARGE), List.of());
+    scenario.produce(A, Acks.ALL, odd.build(0, -1));
+    write(5);
+
+    checkRetention(A, WRITTEN_AT + 1_001);
+    scenario.settle();
+
+    assertEquals(a.end(), a.start());
+  }
+
+  @Test
+  void retention_never_goes_beyond_the_high_watermark() {
+    scenario.holdController();
+    scenario.keeping(1, 1).elect(A, 0, A, B, C);
+    scenario.settle();
+    write(2);
+    scenario.isolate(B);
+    scenario.produce(A, Acks.LEADER, "not committed");
+    scenario.settle();
+
+    checkRetention(A, Long.MAX_VALUE);
+    scenario.settle();
+
+    assertEquals(2, a.highWatermark());
+    assertEquals(2, a.start());
+  }
+
+  @Test
+  void no_records_are_deleted_without_retention_or_by_a_follower_on_its_own() {
+    scenario
+        .keeping(ReplicaTopicConfig.UNLIMITED, ReplicaTopicConfig.UNLIMITED)
+        .elect(A, 0, A, B, C);
+    scenario.settle();
+    write(3);
+    checkRetention(A, Long.MAX_VALUE);
+    scenario.settle();
+    assertEquals(0, a.start());
+
+    scenario.keeping(1, 1).elect(A, 0, A, B, C);
+    checkRetention(B, Long.MAX_VALUE);
+    scenario.settle();
+
+    assertEquals(0, b.start());
+  }
+
+  @Test
+  void a_new_log_start_is_written_after_the_pending_append() {
+    scenario.keeping(ReplicaTopicConfig.UNLIMITED, 1).elect(A, 0, A);
+    scenario.settle();
+    write(1);
+    scenario.produce(A, Acks.LEADER, "in flight");
+
+    checkRetention(A, Long.MAX_VALUE);
+    scenario.produce(A, Acks.LEADER, "behind it");
+    scenario.settle();
+
+    assertEquals(1, a.start());
+    assertEquals(3, a.end());
+  }
+
+  @Test
+  void a_follower_adopts_the_leader_log_start_at_once_because_it_is_committed() {
+    a.upTo(10, 0).withHighWatermark(10).with(new LogStartAdvanced(8));
+    b.upTo(10, 0).withHighWatermark(5);
+    scenario.elect(A, 1, A, B);
+    scenario.persisted(A);
+    scenario.deliver(scenario.intercept(p -> p.from() == B));
+    scenario.deliver(scenario.intercept(p -> p.to() == B));
+    assertTrue(b.disk.isWriting());
+
+    scenario.persisted(B);
+
+    assertEquals(8, b.start());
+    assertEquals(10, b.highWatermark());
+  }
+
+  @Test
+  void delete_records_is_answered_when_the_new_log_start_is_durable() {
+    scenario.elect(A, 0, A, B, C);
+    scenario.settle();
+    write(4);
+    scenario.holdDisks();
+
+    long deletion = scenario.deleteBefore(A, 3);
+    assertNull(scenario.deletion(deletion));
+    scenario.releaseDisks();
+    scenario.settle();
+
+    assertEquals(3, scenario.deletion(deletion).logStartOffset());
+    assertEquals(3, b.start());
+    long below = scenario.read(A, 2, 0);
+    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.fetchedBy(below).error());
+  }
+
+  @Test
+  void offset_minus_one_deletes_all_committed_records_and_a_repeated_deletion_succeeds() {
+    scenario.elect(A, 0, A, B, C);
+    scenario.settle();
+    write(2);
+
+    long all = scenario.deleteBefore(A, -1);
+    scenario.settle();
+    long again = scenario.deleteBefore(A, 1);
+
+    assertEquals(2, scenario.deletion(all).logStartOffset());
+    assertEquals(2, scenario.deletion(again).logStartOffset());
+  }
+
+  @Test
+  void deleted_records_do_not_come_back_with_the_next_leader() {
+    scenario.elect(A, 0, A, B);
+    scenario.settle();
+    write(4);
+    scenario.isolate(B);
+
+    long deletion = scenario.deleteBefore(A, 3);
+    scenario.settle();
+    assertNull(scenario.deletion(deletion));
+    scenario.heal(B);
+    scenario.pass(ReplicaSettings.DEFAULT.requestTimeoutMs() + ReplicaSettings.IDLE_WAIT_MAX_MS);
+    scenario.settle();
+
+    assertEquals(3, scenario.deletion(deletion).logStartOffset());
+    assertEquals(3, b.start());
+  }
+
+  @Test
+  void uncommitted_records_cannot_be_deleted() {
+    scenario.elect(A, 0, A, B, C);
+    scenario.settle();
+    write(1);
+
+    long beyond = scenario.deleteBefore(A, 2);
+    long elsewhere = scenario.deleteBefore(B, 1);
+    scenario.pump();
+
+    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.deletion(beyond).error());
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.deletion(elsewhere).error());
+    assertEquals(0, a.start());
+  }
+
+  @Test
+  void a_deletion_under_way_fails_when_leadership_ends() {
+    scenario.elect(A, 0, A, B, C);
+    scenario.settle();
+    write(1);
+    scenario.holdDisks();
+    long deletion = scenario.deleteBefore(A, 1);
+
+    scenario.elect(B, 1, A, B, C);
+
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.deletion(deletion).error());
+  }
+
+  @Test
+  void the_earliest_offset_is_the_log_s_start() {
+    a.upTo(10, 0).withHighWatermark(10).with(new LogStartAdvanced(4));
+    scenario.elect(A, 1, A);
+    scenario.settle();
+
+    assertEquals(4, scenario.list(A, Position.EARLIEST, -1).offset());
+  }
+
+  @Test
+  void the_first_record_of_a_time_is_found_below_the_high_watermark() {
+    a.upTo(10, 0).withHighWatermark(10).with(new LogStartAdvanced(4));
+    scenario.elect(A, 1, A);
+    scenario.settle();
+
+    ListOffsetsResponse found = scenario.list(A, Position.AT_TIME, WRITTEN_AT);
+    assertEquals(4, found.offset());
+    assertEquals(WRITTEN_AT, found.timestamp());
+    ListOffsetsResponse none = scenario.list(A, Position.AT_TIME, WRITTEN_AT + 1);
+    assertEquals(ErrorCode.NONE, none.error());
+    assertEquals(-1, none.offset());
+  }
+
+  @Test
+  void s19_a_new_leader_reports_no_timestamp_miss_until_its_high_watermark_is_current() {
+    a.upTo(2, 0).upTo(5, 0).withHighWatermark(2);
+    b.upTo(5, 0).withHighWatermark(5);
+    scenario.elect(A, 1, A, B);
+    scenario.persisted(A);
+
+    assertEquals(0, scenario.list(A, Position.AT_TIME, WRITTEN_AT).offset());
+    ListOffsetsResponse unknown = scenario.list(A, Position.AT_TIME, WRITTEN_AT + 1);
+    assertEquals(ErrorCode.OFFSET_NOT_AVAILABLE, unknown.error());
+    scenario.settle();
+
+    assertEquals(ErrorCode.NONE, scenario.list(A, Position.AT_TIME, WRITTEN_AT + 1).error());
+  }
+}

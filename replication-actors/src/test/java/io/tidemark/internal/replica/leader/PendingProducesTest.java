@@ -1,0 +1,429 @@
+package io.tidemark.internal.replica.leader;
+
+import static io.tidemark.internal.replica.ScenarioBatches.batch;
+import static io.tidemark.internal.replica.ScenarioBatches.batchOf;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.replica.ScenarioBatches;
+import io.tidemark.internal.replica.ScenarioReplica;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replica.model.ReplicaMemoryAccount;
+import io.tidemark.internal.replication.ReplicaScenario;
+import io.tidemark.internal.replication.ReplicaSettings;
+import java.nio.ByteBuffer;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A leader's writes, with the only follower's fetches in the test's hands. */
+class PendingProducesTest {
+  private static final int A = 1;
+  private static final int B = 2;
+  private static final long PRODUCER = 9;
+
+  private ReplicaScenario scenario = new ReplicaScenario(A, B);
+  private ScenarioReplica a = scenario.replica(A);
+
+  @BeforeEach
+  void lead() {
+    scenario.holdController();
+    scenario.elect(A, 0, A, B);
+    scenario.crash(B);
+    scenario.pump();
+  }
+
+  private long write(Acks acks, int sequence, String... values) {
+    return scenario.produce(A, acks, batchOf(PRODUCER, 0, sequence, values));
+  }
+
+  private void refusedOnce(int sequence) {
+    assertEquals(
+        ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(write(Acks.LEADER, sequence, "m")));
+  }
+
+  private void followerHas(long offset) {
+    scenario.fetchAs(B, A, offset, 0);
+  }
+
+  private long offsetOf(long token) {
+    assertEquals(ErrorCode.NONE, scenario.errorOf(token));
+    return scenario.answerTo(token).baseOffset();
+  }
+
+  @Test
+  void without_acks_the_leader_responds_before_the_disk_write() {
+    long taken = scenario.produce(A, Acks.NONE, "m");
+
+    assertEquals(0, a.end());
+    assertEquals(ErrorCode.NONE, scenario.errorOf(taken));
+    scenario.pump();
+    assertEquals(1, a.end());
+  }
+
+  @Test
+  void with_the_leaders_ack_the_answer_comes_when_its_log_has_it() {
+    long written = scenario.produce(A, Acks.LEADER, "m");
+    assertNull(scenario.answerTo(written));
+
+    scenario.persisted(A);
+
+    assertEquals(0, offsetOf(written));
+  }
+
+  @Test
+  void with_all_acks_the_answer_comes_when_the_followers_have_it() {
+    long written = scenario.produce(A, Acks.ALL, "m");
+    scenario.pump();
+    assertNull(scenario.answerTo(written));
+
+    followerHas(1);
+
+    assertEquals(0, offsetOf(written));
+  }
+
+  @Test
+  void writes_that_come_while_the_disk_is_busy_are_one_event() {
+    scenario.produce(A, Acks.LEADER, "first");
+    scenario.produce(A, Acks.LEADER, "second");
+    scenario.produce(A, Acks.LEADER, "third");
+    long before = a.disk.state().sequenceNr();
+
+    scenario.pump();
+
+    assertEquals(before + 2, a.disk.state().sequenceNr());
+    assertEquals(3, a.end());
+  }
+
+  @Test
+  void a_repeat_of_a_batch_in_flight_appends_nothing() {
+    long first = write(Acks.LEADER, 0, "m");
+    long repeat = write(Acks.LEADER, 0, "m");
+
+    scenario.pump();
+
+    assertEquals(1, a.end());
+    assertEquals(0, offsetOf(first));
+    assertEquals(0, offsetOf(repeat));
+  }
+
+  @Test
+  void a_repeat_of_a_gathered_batch_appends_nothing() {
+    write(Acks.LEADER, 0, "in flight");
+    write(Acks.LEADER, 1, "gathered");
+    long repeat = write(Acks.LEADER, 1, "gathered");
+
+    scenario.pump();
+
+    assertEquals(2, a.end());
+    assertEquals(1, offsetOf(repeat));
+  }
+
+  @Test
+  void a_repeat_of_a_durable_batch_is_not_acknowledged_before_all_have_it() {
+    write(Acks.ALL, 0, "m");
+    scenario.pump();
+    long repeat = write(Acks.ALL, 0, "m");
+    scenario.pump();
+    assertNull(scenario.answerTo(repeat));
+
+    followerHas(1);
+
+    assertEquals(0, offsetOf(repeat));
+    assertEquals(1, a.end());
+  }
+
+  @Test
+  void the_last_five_batches_of_a_producer_are_known() {
+    for (int sequence = 0; sequence < 9; sequence++) {
+      write(Acks.LEADER, sequence, "m");
+      scenario.pump();
+      followerHas(sequence + 1);
+    }
+
+    assertEquals(4, offsetOf(write(Acks.LEADER, 4, "m")));
+    assertEquals(9, a.end());
+  }
+
+  @Test
+  void a_gap_is_refused() {
+    write(Acks.LEADER, 0, "m");
+
+    assertEquals(
+        ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, scenario.errorOf(write(Acks.LEADER, 2, "m")));
+  }
+
+  @Test
+  void a_batch_that_has_overtaken_the_first_one_of_its_producer_does_not_lock_it_out() {
+    long early = write(Acks.LEADER, 1, "second");
+    long first = write(Acks.LEADER, 0, "first");
+    long second = write(Acks.LEADER, 1, "second");
+    scenario.pump();
+
+    assertEquals(0, offsetOf(first));
+    assertEquals(1, offsetOf(second));
+    assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(early));
+  }
+
+  @Test
+  void an_unknown_producer_begins_with_the_lowest_sequence_that_it_repeats() {
+    write(Acks.LEADER, 42, "m");
+    write(Acks.LEADER, 41, "m");
+    assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(write(Acks.LEADER, 42, "m")));
+    long written = write(Acks.LEADER, 41, "m");
+    scenario.pump();
+
+    assertEquals(0, offsetOf(written));
+  }
+
+  private void leadWithoutTheFirstRecords(int minInsync) {
+    scenario = new ReplicaScenario(A, B).minInsync(minInsync);
+    scenario.replica(A).startingAt(7);
+    scenario.holdController();
+    scenario.elect(A, 0, A);
+    scenario.crash(B);
+    scenario.pump();
+  }
+
+  @Test
+  void a_leader_that_never_had_a_producers_batches_takes_its_next_one_at_once() {
+    leadWithoutTheFirstRecords(1);
+    long next = write(Acks.LEADER, 7, "m");
+    scenario.pump();
+
+    assertEquals(7, offsetOf(next));
+  }
+
+  @Test
+  void a_replica_that_began_after_a_deletion_tells_new_producers_from_earlier_ones() {
+    scenario.elect(A, 1, A);
+    scenario.pump();
+    write(Acks.LEADER, 0, "deleted");
+    scenario.pump();
+    scenario.deleteBefore(A, 1);
+    scenario.pump();
+    scenario.restart(B);
+    scenario.settle();
+    scenario.elect(B, 2, B);
+    scenario.pump();
+
+    long overtaking = scenario.produce(B, Acks.LEADER, batchOf(PRODUCER + 1, 0, 1, "second"));
+    long next = scenario.produce(B, Acks.LEADER, batchOf(PRODUCER, 0, 1, "next"));
+    scenario.pump();
+
+    assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(overtaking));
+    assertEquals(1, offsetOf(next));
+  }
+
+  @Test
+  void such_a_leader_lets_no_batch_overtake_one_that_it_has_refused() {
+    leadWithoutTheFirstRecords(2);
+    assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(write(Acks.ALL, 7, "m")));
+    refusedOnce(8);
+    long retry = write(Acks.LEADER, 7, "m");
+    scenario.pump();
+
+    assertEquals(7, offsetOf(retry));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {A, B})
+  void a_batch_that_was_refused_before_the_leader_began_is_not_overtaken(int leader) {
+    leadWithoutTheFirstRecords(1);
+    scenario.elect(leader, 1, leader);
+    assertTrue(scenario.errorOf(write(Acks.LEADER, 0, "m")).isRetriable());
+    scenario.elect(A, 2, A);
+    scenario.pump();
+    long early = write(Acks.LEADER, 1, "m");
+    long retry = write(Acks.LEADER, 0, "m");
+    scenario.pump();
+
+    assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(early));
+    assertEquals(7, offsetOf(retry));
+  }
+
+  @Test
+  void a_producer_that_gives_up_its_refused_batch_is_not_locked_out() {
+    refusedOnce(5);
+    scenario.pass(6_000);
+    refusedOnce(6);
+    scenario.pass(6_000);
+    refusedOnce(6);
+    long retry = write(Acks.LEADER, 6, "m");
+    scenario.pump();
+
+    assertEquals(0, offsetOf(retry));
+  }
+
+  @Test
+  void sequence_numbers_wrap_to_zero_after_the_maximum() {
+    refusedOnce(Integer.MAX_VALUE - 1);
+    write(Acks.LEADER, Integer.MAX_VALUE - 1, "last but one", "last");
+    long wrapped = write(Acks.LEADER, 0, "first again");
+    scenario.pump();
+
+    assertEquals(2, offsetOf(wrapped));
+  }
+
+  @Test
+  void a_batch_may_span_the_sequence_wraparound() {
+    refusedOnce(Integer.MAX_VALUE);
+    write(Acks.LEADER, Integer.MAX_VALUE, "last", "first again");
+    long next = write(Acks.LEADER, 1, "second");
+    scenario.pump();
+
+    assertEquals(2, offsetOf(next));
+  }
+
+  @Test
+  void an_older_producer_epoch_is_refused_and_a_newer_one_starts_at_zero() {
+    write(Acks.LEADER, 0, "m");
+    long late = scenario.produce(A, Acks.LEADER, batchOf(PRODUCER, 1, 1, "not the first"));
+    long first = scenario.produce(A, Acks.LEADER, batchOf(PRODUCER, 1, 0, "the first"));
+    scenario.pump();
+    long older = write(Acks.LEADER, 1, "of epoch 0");
+
+    assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, scenario.errorOf(late));
+    assertEquals(1, offsetOf(first));
+    assertEquals(ErrorCode.INVALID_PRODUCER_EPOCH, scenario.errorOf(older));
+  }
+
+  @Test
+  void the_backlog_of_unwritten_bytes_is_bounded() {
+    scenario =
+        new ReplicaScenario(
+            new ReplicaSettings(1 << 20, 500, 1, 30_000, 2_000, 50, 2_000, 30_000), A);
+    a = scenario.replica(A);
+    scenario.elect(A, 0, A);
+    scenario.pump();
+    String large = "x".repeat(1_500);
+    scenario.produce(A, Acks.LEADER, large);
+
+    long refused = scenario.produce(A, Acks.LEADER, large);
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, scenario.errorOf(refused));
+    scenario.pump();
+    long accepted = scenario.produce(A, Acks.LEADER, large);
+    scenario.pump();
+
+    assertEquals(1, offsetOf(accepted));
+  }
+
+  private void leadWithMemory(long bytes) {
+    a.core.countIn(new ReplicaMemoryAccount(new MemoryBudget(bytes), "orders"));
+    scenario.elect(A, 1, A);
+    scenario.pump();
+  }
+
+  @Test
+  void the_nodes_memory_also_bounds_the_unwritten_bytes() {
+    leadWithMemory(10_000);
+    write(Acks.LEADER, 0, "x".repeat(1_500));
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, scenario.errorOf(write(Acks.LEADER, 1, "m")));
+
+    scenario.pump();
+    long accepted = write(Acks.LEADER, 1, "m");
+    scenario.pump();
+    assertEquals(1, offsetOf(accepted));
+  }
+
+  @Test
+  void without_memory_only_known_producers_write() {
+    leadWithMemory(20_000);
+    long last = 0;
+    for (int producer = 0; producer < 40; producer++) {
+      last = scenario.produce(A, Acks.LEADER, batchOf(producer, 0, 0, "m"));
+      scenario.pump();
+    }
+    long known = write(Acks.LEADER, 1, "m");
+    scenario.pump();
+
+    assertEquals(ErrorCode.MEMORY_FULL, scenario.errorOf(last));
+    assertEquals(ErrorCode.NONE, scenario.errorOf(known));
+  }
+
+  private ErrorCode firstWriteOf(int producer) {
+    long write = scenario.produce(A, Acks.LEADER, batchOf(producer, 0, 0, "m"));
+    scenario.pump();
+    return scenario.errorOf(write);
+  }
+
+  private void passHours(int hours) {
+    for (int i = 0; i < hours; i++) {
+      scenario.pass(3_600_000);
+      scenario.pump();
+    }
+  }
+
+  @Test
+  void a_day_of_silence_makes_room_for_new_producers_and_spares_the_others() {
+    leadWithMemory(20_000);
+    for (int producer = 100; producer < 140; producer++) {
+      firstWriteOf(producer);
+    }
+    passHours(24);
+    assertEquals(ErrorCode.MEMORY_FULL, firstWriteOf(200));
+    scenario.produce(A, Acks.LEADER, batchOf(100, 0, 1, "m"));
+    passHours(1);
+
+    assertEquals(ErrorCode.NONE, firstWriteOf(200));
+    assertEquals(Set.of(100L, 200L), a.core.log().producers().asMap().keySet());
+    long resumed = scenario.produce(A, Acks.LEADER, batchOf(101, 0, 1, "m"));
+    scenario.pump();
+    assertEquals(ErrorCode.NONE, scenario.errorOf(resumed));
+  }
+
+  @Test
+  void with_enough_memory_no_producer_expires() {
+    leadWithMemory(1 << 20);
+    for (int producer = 100; producer < 140; producer++) {
+      firstWriteOf(producer);
+    }
+    passHours(50);
+
+    assertEquals(40, a.core.log().producers().asMap().size());
+  }
+
+  @Test
+  void two_batches_in_one_request_are_refused() {
+    ByteBuffer both = ScenarioBatches.joined(batch("a"), batch("b"));
+
+    assertEquals(ErrorCode.INVALID_REQUEST, scenario.errorOf(scenario.produce(A, Acks.ALL, both)));
+  }
+
+  @Test
+  void a_write_that_the_followers_do_not_confirm_ends_as_unknown() {
+    long written = scenario.produce(A, Acks.ALL, "m");
+    scenario.pump();
+
+    scenario.pass(30_000);
+
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, scenario.errorOf(written));
+  }
+
+  @Test
+  void a_write_whose_disk_fails_ends_as_unknown_and_the_replica_leads_no_more() {
+    long written = scenario.produce(A, Acks.LEADER, "m");
+
+    scenario.input(A, new ReplicaInput.LogFailed());
+    scenario.tell(A);
+
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.errorOf(written));
+    long after = scenario.produce(A, Acks.LEADER, "m");
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.errorOf(after));
+  }
+
+  @Test
+  void nothing_is_written_before_the_epochs_own_entry_is_durable() {
+    scenario.elect(A, 1, A, B);
+
+    long early = scenario.produce(A, Acks.LEADER, "m");
+
+    assertEquals(ErrorCode.LEADER_NOT_AVAILABLE, scenario.errorOf(early));
+  }
+}

@@ -1,0 +1,54 @@
+package io.tidemark.internal.replication;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.replica.ScenarioBatches;
+import io.tidemark.internal.replication.follower.FollowerCore;
+import io.tidemark.internal.retry.RequestIdGenerator;
+import org.junit.jupiter.api.Test;
+
+/** A follower with five records, two of them committed, whose leader's log starts at 20. */
+class FollowerRestartTest {
+  private final ReplicaStep step = new ReplicaStep(0);
+  private final LogWriter writer =
+      new LogWriter(
+          LogState.EMPTY
+              .apply(new LogEvent.BatchesAppended(ScenarioBatches.numbered(0, 0, 2), 0))
+              .apply(new LogEvent.BatchesAppended(ScenarioBatches.numbered(0, 2, 3), 2))
+              .apply(new LogEvent.CleaningStarted(false)));
+  private final FollowerCore follower =
+      new FollowerCore(
+          new FollowerCore.Identities(ReplicaScenario.PARTITION, 2, 1, null, 1, 3),
+          ReplicaSettings.DEFAULT,
+          writer,
+          2,
+          new RequestIdGenerator(0));
+
+  @Test
+  void the_end_of_a_cleaning_pass_commits_no_record_of_a_log_that_is_about_to_restart() {
+    writer.write(new LogEvent.CleaningStopped(), step);
+    follower.start(step);
+    follower.fetchAnswered(
+        lastRequest(), FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 1, 3), step);
+    follower.offsetsForLeaderEpochAnswered(
+        lastRequest(), new OffsetsForLeaderEpochResponse(ErrorCode.NONE, -1, -1, 20, 30), step);
+
+    assertEquals(2, highWatermarkAfter(new LogEvent.CleaningStopped()));
+    assertEquals(20, highWatermarkAfter(new LogEvent.LogRestarted(20)));
+  }
+
+  private long lastRequest() {
+    return ((ReplicaEffect.Send) step.effects().get(step.effects().size() - 1)).requestId();
+  }
+
+  private long highWatermarkAfter(LogEvent event) {
+    assertEquals(event, writer.persisted(writer.log().apply(event), step));
+    follower.persisted(step);
+    return follower.highWatermark();
+  }
+}

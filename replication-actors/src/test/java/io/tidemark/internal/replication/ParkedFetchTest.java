@@ -1,0 +1,135 @@
+package io.tidemark.internal.replication;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replication.ReplicaScenario.Packet;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A partition that was idle for two minutes, which is far beyond the lag time. */
+class ParkedFetchTest {
+  private static final int LEADER = 1;
+  private static final int FOLLOWER = 2;
+  private static final long SILENCE_MS = ReplicaSettings.DEFAULT.requestTimeoutMs();
+
+  private final ReplicaScenario scenario = new ReplicaScenario(LEADER, FOLLOWER).keeping(-1, 1);
+  private final List<Packet> sent = new ArrayList<>();
+
+  @BeforeEach
+  void idle() {
+    scenario.elect(LEADER, 0, LEADER, FOLLOWER);
+    scenario.pump();
+    scenario.produce(LEADER, Acks.ALL, "first");
+    passSeconds(120);
+    scenario.onSend = sent::add;
+  }
+
+  private void passSeconds(int seconds) {
+    for (int i = 0; i < 4 * seconds; i++) {
+      scenario.pump();
+      scenario.pass(250);
+    }
+    scenario.pump();
+  }
+
+  private void loseNext(Predicate<Packet> which) {
+    while (scenario.network.stream().noneMatch(which)) {
+      if (scenario.network.isEmpty()) {
+        scenario.pass(1_000);
+      } else {
+        scenario.deliver(scenario.network.poll());
+      }
+    }
+    scenario.intercept(which);
+  }
+
+  @Test
+  void an_idle_partition_has_one_fetch_in_five_minutes_and_no_other_deadline() {
+    long soonest = scenario.now() + 120_000 * ReplicaScenario.MS;
+    assertTrue(scenario.replica(LEADER).core.nextDeadline(scenario.now()) > soonest);
+    assertTrue(scenario.replica(FOLLOWER).core.nextDeadline(scenario.now()) > soonest);
+
+    passSeconds(3_600);
+
+    assertEquals(2 * 12, sent.size());
+  }
+
+  @Test
+  void the_next_write_is_committed_without_any_wait() {
+    long write = scenario.produce(LEADER, Acks.ALL, "second");
+    scenario.pump();
+
+    assertEquals(ErrorCode.NONE, scenario.errorOf(write));
+  }
+
+  @Test
+  void a_follower_lags_from_the_first_record_that_it_lacks_and_not_from_its_last_fetch() {
+    scenario.isolate(FOLLOWER);
+    scenario.produce(LEADER, Acks.LEADER, "second");
+
+    passSeconds(29);
+    assertEquals(List.of(LEADER, FOLLOWER), scenario.state().isr());
+    passSeconds(17);
+    assertEquals(List.of(LEADER), scenario.state().isr());
+  }
+
+  @Test
+  void after_a_lost_fetch_the_next_write_wakes_the_follower_at_once() {
+    loseNext(it -> it.asks(FetchRequest.class));
+    passSeconds(60);
+
+    long write = scenario.produce(LEADER, Acks.ALL, "second");
+    scenario.settle();
+
+    assertEquals(ErrorCode.NONE, scenario.errorOf(write));
+  }
+
+  @Test
+  void after_a_lost_answer_and_a_lost_wake_up_the_leader_tries_again() {
+    long write = scenario.produce(LEADER, Acks.ALL, "second");
+    scenario.intercept(it -> it.answers(FetchResponse.class));
+    scenario.pump();
+    scenario.pass(SILENCE_MS);
+    scenario.intercept(it -> it.asks(OffsetsForLeaderEpochRequest.class));
+    assertNull(scenario.answerTo(write));
+
+    scenario.pass(2 * SILENCE_MS);
+    scenario.pump();
+
+    assertEquals(ErrorCode.NONE, scenario.errorOf(write));
+  }
+
+  @Test
+  void a_follower_that_is_removed_from_the_isr_fetches_again_and_returns() {
+    scenario.elect(LEADER, 0, LEADER);
+    scenario.settle();
+
+    assertEquals(List.of(LEADER, FOLLOWER), scenario.state().isr());
+  }
+
+  @Test
+  void retention_reaches_the_follower_at_once() {
+    scenario.input(LEADER, new ReplicaInput.CheckRetention(Long.MAX_VALUE / 2, false));
+    scenario.pump();
+
+    assertEquals(1, scenario.replica(FOLLOWER).start());
+  }
+
+  @Test
+  void a_question_for_the_latest_offset_leaves_the_fetch_parked() {
+    assertEquals(1, scenario.latest(LEADER).offset());
+
+    assertTrue(sent.stream().noneMatch(it -> it.asks(FetchRequest.class)));
+  }
+}

@@ -1,0 +1,585 @@
+package io.tidemark.internal.replication;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.log.compaction.BatchSource;
+import io.tidemark.internal.log.compaction.CleanerProgress;
+import io.tidemark.internal.log.compaction.LogCleaner;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
+import io.tidemark.internal.protocol.controller.ControllerRequest.IsrMember;
+import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.CompactRequest;
+import io.tidemark.internal.protocol.replica.CompactResponse;
+import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
+import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.replica.ScenarioBatches;
+import io.tidemark.internal.replica.ScenarioReplica;
+import io.tidemark.internal.replica.model.PartitionView;
+import io.tidemark.internal.replica.model.PartitionView.Peer;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replica.model.ReplicaTopicConfig;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * Replicas of one partition with disks, network, controller and clock in the test's hands. Nothing
+ * happens by itself: {@link #settle} lets everything run that is not held back.
+ */
+public final class ReplicaScenario {
+  public static final PartitionId PARTITION = new PartitionId(new UUID(7, 7), 0);
+  public static final long MS = ReplicaSettings.NANOS_PER_MS;
+  private static final int SETTLE_MS = 250;
+  private static final int MAX_STEPS = 10_000;
+
+  /** A message between replicas. */
+  public record Packet(int from, int to, ReplicaInput input) {
+    public boolean asks(Class<? extends ReplicaRequest<?>> type) {
+      return input instanceof ReplicaInput.Asked ask && type.isInstance(ask.request());
+    }
+
+    public boolean answers(Class<? extends ReplicaResponse> type) {
+      return input instanceof ReplicaInput.Answered answer && type.isInstance(answer.response());
+    }
+
+    public FetchRequest fetch() {
+      return (FetchRequest) ((ReplicaInput.Asked) input).request();
+    }
+
+    /** Of the request that this answers. */
+    public long requestId() {
+      return ((ReplicaInput.Answered) input).requestId();
+    }
+  }
+
+  /** An ISR that a leader wants. */
+  public record Proposal(int from, ReplicaEffect.ProposeIsr effect) {
+    public List<Integer> isr() {
+      return effect.request().isr().stream().map(IsrMember::brokerId).toList();
+    }
+  }
+
+  private record Requester(int replica, long requestId) {}
+
+  public final Deque<Packet> network = new ArrayDeque<>();
+  public final Deque<Proposal> proposals = new ArrayDeque<>();
+  public Consumer<Packet> onSend = packet -> {};
+  private final Map<Integer, ScenarioReplica> replicas = new LinkedHashMap<>();
+  private final Map<Long, Requester> pendingRequests = new HashMap<>();
+  private final Map<Long, ReplicaResponse> answers = new HashMap<>();
+  private final Map<List<Integer>, Requester> kept = new HashMap<>();
+  private final ReplicaSettings settings;
+  private PartitionState state;
+  private ReplicaTopicConfig topic = ReplicaTopicConfig.keepingAll(1, 1 << 20);
+  private boolean controllerHolds;
+  private boolean disksHold;
+
+  /** Whether cleaners wait for {@link #stepCleaner}. */
+  public boolean cleanersHold;
+
+  /** Gets each effect first, and returns whether it has carried it out. */
+  public BiPredicate<ScenarioReplica, ReplicaEffect> shell = (replica, effect) -> false;
+
+  private long nextToken = 1;
+  private long now = 1_000 * MS;
+
+  public ReplicaScenario(int... ids) {
+    this(ReplicaSettings.DEFAULT, ids);
+  }
+
+  /** The epoch of the last unclean election. */
+  public int uncleanEpoch;
+
+  public ReplicaScenario(ReplicaSettings settings, int... ids) {
+    this.settings = settings;
+    List<Integer> assignment = new ArrayList<>();
+    for (int id : ids) {
+      replicas.put(id, new ScenarioReplica(id));
+      assignment.add(id);
+    }
+    state = new PartitionState(assignment, assignment, List.of(), -1, -1, 0, false);
+  }
+
+  public ReplicaScenario minInsync(int replicasInSync) {
+    topic = ReplicaTopicConfig.keepingAll(replicasInSync, 1 << 20);
+    return this;
+  }
+
+  public ReplicaScenario keeping(long bytes, long millis) {
+    topic = new ReplicaTopicConfig(1, 1 << 20, bytes, millis, ReplicaTopicConfig.UNLIMITED, false);
+    return this;
+  }
+
+  public ReplicaScenario ruledBy(ReplicaTopicConfig rules) {
+    topic = rules;
+    return this;
+  }
+
+  public ScenarioReplica replica(int id) {
+    return replicas.get(id);
+  }
+
+  public PartitionState state() {
+    return state;
+  }
+
+  public long now() {
+    return now;
+  }
+
+  /**
+   * The controller (re)writes the leader and the ISR; each running, connected replica learns of it.
+   */
+  public void elect(int leader, int leaderEpoch, Integer... isr) {
+    decide(leader, leaderEpoch, isr);
+    sendViews();
+  }
+
+  /** Like {@link #elect}, but no replica has learned of it yet. */
+  public void decide(int leader, int leaderEpoch, Integer... isr) {
+    state =
+        new PartitionState(
+            state.replicas(),
+            List.of(isr),
+            List.of(),
+            leader,
+            leaderEpoch,
+            state.partitionEpoch() + 1,
+            false);
+  }
+
+  /** Its log is the partition's from now on, whatever it lacks. */
+  public void electUncleanly(int leader, int leaderEpoch) {
+    uncleanEpoch = leaderEpoch;
+    state =
+        new PartitionState(
+            state.replicas(),
+            List.of(leader),
+            List.of(),
+            leader,
+            leaderEpoch,
+            state.partitionEpoch() + 1,
+            true);
+    sendViews();
+  }
+
+  private PartitionState withUncleanEpoch() {
+    return new PartitionState(
+        state.replicas(),
+        state.isr(),
+        state.elr(),
+        state.leader(),
+        state.leaderEpoch(),
+        state.partitionEpoch(),
+        state.recovering(),
+        state.adding(),
+        state.removing(),
+        state.offline(),
+        uncleanEpoch,
+        false);
+  }
+
+  /** The replica leaves the ISR for the ELR: it has all that is committed. */
+  public void eligible(int id) {
+    List<Integer> isr = state.isr().stream().filter(member -> member != id).toList();
+    state =
+        new PartitionState(
+            state.replicas(),
+            isr,
+            List.of(id),
+            state.leader(),
+            state.leaderEpoch(),
+            state.partitionEpoch() + 1,
+            false);
+    sendViews();
+  }
+
+  public void sendViews() {
+    replicas.values().stream().filter(r -> r.core == null).forEach(this::start);
+    replicas.values().stream().filter(r -> r.up && !r.isolated).forEach(r -> tell(r.id));
+  }
+
+  public void tell(int id) {
+    input(id, new ReplicaInput.ViewChanged(view(id)));
+  }
+
+  private PartitionView view(int id) {
+    Map<Integer, Peer> peers = new HashMap<>();
+    ScenarioReplica self = replicas.get(id);
+    for (ScenarioReplica peer : replicas.values()) {
+      if (peer.id != id) {
+        peers.put(peer.id, new Peer(peer.brokerEpoch, peer.eligible, peer.rack));
+      }
+    }
+    return new PartitionView(
+        PARTITION, withUncleanEpoch(), self.brokerEpoch, self.rack, topic, peers);
+  }
+
+  private void start(ScenarioReplica replica) {
+    replica.newCore(PARTITION, settings);
+    input(replica.id, new ReplicaInput.LogRecovered(replica.disk.state()));
+  }
+
+  public void crash(int id) {
+    ScenarioReplica replica = replicas.get(id);
+    replica.up = false;
+    replica.disk.crash();
+    network.removeIf(packet -> packet.to() == id || packet.from() == id);
+  }
+
+  /** A new incarnation on what the disk holds. */
+  public void restart(int id) {
+    replicas.get(id).brokerEpoch++;
+    start(replicas.get(id));
+    sendViews();
+  }
+
+  public void isolate(int id) {
+    replicas.get(id).isolated = true;
+  }
+
+  public void heal(int id) {
+    replicas.get(id).isolated = false;
+    tell(id);
+  }
+
+  public void holdController() {
+    controllerHolds = true;
+  }
+
+  public void releaseController() {
+    controllerHolds = false;
+  }
+
+  public void holdDisks() {
+    disksHold = true;
+  }
+
+  public void releaseDisks() {
+    disksHold = false;
+  }
+
+  public void input(int id, ReplicaInput input) {
+    ScenarioReplica replica = replicas.get(id);
+    if (replica.up) {
+      replica.core.on(input, now).forEach(effect -> perform(replica, effect));
+    }
+  }
+
+  private void perform(ScenarioReplica replica, ReplicaEffect effect) {
+    if (shell.test(replica, effect)) {
+      return;
+    }
+    if (effect instanceof ReplicaEffect.Persist persist) {
+      replica.disk.begin(persist.event());
+    } else if (effect instanceof ReplicaEffect.Send send) {
+      pendingRequests.put(nextToken, new Requester(replica.id, send.requestId()));
+      transmit(replica.id, send.to(), asked(nextToken++, send.request(), false));
+    } else if (effect instanceof ReplicaEffect.Answer answer) {
+      answered(replica.id, answer.token(), answer.response());
+    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
+      ByteBuffer records =
+          replica.disk.read(read.log(), read.from(), read.limit(), read.maxBytes());
+      answered(replica.id, read.token(), read.answerWith(records));
+      if (read.throttled()) {
+        input(replica.id, new ReplicaInput.RecordsSent(records.remaining()));
+      }
+    } else if (effect instanceof ReplicaEffect.FindAndAnswer find) {
+      answered(replica.id, find.token(), replica.disk.find(find));
+    } else if (effect instanceof ReplicaEffect.KeepFetch fetch) {
+      kept.put(List.of(replica.id, fetch.follower()), pendingRequests.get(fetch.token()));
+    } else if (effect instanceof ReplicaEffect.Push push) {
+      long id = kept.get(List.of(replica.id, push.follower())).requestId();
+      transmit(replica.id, push.follower(), new ReplicaInput.Answered(id, push.response()));
+    } else if (effect instanceof ReplicaEffect.ProposeIsr propose) {
+      proposals.add(new Proposal(replica.id, propose));
+    } else if (effect instanceof ReplicaEffect.CheckRetention) {
+      input(replica.id, new ReplicaInput.CheckRetention(now / ReplicaSettings.NANOS_PER_MS, false));
+    } else if (effect instanceof ReplicaEffect.CheckCompaction) {
+      input(
+          replica.id,
+          new ReplicaInput.CheckCompaction(wallClockMs(), replica.space, new UUID(1, 2)));
+    } else if (effect instanceof ReplicaEffect.Clean clean) {
+      replica.cleaning = clean.cleaner();
+    } else if (effect instanceof ReplicaEffect.Report report) {
+      if (report.warning()) {
+        replica.warnings.add(report.message());
+      }
+    }
+  }
+
+  private static ReplicaInput asked(long token, ReplicaRequest<?> request, boolean internal) {
+    return new ReplicaInput.Asked(token, request, internal, ScenarioBatches.TIMESTAMP);
+  }
+
+  public void answered(int from, long token, ReplicaResponse response) {
+    Requester caller = pendingRequests.remove(token);
+    if (caller == null) {
+      answers.put(token, response);
+    } else {
+      transmit(from, caller.replica(), new ReplicaInput.Answered(caller.requestId(), response));
+    }
+  }
+
+  private void transmit(int from, int to, ReplicaInput input) {
+    if (!replicas.get(from).isolated && !replicas.get(to).isolated) {
+      Packet packet = new Packet(from, to, input);
+      onSend.accept(packet);
+      network.add(packet);
+    }
+  }
+
+  /** Takes a message off the network, without delivering it. */
+  public Packet intercept(Predicate<Packet> which) {
+    Packet found = network.stream().filter(which).findFirst().orElseThrow();
+    network.remove(found);
+    return found;
+  }
+
+  public void deliver(Packet packet) {
+    input(packet.to(), packet.input());
+  }
+
+  /** Everything that can happen without time passing. */
+  public void pump() {
+    boolean busy = true;
+    for (int steps = 0; busy; steps++) {
+      if (steps > MAX_STEPS) {
+        throw new AssertionError("the replicas never come to rest: " + network);
+      }
+      busy = false;
+      for (ScenarioReplica replica : replicas.values()) {
+        if (replica.up && replica.disk.isWriting() && !disksHold) {
+          persisted(replica.id);
+          busy = true;
+        }
+        if (replica.up && replica.cleaning != null && !cleanersHold) {
+          stepCleaner(replica.id);
+          busy = true;
+        }
+      }
+      if (!network.isEmpty()) {
+        deliver(network.poll());
+        busy = true;
+      }
+      if (!proposals.isEmpty() && !controllerHolds) {
+        accept(proposals.poll());
+        busy = true;
+      }
+    }
+  }
+
+  public void stepCleaner(int id) {
+    ScenarioReplica replica = replicas.get(id);
+    LogCleaner cleaner = replica.cleaning;
+    replica.cleaning = null;
+    BatchSource source =
+        (from, limit, bytes) -> replica.disk.read(cleaner.plan().log(), from, limit, bytes);
+    CleanerProgress progress =
+        replica.cleanerFailure == null ? cleaner.step(source, wallClockMs()) : null;
+    input(id, new ReplicaInput.Cleaned(progress, replica.cleanerFailure, replica.space));
+  }
+
+  public long wallClockMs() {
+    return ScenarioBatches.TIMESTAMP + now / MS;
+  }
+
+  /** {@link #compacted} tells the answer. */
+  public long compact(int replica) {
+    return ask(replica, new CompactRequest(PARTITION, -1), false);
+  }
+
+  /** Null while there is no answer. */
+  public CompactResponse compacted(long token) {
+    return (CompactResponse) answers.get(token);
+  }
+
+  public void persisted(int id) {
+    replicas.get(id).disk.persist();
+    input(id, new ReplicaInput.LogPersisted(replicas.get(id).disk.state()));
+  }
+
+  /** A controller's decision by the rules that matter here. */
+  public void accept(Proposal proposal) {
+    AlterPartition request = proposal.effect().request();
+    if (replicas.get(proposal.from()).isolated) {
+      return;
+    }
+    if (request.leaderEpoch() != state.leaderEpoch()) {
+      answer(proposal, ErrorCode.FENCED_LEADER_EPOCH);
+    } else if (request.partitionEpoch() != state.partitionEpoch()) {
+      answer(proposal, ErrorCode.INVALID_UPDATE_VERSION);
+    } else if (!request.isr().stream().allMatch(this::isCurrent)) {
+      answer(proposal, ErrorCode.INELIGIBLE_REPLICA);
+    } else {
+      decide(state.leader(), state.leaderEpoch(), proposal.isr().toArray(new Integer[0]));
+      answer(proposal, ErrorCode.NONE);
+    }
+  }
+
+  private boolean isCurrent(IsrMember member) {
+    ScenarioReplica replica = replicas.get(member.brokerId());
+    return replica.eligible && replica.brokerEpoch == member.brokerEpoch();
+  }
+
+  public void answer(Proposal proposal, ErrorCode error) {
+    PartitionState accepted = error == ErrorCode.NONE ? state : null;
+    input(
+        proposal.from(),
+        new ReplicaInput.IsrAnswered(proposal.effect().requestId(), error, accepted));
+  }
+
+  public void pass(long millis) {
+    now += millis * MS;
+    replicas.keySet().forEach(id -> input(id, new ReplicaInput.TimePassed()));
+  }
+
+  /** Runs until nothing that was asked for is still on its way. */
+  public void settle() {
+    for (int waited = 0; waited < SETTLE_MS; waited += 5) {
+      pump();
+      pass(5);
+    }
+    pump();
+  }
+
+  public long produce(int leader, Acks acks, String... values) {
+    return produce(leader, acks, ScenarioBatches.batch(values));
+  }
+
+  public long produce(int leader, Acks acks, ByteBuffer batch) {
+    return produce(leader, acks, batch, false);
+  }
+
+  /**
+   * @param internal whether a coordinator of the leader's broker writes
+   */
+  public long produce(int leader, Acks acks, ByteBuffer batch, boolean internal) {
+    return ask(leader, new ProduceRequest(PARTITION, acks, batch), internal);
+  }
+
+  /** Null while there is no answer. */
+  public ProduceResponse answerTo(long token) {
+    return (ProduceResponse) answers.get(token);
+  }
+
+  public ErrorCode errorOf(long token) {
+    return answers.get(token).error();
+  }
+
+  /** A follower's fetch that does not wait, answered at once. */
+  public FetchResponse fetchAs(int follower, int leader, long offset, int lastEpoch) {
+    return fetch(leader, request(follower, offset, lastEpoch, 0));
+  }
+
+  public FetchRequest request(int follower, long offset, int lastEpoch, int maxWaitMs) {
+    long brokerEpoch = replicas.get(follower).brokerEpoch;
+    return new FetchRequest(
+        follower,
+        brokerEpoch,
+        null,
+        maxWaitMs,
+        1,
+        PARTITION,
+        state.leaderEpoch(),
+        offset,
+        offset,
+        lastEpoch,
+        replicas.get(follower).start(),
+        1 << 20,
+        Long.MAX_VALUE,
+        "");
+  }
+
+  public FetchResponse fetch(int leader, FetchRequest request) {
+    return fetchedBy(ask(leader, request));
+  }
+
+  /** A fetch that may wait; {@link #fetchedBy} tells the answer. */
+  public long ask(int leader, FetchRequest request) {
+    return ask(leader, request, false);
+  }
+
+  private long ask(int leader, ReplicaRequest<?> request, boolean internal) {
+    long token = nextToken++;
+    input(leader, asked(token, request, internal));
+    return token;
+  }
+
+  public FetchResponse fetchedBy(long token) {
+    return (FetchResponse) answers.get(token);
+  }
+
+  public long read(int replica, long offset, int maxWaitMs) {
+    return ask(replica, FetchRequest.reader(PARTITION, -1, offset, maxWaitMs, 1 << 20));
+  }
+
+  public long deleteBefore(int leader, long offset) {
+    return deleteBefore(leader, offset, false);
+  }
+
+  public long deleteBefore(int leader, long offset, boolean internal) {
+    return ask(leader, new DeleteRecordsRequest(PARTITION, -1, offset), internal);
+  }
+
+  /** Null while there is no answer. */
+  public DeleteRecordsResponse deletion(long token) {
+    return (DeleteRecordsResponse) answers.get(token);
+  }
+
+  public ListOffsetsResponse latest(int leader) {
+    return list(leader, ListOffsetsRequest.Position.LATEST, -1);
+  }
+
+  /** With all that the leader asks of its followers for that. */
+  public ListOffsetsResponse list(
+      int leader, ListOffsetsRequest.Position position, long timestamp) {
+    long token = askOffset(leader, position, timestamp);
+    if (!answers.containsKey(token)) {
+      pump();
+    }
+    return (ListOffsetsResponse) answers.get(token);
+  }
+
+  /** Like a leading standby that measures the round trip. {@link #listed} tells the answer. */
+  public long probe(int leader, int epoch) {
+    return ask(
+        leader,
+        new ListOffsetsRequest(PARTITION, epoch, ListOffsetsRequest.Position.LATEST, -1),
+        true);
+  }
+
+  public long askOffset(int leader, ListOffsetsRequest.Position position, long timestamp) {
+    return ask(leader, new ListOffsetsRequest(PARTITION, -1, position, timestamp), false);
+  }
+
+  /** Null while there is no answer. */
+  public ListOffsetsResponse listed(long token) {
+    return (ListOffsetsResponse) answers.get(token);
+  }
+
+  public BackupResponse holdForBackup(int leader, int epoch) {
+    var request = new BackupRequest(PARTITION, epoch, BackupRequest.Kind.HOLD, 1_000);
+    return (BackupResponse) answers.get(ask(leader, request, true));
+  }
+}

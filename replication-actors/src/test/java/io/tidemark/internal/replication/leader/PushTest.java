@@ -1,0 +1,183 @@
+package io.tidemark.internal.replication.leader;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.replica.ScenarioBatches;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replica.model.ReplicaTopicConfig;
+import io.tidemark.internal.replication.ReplicaScenario;
+import io.tidemark.internal.replication.ReplicaScenario.Packet;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The leader of an internal topic does not wait for fetches. */
+class PushTest {
+  private final ReplicaScenario cluster =
+      new ReplicaScenario(1, 2).ruledBy(new ReplicaTopicConfig(2, 1 << 20, -1, -1, -1, true));
+
+  @BeforeEach
+  void commitFirstRecord() {
+    cluster.elect(1, 1, 1, 2);
+    cluster.settle();
+    append("first");
+    cluster.settle();
+  }
+
+  @AfterEach
+  void nothingIsReported() {
+    assertEquals(List.of(), cluster.replica(2).warnings);
+  }
+
+  private long append(String value) {
+    long token = cluster.produce(1, Acks.ALL, ScenarioBatches.batch(value), true);
+    cluster.persisted(1);
+    return token;
+  }
+
+  private static int bytesOf(Packet packet) {
+    return packet.input() instanceof ReplicaInput.Answered it
+            && it.response() instanceof FetchResponse fetched
+        ? fetched.sizeInBytes()
+        : 0;
+  }
+
+  private Packet appendAndIntercept(String value) {
+    append(value);
+    return cluster.intercept(it -> bytesOf(it) > 0);
+  }
+
+  private long committed(int replica) {
+    return cluster.replica(replica).core.highWatermark();
+  }
+
+  @Test
+  void each_append_is_sent_at_once_and_only_once() {
+    List<Packet> pushes =
+        List.of(appendAndIntercept("a"), appendAndIntercept("b"), appendAndIntercept("c"));
+    cluster.onSend = it -> assertEquals(0, bytesOf(it));
+    for (int i = 0; i < pushes.size(); i++) {
+      cluster.deliver(pushes.get(i));
+      cluster.pump();
+      assertEquals(2 + i, committed(1));
+    }
+  }
+
+  @Test
+  void pushes_that_wait_for_the_disk_become_one_write_and_repeated_ones_are_dropped() {
+    for (String value : List.of("a", "b", "c")) {
+      Packet push = appendAndIntercept(value);
+      cluster.deliver(push);
+      cluster.deliver(push);
+    }
+    cluster.persisted(2);
+    assertEquals(2, cluster.network.peekLast().fetch().ackOffset());
+    cluster.persisted(2);
+    assertEquals(4, cluster.network.peekLast().fetch().ackOffset());
+  }
+
+  @Test
+  void a_gap_is_fetched_at_once() {
+    append("a");
+    appendAndIntercept("b");
+    append("c");
+    cluster.pump();
+    assertEquals(4, committed(1));
+  }
+
+  @Test
+  void a_lost_last_push_is_sent_again_after_a_pause() {
+    cluster.deliver(appendAndIntercept("a"));
+    appendAndIntercept("b");
+    cluster.pump();
+    assertEquals(2, committed(1));
+    cluster.pass(PushWindow.RESEND_MS);
+    cluster.pump();
+    assertEquals(3, committed(1));
+  }
+
+  @Test
+  void a_push_of_an_earlier_epoch_is_ignored() {
+    cluster.deliver(appendAndIntercept("a"));
+    cluster.persisted(2);
+    Packet late = appendAndIntercept("b");
+    cluster.elect(1, 2, 1, 2);
+    cluster.network.clear();
+    cluster.deliver(late);
+    cluster.pump();
+    assertEquals(2, cluster.replica(2).core.log().endOffset());
+  }
+
+  @Test
+  void a_silent_follower_is_pushed_no_more_than_one_fetch_takes() {
+    for (int i = 0; i < 10; i++) {
+      append("x".repeat(300_000));
+    }
+    assertEquals(1 + 3, cluster.network.size());
+    cluster.pump();
+    assertEquals(11, committed(1));
+  }
+
+  @Test
+  void a_follower_that_is_always_some_pushes_behind_stays_in_sync() {
+    List<Packet> underWay = new ArrayList<>();
+    for (int i = 0; i < 1_000; i++) {
+      underWay.add(appendAndIntercept("a"));
+      if (underWay.size() > 3) {
+        cluster.deliver(underWay.remove(0));
+      }
+      cluster.pump();
+      cluster.pass(50);
+    }
+    assertEquals(List.of(1, 2), cluster.state().isr());
+  }
+
+  @Test
+  void a_question_for_the_latest_offset_brings_the_high_watermark_without_a_timer() {
+    for (int end = 2; end < 5; end++) {
+      append("a");
+      cluster.pump();
+      cluster.latest(1);
+      assertEquals(end, committed(2));
+    }
+  }
+
+  @Test
+  void a_batch_that_names_its_offset_is_written_only_there() {
+    ByteBuffer second = ScenarioBatches.batch("b").putLong(0, 2);
+    assertEquals(
+        ErrorCode.NOT_ENOUGH_REPLICAS, cluster.errorOf(cluster.produce(1, Acks.ALL, second, true)));
+    append("a");
+    long retry = cluster.produce(1, Acks.ALL, second, true);
+    cluster.pump();
+    assertEquals(2, cluster.answerTo(retry).baseOffset());
+  }
+
+  @Test
+  void checks_of_a_distant_leader_overlap_and_an_earlier_one_confirms_no_later_request() {
+    cluster.askOffset(1, ListOffsetsRequest.Position.LATEST, -1);
+    cluster.pass(20);
+    cluster.pump();
+    long first = cluster.askOffset(1, ListOffsetsRequest.Position.LATEST, -1);
+    cluster.pass(5);
+    long second = cluster.askOffset(1, ListOffsetsRequest.Position.LATEST, -1);
+    assertEquals(2, cluster.network.size());
+
+    cluster.network.removeLast();
+    cluster.pump();
+    assertEquals(ErrorCode.NONE, cluster.errorOf(first));
+    assertNull(cluster.listed(second));
+
+    cluster.pass(5);
+    cluster.latest(1);
+    assertEquals(ErrorCode.NONE, cluster.errorOf(second));
+  }
+}

@@ -1,0 +1,34 @@
+package io.tidemark.internal.replication.leader;
+
+import static io.tidemark.internal.replication.ReplicaScenario.MS;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.replica.ScenarioBatches;
+import io.tidemark.internal.replication.LogWriter;
+import io.tidemark.internal.replication.ReplicaStep;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/** A leader that needs a second for an append of 16 records. */
+class SlowLeaderDiskDetectorTest {
+  private static boolean lagsBehind(long followersEnd) {
+    LogWriter writer = new LogWriter(LogState.EMPTY);
+    SlowLeaderDiskDetector disk = new SlowLeaderDiskDetector(writer, 200 * MS);
+    writer.write(
+        new LogEvent.BatchesAppended(ScenarioBatches.numbered(0, 0, 16), 0), new ReplicaStep(0));
+    return LongStream.range(0, 1_000).anyMatch(ms -> disk.lags(followersEnd, ms * MS));
+  }
+
+  @Test
+  void a_disk_lags_behind_followers_that_have_the_whole_append() {
+    assertTrue(lagsBehind(16));
+  }
+
+  @Test
+  void a_disk_does_not_lag_behind_followers_that_have_only_a_part_of_the_append() {
+    assertFalse(lagsBehind(1));
+  }
+}

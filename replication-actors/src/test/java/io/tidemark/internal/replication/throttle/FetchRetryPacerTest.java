@@ -1,0 +1,41 @@
+package io.tidemark.internal.replication.throttle;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.internal.replication.ReplicaScenario;
+import org.junit.jupiter.api.Test;
+
+class FetchRetryPacerTest {
+  private static final int LEADER = 1;
+  private static final int FOLLOWER = 2;
+
+  @Test
+  void retries_to_one_node_take_turns_and_delay_none_to_another_node() {
+    FetchRetryPacer pacer = new FetchRetryPacer();
+
+    for (int i = 0; i < 10_000; i++) {
+      assertEquals(i * FetchRetryPacer.SPACING_NANOS, pacer.reserve(LEADER, 0));
+    }
+
+    assertEquals(0, pacer.reserve(FOLLOWER, 0));
+  }
+
+  @Test
+  void the_long_pause_of_one_follower_delays_no_other_follower() {
+    ReplicaScenario scenario = new ReplicaScenario(LEADER, FOLLOWER);
+    scenario.elect(LEADER, 0, LEADER, FOLLOWER);
+    scenario.decide(LEADER, 1, LEADER, FOLLOWER);
+    scenario.tell(FOLLOWER);
+    for (int i = 0; i < 5; i++) {
+      scenario.pass(1_000);
+      scenario.pump();
+    }
+    long now = scenario.now();
+    assertTrue(scenario.replica(FOLLOWER).core.nextDeadline(now) > now + 500 * ReplicaScenario.MS);
+
+    long other = scenario.replica(FOLLOWER).throttle.retries().reserve(LEADER, now);
+
+    assertTrue(other <= now + FetchRetryPacer.SPACING_NANOS);
+  }
+}

@@ -1,0 +1,78 @@
+package io.tidemark.internal.replication.throttle;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.internal.log.compaction.CleanerSizes;
+import java.util.List;
+import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class ReplicaWaitQueueTest {
+  private static final int REPLICAS = 10_000;
+
+  private long comparisons;
+
+  private final class Replica {
+    private final int number;
+
+    Replica(int number) {
+      this.number = number;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+      comparisons++;
+      return this == other;
+    }
+
+    @Override
+    public int hashCode() {
+      return number;
+    }
+  }
+
+  private final List<Replica> replicas =
+      IntStream.range(0, REPLICAS).mapToObj(Replica::new).toList();
+
+  private double requestsPerSecond(ToLongFunction<Replica> pauseNanos) {
+    return replicas.stream()
+        .mapToLong(pauseNanos)
+        .filter(pause -> pause > 0)
+        .mapToDouble(pause -> 1e9 / pause)
+        .sum();
+  }
+
+  @Test
+  void replicas_that_wait_for_the_cleaner_are_not_searched_and_ask_seldom() {
+    CleanerPermit turn = new CleanerPermit(CleanerSizes.DEFAULT);
+
+    assertTrue(requestsPerSecond(turn::await) < REPLICAS / 5);
+    replicas.forEach(turn::leave);
+
+    assertTrue(comparisons <= REPLICAS, comparisons + " comparisons");
+  }
+
+  @Test
+  void replicas_that_wait_to_catch_up_ask_seldom() {
+    CatchUpScheduler turns = new CatchUpScheduler(1);
+
+    assertTrue(requestsPerSecond(it -> turns.opensAt(it, 0)) < REPLICAS / 2);
+  }
+
+  @Test
+  void places_at_the_front_are_exact_and_those_behind_are_never_too_low() {
+    ReplicaWaitQueue line = new ReplicaWaitQueue();
+    replicas.forEach(it -> line.ask(it, 0));
+    replicas.stream().filter(it -> it.number % 2 == 1).forEach(line::leave);
+
+    for (int place = 0; place < REPLICAS / 2; place++) {
+      int told = line.ask(replicas.get(2 * place), 0);
+      if (place <= ReplicaWaitQueue.COUNTED_PLACES) {
+        assertEquals(place, told);
+      }
+      assertTrue(told >= place && told < REPLICAS / 2);
+    }
+  }
+}

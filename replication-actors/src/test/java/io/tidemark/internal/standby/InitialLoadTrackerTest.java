@@ -1,0 +1,70 @@
+package io.tidemark.internal.standby;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.internal.controller.ControllerFixture;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.Retention;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class InitialLoadTrackerTest {
+  private final ControllerFixture cluster = ControllerFixture.withBrokers(1, 2, 3);
+  private long end = 100;
+  private long applied = -1;
+  private final InitialLoadTracker load = new InitialLoadTracker(1, id -> end, id -> applied);
+
+  private void declare(String topic, int node) {
+    cluster.ask(
+        new ControllerRequest.HostState(
+            new ControllerRequest.CreateTopic(cluster.topicId(), topic, 1, 3, Map.of()),
+            new Hosting.Host(
+                node, cluster.image.brokers().get(node).incarnation(), Retention.NONE)));
+  }
+
+  private boolean isDone(long now, String... hosted) {
+    return load.isDone(cluster.image, Set.of(hosted), now);
+  }
+
+  @Test
+  void a_node_waits_for_the_records_that_it_had_and_not_for_later_ones() {
+    declare(TopicName.LOCKS, 1);
+    applied = 99;
+    assertFalse(isDone(0, TopicName.LOCKS));
+
+    end = 200;
+    applied = 100;
+    assertTrue(isDone(1, TopicName.LOCKS));
+  }
+
+  @Test
+  void it_waits_for_the_journal_as_long_as_that_makes_progress() {
+    declare(TopicName.JOURNAL, 2);
+    assertFalse(isDone(0));
+    applied = 50;
+    assertFalse(isDone(InitialLoadTracker.STALL_NANOS));
+    assertTrue(isDone(2 * InitialLoadTracker.STALL_NANOS));
+  }
+
+  @Test
+  void a_type_that_is_not_started_is_awaited_briefly_and_only_if_it_ran_here() {
+    declare(TopicName.LOCKS, 2);
+    assertTrue(isDone(0));
+    declare(TopicName.LOCKS, 1);
+    assertFalse(isDone(0));
+    assertTrue(isDone(InitialLoadTracker.START_NANOS));
+  }
+
+  @Test
+  void it_waits_neither_for_a_topic_to_be_created_nor_for_other_nodes() {
+    assertTrue(isDone(0, TopicName.LOCKS));
+    declare(TopicName.LOCKS, 1);
+    cluster.die(2);
+    cluster.die(3);
+    assertTrue(isDone(0, TopicName.LOCKS));
+  }
+}

@@ -1,0 +1,58 @@
+package io.tidemark.internal.standby;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.PartitionState;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class RevisionMappingTest {
+  private static final long TIME = 1_800_000_000_000L;
+  private static final long DAY = 86_400_000;
+
+  private final RevisionMapping backup = after(RevisionMapping.NONE, 0, TIME);
+
+  private static RevisionMapping after(RevisionMapping last, int epochs, long timeMs) {
+    List<Integer> one = List.of(1);
+    int epoch = last.leaderEpoch() + epochs;
+    return last.next(new PartitionState(one, one, List.of(), 1, epoch, 0, false), 100, timeMs);
+  }
+
+  private static RevisionMapping restored(RevisionMapping last, long timeMs) {
+    return after(last, PartitionState.EPOCH_LEAP, timeMs);
+  }
+
+  private static void assertLeapsOver(RevisionMapping lost, RevisionMapping next) {
+    assertTrue(next.base() > lost.base() + 500_000, next + " after " + lost);
+  }
+
+  @Test
+  void a_leader_whose_clock_is_behind_counts_on() {
+    assertEquals(backup.base(), after(backup, 1, TIME - DAY).base());
+  }
+
+  @Test
+  void they_leap_when_all_nodes_return_to_a_snapshot_of_their_disks() {
+    assertLeapsOver(after(backup, 1, TIME + 1_000), after(backup, 1, TIME + 2_000));
+  }
+
+  @Test
+  void each_restore_leaps_over_all_earlier_ones_whichever_backup_it_takes() {
+    RevisionMapping first = restored(backup, TIME + 1_000);
+    RevisionMapping second = restored(after(first, 1, TIME + 1_500), TIME + 2_000);
+    RevisionMapping third = restored(backup, TIME + 3_000);
+
+    assertLeapsOver(first, second);
+    assertLeapsOver(second, third);
+    assertTrue(third.base() < 1L << 53, "JavaScript's numbers hold them");
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {TIME - 8 * DAY, 0})
+  void a_restore_leaps_with_wrong_clocks(long timeMs) {
+    assertLeapsOver(after(backup, 1, TIME + DAY), restored(backup, timeMs));
+  }
+}

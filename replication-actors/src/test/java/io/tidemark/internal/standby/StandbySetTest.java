@@ -1,0 +1,65 @@
+package io.tidemark.internal.standby;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.internal.controller.ControllerFixture;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class StandbySetTest {
+  private final ControllerFixture cluster = ControllerFixture.withBrokers(1);
+  private final MetadataImage before = cluster.image;
+  private final PartitionId partition = cluster.create("hosted", 1, Map.of());
+  private final StandbySet set = new StandbySet(1);
+
+  @Test
+  void a_standby_gets_only_the_metadata_that_concerns_it() {
+    assertEquals(List.of(), set.imageChanged(cluster.image).told());
+    assertEquals(List.of(partition), set.host("hosted").told());
+    assertEquals(List.of(), set.imageChanged(before).stopped());
+    cluster.create("other", 1, Map.of());
+    assertEquals(List.of(), set.imageChanged(cluster.image).told());
+    cluster.start(2);
+    assertEquals(List.of(partition), set.imageChanged(cluster.image).told());
+  }
+
+  @Test
+  void a_leader_of_machines_learns_where_the_other_types_are() {
+    set.host(TopicName.MACHINES + "order");
+    MetadataImage withOne = withMachines(cluster.image, "order");
+    List<PartitionId> orders = set.imageChanged(withOne).told();
+
+    assertEquals(1, orders.size());
+    assertEquals(orders, set.imageChanged(withMachines(withOne, "stock")).told());
+  }
+
+  private MetadataImage withMachines(MetadataImage image, String type) {
+    PartitionId id = new PartitionId(UUID.randomUUID(), 0);
+    long next = image.nextOffset();
+    return image
+        .apply(
+            next,
+            new MetadataRecord.TopicCreated(TopicName.MACHINES + type, id.topicId(), Map.of()))
+        .apply(next + 1, new MetadataRecord.PartitionChanged(id, image.partition(partition)))
+        .apply(
+            next + 2, new MetadataRecord.HostingChanged(TopicName.MACHINES + type, Hosting.NONE));
+  }
+
+  @Test
+  void a_silent_follower_counts_as_loaded_for_3_s_and_a_silent_leader_stays() {
+    set.host("hosted");
+    set.imageChanged(cluster.image);
+    set.reported(new StandbyStatus("hosted", partition, false, true, 0, 0, 0, null), 0);
+    assertEquals(List.of(partition), set.loaded(2_999_999_999L));
+    assertEquals(List.of(), set.loaded(3_000_000_000L));
+    set.reported(new StandbyStatus("hosted", partition, true, true, 0, 0, 0, null), 0);
+    assertEquals(List.of(partition), set.loaded(3_000_000_000L));
+  }
+}

@@ -1,0 +1,256 @@
+package io.tidemark.internal.standby;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.clock.AgreedTime;
+import io.tidemark.internal.coordinator.CoordinatorRuntimeEffect;
+import io.tidemark.internal.coordinator.MemoryReplica;
+import io.tidemark.internal.memory.CapacityLimit;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.record.Record;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class StateExceptionGuardTest {
+  private static final PartitionId PARTITION = new PartitionId(new UUID(1, 1), 0);
+
+  /** Stores each command as a key. Some words have a bug. */
+  private class Words implements ReplicatedState {
+    private ReplicatedStateLog log;
+
+    @Override
+    public void apply(Record record, Object attachment) {
+      applied.add(text(record.key()));
+    }
+
+    @Override
+    public void lead(ReplicatedStateLog led) {
+      log = led;
+    }
+
+    @Override
+    public void stepDown() {
+      log = null;
+    }
+
+    @Override
+    public ByteBuffer command(ByteBuffer word) {
+      if (text(word).equals("wait")) {
+        log.append(word.slice(), LengthPrefixedList.NONE, List.of(), null);
+        return null;
+      }
+      log.append(
+          word.slice(),
+          ByteBuffer.allocate(text(word).equals("huge") ? 2 << 20 : 0),
+          List.of(),
+          null);
+      return echo(word);
+    }
+
+    @Override
+    public void query(ByteBuffer word, Consumer<ByteBuffer> answer) {
+      answer.accept(echo(word));
+    }
+
+    private ByteBuffer echo(ByteBuffer word) {
+      if (text(word).equals("bug")) {
+        throw new IllegalStateException("a bug");
+      }
+      return word;
+    }
+
+    @Override
+    public ByteBuffer refusal(ErrorCode error, String reason) {
+      return UTF_8.encode("refused");
+    }
+  }
+
+  private final List<String> applied = new ArrayList<>();
+  private ReplicatedStateContext host;
+  private final MemoryReplica replica = new MemoryReplica();
+  private final MemoryBudget memory = new MemoryBudget(100_000);
+  private final Standby standby =
+      new Standby(
+          new Standby.Setup(
+              1,
+              PARTITION,
+              it -> {
+                host = it;
+                return new Words();
+              },
+              status -> {},
+              SessionRequest.SESSION_TIMEOUT_NANOS,
+              () -> null,
+              memory),
+          0);
+  private final List<CoordinatorRuntimeEffect> effects = new ArrayList<>();
+  private final long session;
+  private long acknowledged;
+  private long now;
+  private int faults;
+
+  StateExceptionGuardTest() {
+    var state = new PartitionState(List.of(1), List.of(1), List.of(), 1, 1, 1, false);
+    effects.addAll(
+        standby.imageChanged(
+            MetadataImage.EMPTY
+                .apply(
+                    0, new MetadataRecord.TopicCreated("__journal", PARTITION.topicId(), Map.of()))
+                .apply(1, new MetadataRecord.PartitionChanged(PARTITION, state))));
+    session = call(Kind.OPEN).position();
+  }
+
+  private static String text(ByteBuffer bytes) {
+    return UTF_8.decode(bytes.duplicate()).toString();
+  }
+
+  private void step() {
+    now += 1_000_000;
+    effects.addAll(standby.at(now, AgreedTime.exactly(0)).timePassed());
+    for (int left = effects.size(); left > 0; left--) {
+      CoordinatorRuntimeEffect effect = effects.remove(0);
+      faults += effect instanceof CoordinatorRuntimeEffect.Fault ? 1 : 0;
+      if (effect instanceof CoordinatorRuntimeEffect.Send it) {
+        effects.addAll(standby.answered(it.requestId(), replica.answer(it.request())));
+      }
+    }
+  }
+
+  /** Retries as a client does. */
+  private SessionResponse call(Kind kind, String... words) {
+    List<Response> answers = new ArrayList<>();
+    for (int i = 0; i < 100 && answers.isEmpty(); i++) {
+      ByteBuffer calls = LengthPrefixedList.join(Stream.of(words).map(UTF_8::encode).toList());
+      effects.addAll(
+          standby.asked(
+              new SessionRequest(PARTITION, kind, session, 0, acknowledged, acknowledged, calls),
+              answers::add));
+      step();
+      if (i < 99) {
+        answers.removeIf(it -> it.error().isRetriable());
+      }
+    }
+    return (SessionResponse) answers.get(0);
+  }
+
+  private List<String> replies(Kind kind, String... words) {
+    return LengthPrefixedList.split(call(kind, words).replies()).stream()
+        .map(StateExceptionGuardTest::text)
+        .toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"bug", "huge", ""})
+  void a_bad_command_fails_alone_and_leaves_no_record(String bad) {
+    assertEquals(List.of("a", "refused", "b"), replies(Kind.COMMANDS, "a", bad, "b"));
+    assertEquals(List.of("a", "b"), applied);
+    assertEquals(1, faults);
+  }
+
+  @Test
+  void only_the_last_thousand_failed_commands_are_refused_without_running_again() {
+    Words broken =
+        new Words() {
+          @Override
+          public ByteBuffer command(ByteBuffer word) {
+            throw new IllegalStateException("a bug");
+          }
+        };
+    StateExceptionGuard calls = new StateExceptionGuard(broken, fault -> {});
+    IntFunction<ByteBuffer> run =
+        sequenceNumber ->
+            calls.command(session, sequenceNumber, LengthPrefixedList.NONE, size -> {});
+    IntStream.rangeClosed(1, 1_000)
+        .forEach(it -> assertThrows(IllegalStateException.class, () -> run.apply(it)));
+    assertEquals("refused", text(run.apply(1)));
+
+    assertThrows(IllegalStateException.class, () -> run.apply(1_001));
+
+    assertEquals("refused", text(run.apply(2)));
+    assertEquals("refused", text(run.apply(1_001)));
+    assertThrows(IllegalStateException.class, () -> run.apply(1));
+  }
+
+  @Test
+  void a_query_that_throws_fails_alone() {
+    assertEquals(List.of("a", "refused", "b"), replies(Kind.READ_LOCAL, "a", "bug", "b"));
+  }
+
+  @Test
+  void an_early_answer_names_only_a_committed_position() {
+    List<Long> uncommitted = new ArrayList<>();
+    ByteBuffer calls = LengthPrefixedList.join(List.of(UTF_8.encode("a"), UTF_8.encode("wait")));
+    effects.addAll(
+        standby.asked(
+            new SessionRequest(PARTITION, Kind.COMMANDS, session, 0, 0, 0, calls),
+            it -> uncommitted.add(((SessionResponse) it).position() - host.applied())));
+    passSeconds(3);
+
+    assertEquals(List.of(0L), uncommitted);
+  }
+
+  private void passSeconds(int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      now += 1_000_000_000;
+      step();
+    }
+  }
+
+  @Test
+  void a_session_opens_although_stored_data_fills_the_memory() {
+    replies(Kind.COMMANDS, "x".repeat(4_500));
+    memory.open(MemoryCategory.INDEXES, "__journal").set(memory.total());
+    passSeconds(2);
+
+    assertEquals(
+        1.0 / SessionCommandProcessor.MAX_SESSIONS, memory.usedRatio(CapacityLimit.SESSIONS));
+    assertEquals(ErrorCode.NONE, call(Kind.OPEN).error());
+  }
+
+  @Test
+  void sessions_that_fill_their_memory_hold_up_new_ones_until_they_expire() {
+    replies(Kind.COMMANDS, "x".repeat(10_000));
+    passSeconds(2);
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, call(Kind.OPEN).error());
+
+    passSeconds(80);
+    assertEquals(ErrorCode.NONE, call(Kind.OPEN).error());
+  }
+
+  @Test
+  void an_idle_session_keeps_a_large_reply_only_until_it_is_acknowledged() {
+    call(Kind.COMMANDS, "x".repeat(20_000));
+    call(Kind.COMMANDS);
+    assertTrue(host.checkpoint().remaining() > 20_000);
+
+    acknowledged = 1;
+    call(Kind.COMMANDS);
+
+    assertTrue(host.checkpoint().remaining() < 1_000);
+    assertEquals(List.of("a"), replies(Kind.COMMANDS, "a"));
+  }
+}

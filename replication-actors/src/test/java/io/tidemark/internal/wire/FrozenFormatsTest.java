@@ -1,0 +1,143 @@
+package io.tidemark.internal.wire;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.typed.javadsl.Adapter;
+import akka.serialization.Serialization;
+import akka.serialization.SerializationExtension;
+import akka.serialization.Serializers;
+import io.tidemark.internal.coordinator.group.record.GroupRecord;
+import io.tidemark.internal.coordinator.group.record.GroupRecordCodec;
+import io.tidemark.internal.metadata.MetadataRecordCodec;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/**
+ * What the first version wrote is read by all later ones: a record or message of each kind, and its
+ * values. With {@code -Dtidemark.formats=write} the file is written again, which is right only as
+ * long as no release has these formats.
+ */
+class FrozenFormatsTest {
+  private static final Path FILE = Path.of("src/test/resources/formats/version-1.txt");
+  private static ActorTestKit kit;
+  private static Serialization serialization;
+
+  @BeforeAll
+  static void start() {
+    kit = ActorTestKit.create();
+    serialization = SerializationExtension.get(Adapter.toClassic(kit.system()));
+  }
+
+  @AfterAll
+  static void stop() {
+    kit.shutdownTestKit();
+  }
+
+  private static String line(Object sample) {
+    String manifest = "-";
+    byte[] bytes;
+    if (sample instanceof MetadataRecord record) {
+      bytes = MetadataRecordCodec.encode(record);
+    } else if (sample instanceof GroupRecord record) {
+      bytes = GroupRecordCodec.encode(record);
+    } else {
+      bytes = serialization.serialize(sample).get();
+      manifest = Serializers.manifestFor(serialization.findSerializerFor(sample), sample);
+    }
+    return String.join(
+        " ", kindOf(sample), manifest, HexFormat.of().formatHex(bytes), sample.toString());
+  }
+
+  private static String kindOf(Object sample) {
+    if (sample instanceof MetadataRecord) {
+      return "metadata";
+    } else if (sample instanceof GroupRecord) {
+      return "group";
+    }
+    return String.valueOf(serialization.findSerializerFor(sample).identifier());
+  }
+
+  private static Object read(String kind, String manifest, byte[] bytes) {
+    return switch (kind) {
+      case "metadata" -> MetadataRecordCodec.decode(bytes);
+      case "group" -> GroupRecordCodec.decode(bytes);
+      default -> serialization.deserialize(bytes, Integer.parseInt(kind), manifest).get();
+    };
+  }
+
+  /** One of each kind. */
+  private static Stream<Object> samples() {
+    Samples samples = new Samples(kit.createTestProbe().ref());
+    Stream<Class<?>> messages =
+        Stream.of(ReplicaMessage.class, BrokerMessage.class)
+            .flatMap(type -> Arrays.stream(type.getDeclaredClasses()))
+            .filter(type -> type.isRecord())
+            .sorted(Comparator.comparing(Class::getName));
+    return Stream.concat(Stream.of(MetadataRecord.class, GroupRecord.class), messages)
+        .flatMap(samples::all);
+  }
+
+  private static void write() throws IOException {
+    Files.createDirectories(FILE.getParent());
+    Files.write(FILE, samples().map(FrozenFormatsTest::line).toList());
+  }
+
+  /** The records that a text is made of, by their names. */
+  private static List<String> recordsIn(String text) {
+    return Pattern.compile("\\w+(?=\\[)").matcher(text).results().map(MatchResult::group).toList();
+  }
+
+  @Test
+  void each_kind_of_record_and_message_is_there() throws IOException {
+    Set<List<String>> frozen =
+        Files.readAllLines(FILE).stream()
+            .map(line -> recordsIn(line.split(" ", 4)[3]))
+            .collect(Collectors.toSet());
+
+    samples()
+        .map(sample -> recordsIn(sample.toString()))
+        .forEach(kind -> assertTrue(frozen.contains(kind), () -> kind + " is not in " + FILE));
+  }
+
+  /** Each {@code name=value}; a ref is another one in each run. */
+  private static List<String> fieldsIn(String text) {
+    List<String> fields = new ArrayList<>(List.of(text.split("[\\[\\], {}]+")));
+    fields.removeIf(
+        field -> !field.contains("=") || field.contains("Actor") || field.endsWith("="));
+    return fields;
+  }
+
+  @Test
+  void all_data_written_by_version_1_decodes_to_the_same_values() throws IOException {
+    if ("write".equals(System.getProperty("tidemark.formats"))) {
+      write();
+    }
+    List<String> lines = Files.readAllLines(FILE);
+    assertTrue(lines.size() > 40, lines.size() + " lines");
+    for (String line : lines) {
+      String[] parts = line.split(" ", 4);
+
+      Object found = read(parts[0], parts[1], HexFormat.of().parseHex(parts[2]));
+
+      List<String> missing = fieldsIn(parts[3]);
+      missing.removeAll(fieldsIn(found.toString()));
+      assertTrue(missing.isEmpty(), () -> found + " lacks " + missing);
+    }
+  }
+}

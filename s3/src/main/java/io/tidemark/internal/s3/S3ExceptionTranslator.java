@@ -1,0 +1,73 @@
+package io.tidemark.internal.s3;
+
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import java.net.UnknownHostException;
+import java.util.Objects;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
+import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
+
+/** Turns the SDK's exceptions into errors that say what is wrong, and what to do. */
+record S3ExceptionTranslator(S3Location location) {
+
+  /**
+   * @param action a verb, such as "read"
+   */
+  ObjectStoreException of(String action, String name, RuntimeException failure) {
+    String url = location.urlOf(name);
+    // Only this code means that an object is lost. A proxy, too, may answer with 404.
+    if (failure instanceof AwsServiceException refusal && codeOf(refusal).equals("NoSuchKey")) {
+      return ObjectStoreException.missing(url);
+    }
+    String reason =
+        failure instanceof AwsServiceException refusal ? reasonOf(refusal) : silence(failure);
+    return new ObjectStoreException("cannot %s %s: %s".formatted(action, url, reason), failure);
+  }
+
+  /** The JDK drops the body of an answer that rejects an upload. Then only the status is known. */
+  private static String codeOf(AwsServiceException refusal) {
+    return refusal.awsErrorDetails() == null || refusal.awsErrorDetails().errorCode() == null
+        ? "HTTP " + refusal.statusCode()
+        : refusal.awsErrorDetails().errorCode();
+  }
+
+  private String reasonOf(AwsServiceException refusal) {
+    String code = codeOf(refusal);
+    String server = location.server();
+    String bucket = location.bucket();
+    return switch (code) {
+      case "NoSuchBucket", "InvalidBucketName", "HTTP 404" ->
+          "the bucket '%s' does not exist at %s (%s); create it, or correct the URL"
+              .formatted(bucket, server, code);
+      case "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken" ->
+          "%s rejects the credentials (%s); check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the role"
+              .formatted(server, code);
+      case "AccessDenied", "HTTP 401", "HTTP 403" ->
+          "%s denies access (%s); check the credentials, and that they may list, read, write and delete in the bucket '%s'"
+              .formatted(server, code, bucket);
+      case "PermanentRedirect", "AuthorizationHeaderMalformed", "HTTP 301" ->
+          "the bucket '%s' is in another region (%s); add ?region=NAME to the URL"
+              .formatted(bucket, code);
+      default -> "%s answers with %s: %s".formatted(server, code, refusal.getMessage());
+    };
+  }
+
+  private String silence(RuntimeException failure) {
+    String text = String.valueOf(failure.getMessage());
+    if (text.startsWith("Unable to load credentials")) {
+      return "no credentials were found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the node a role";
+    }
+    if (failure instanceof ApiCallTimeoutException) {
+      return location.server() + " has not answered in time";
+    }
+    Throwable cause = failure;
+    while (cause.getCause() != null) {
+      cause = cause.getCause();
+    }
+    return "the request to %s has failed: %s"
+        .formatted(
+            location.server(),
+            cause instanceof UnknownHostException
+                ? "unknown host " + cause.getMessage()
+                : Objects.requireNonNullElse(cause.getMessage(), cause.toString()));
+  }
+}

@@ -1,0 +1,64 @@
+package io.tidemark.internal.s3;
+
+import java.net.URI;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * The parts of {@code s3://BUCKET/PREFIX?endpoint=URL&region=NAME}.
+ *
+ * @param prefix empty, or ends with {@code /}
+ * @param endpoint null for Amazon's
+ * @param region null for the one that the SDK finds
+ */
+record S3Location(String bucket, String prefix, URI endpoint, String region) {
+
+  /**
+   * No error repeats the URL, because a wrong one may contain a secret.
+   *
+   * @param environment may name the endpoint, as for the other tools of AWS
+   * @throws IllegalArgumentException when the URL is wrong
+   */
+  static S3Location parse(URI url, Map<String, String> environment) {
+    if (url.toString().contains("@")) {
+      throw wrong("must not contain credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+    }
+    if (url.getAuthority() == null || !url.getAuthority().matches("[\\w.-]+")) {
+      throw wrong("must begin with a bucket; use s3://BUCKET/PREFIX?endpoint=http://HOST:PORT");
+    }
+    Map<String, String> options = new HashMap<>();
+    for (String option : url.getQuery() == null ? new String[0] : url.getQuery().split("&")) {
+      String[] parts = option.split("=", 2);
+      if (!option.matches("(endpoint|region)=.+")) {
+        throw wrong("has the option '%s'; allowed: endpoint=URL, region=NAME".formatted(parts[0]));
+      }
+      options.put(parts[0], parts[1]);
+    }
+    String usual =
+        environment.getOrDefault(
+            "AWS_ENDPOINT_URL_S3", environment.getOrDefault("AWS_ENDPOINT_URL", ""));
+    String endpoint = options.getOrDefault("endpoint", usual);
+    if (!endpoint.isEmpty() && !endpoint.matches("https?://[\\w.:\\[\\]/-]+")) {
+      throw wrong(
+          "needs an endpoint like https://HOST:PORT; check its option and AWS_ENDPOINT_URL");
+    }
+    return new S3Location(
+        url.getAuthority(),
+        (url.getPath() + "/").replaceAll("/+", "/").substring(1),
+        endpoint.isEmpty() ? null : URI.create(endpoint),
+        options.get("region"));
+  }
+
+  private static IllegalArgumentException wrong(String why) {
+    return new IllegalArgumentException("the URL of the S3 store " + why);
+  }
+
+  String urlOf(String name) {
+    return "s3://" + bucket + "/" + prefix + name;
+  }
+
+  /** For messages. */
+  String server() {
+    return endpoint == null ? "Amazon S3" : endpoint.toString();
+  }
+}

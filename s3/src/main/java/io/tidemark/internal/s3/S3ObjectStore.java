@@ -1,0 +1,278 @@
+package io.tidemark.internal.s3;
+
+import io.tidemark.internal.archive.store.ObjectStore;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.Function;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.RetryableException;
+import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.regions.providers.DefaultAwsRegionProviderChain;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.S3ClientBuilder;
+import software.amazon.awssdk.services.s3.model.GetObjectResponse;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.services.s3.model.S3Object;
+import software.amazon.awssdk.utils.BinaryUtils;
+
+/** Objects in a bucket. Each is written by one request, so no unfinished upload is ever left. */
+final class S3ObjectStore implements ObjectStore {
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(30);
+  private static final int RANGE_NOT_SATISFIABLE = 416;
+  private static final int PAGE = 1_000;
+
+  private final S3Location location;
+  private final AwsCredentialsProvider credentials;
+  private final Duration timeout;
+
+  /** Made at the first call, because the search for the region may use the network. */
+  private volatile S3Client client;
+
+  /**
+   * @param credentials are closed with the store
+   * @param timeout for a call with all its retries
+   */
+  S3ObjectStore(S3Location location, AwsCredentialsProvider credentials, Duration timeout) {
+    this.location = location;
+    this.credentials = credentials;
+    this.timeout = timeout;
+  }
+
+  @Override
+  public void put(String name, List<ByteBuffer> content) {
+    long size = content.stream().mapToLong(ByteBuffer::remaining).sum();
+    RequestBody body =
+        RequestBody.fromContentProvider(() -> streamOf(content), size, "application/octet-stream");
+    String md5 = md5Of(content);
+    call(
+        "write",
+        name,
+        s3 -> s3.putObject(it -> it.bucket(bucket()).key(key(name)).contentMD5(md5), body));
+  }
+
+  private static InputStream streamOf(List<ByteBuffer> content) {
+    List<InputStream> parts = new ArrayList<>();
+    for (ByteBuffer it : content) {
+      parts.add(
+          it.hasArray()
+              ? new ByteArrayInputStream(
+                  it.array(), it.arrayOffset() + it.position(), it.remaining())
+              : BinaryUtils.toStream(it));
+    }
+    return new SequenceInputStream(Collections.enumeration(parts));
+  }
+
+  /** With it, the store rejects an object that was damaged on its way. */
+  private static String md5Of(List<ByteBuffer> content) {
+    try {
+      MessageDigest md5 = MessageDigest.getInstance("MD5");
+      content.forEach(it -> md5.update(it.duplicate()));
+      return Base64.getEncoder().encodeToString(md5.digest());
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("S3 needs MD5, which this JVM does not have", e);
+    }
+  }
+
+  @Override
+  public ByteBuffer get(String name, long position, int maxBytes) {
+    String last = maxBytes == Integer.MAX_VALUE ? "" : Long.toString(position + maxBytes - 1);
+    String range = "bytes=" + position + "-" + last;
+    return call(
+        "read",
+        name,
+        s3 -> {
+          try {
+            return s3.getObject(
+                it -> it.bucket(bucket()).key(key(name)).range(range),
+                (answer, body) -> read(answer, body, position, maxBytes));
+          } catch (S3Exception e) {
+            if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
+              return ByteBuffer.allocate(0);
+            }
+            throw e;
+          }
+        });
+  }
+
+  /** A wrong or incomplete answer must fail here. Otherwise a sound object would seem damaged. */
+  private static ByteBuffer read(
+      GetObjectResponse answer, InputStream body, long position, int maxBytes) throws IOException {
+    if (position > 0 && answer.contentRange() == null) {
+      throw new IllegalStateException("it does not support reads of a range");
+    }
+    if (answer.contentLength() == null) {
+      return ByteBuffer.wrap(body.readNBytes(maxBytes));
+    }
+    byte[] bytes = new byte[(int) Math.min(maxBytes, answer.contentLength())];
+    int read = body.readNBytes(bytes, 0, bytes.length);
+    if (read < bytes.length) {
+      throw RetryableException.create(
+          "the answer ended after %s of %s bytes".formatted(read, bytes.length));
+    }
+    return ByteBuffer.wrap(bytes);
+  }
+
+  @Override
+  public List<String> list(String folder, String after, int limit) {
+    ListObjectsV2Request request =
+        listing(folder)
+            .startAfter(after.compareTo(folder) > 0 ? key(after) : null)
+            .maxKeys(Math.min(limit, PAGE))
+            .build();
+    return call(
+        "list",
+        folder,
+        s3 -> {
+          List<String> names = new ArrayList<>();
+          for (ListObjectsV2Response page : s3.listObjectsV2Paginator(request)) {
+            for (S3Object object : page.contents()) {
+              // Consoles and copying tools mark folders with empty objects.
+              if (!object.key().endsWith("/") && names.size() < limit) {
+                names.add(nameOf(object.key()));
+              }
+            }
+            if (names.size() == limit) {
+              break;
+            }
+          }
+          return names;
+        });
+  }
+
+  @Override
+  public List<String> folders(String folder) {
+    ListObjectsV2Request request = listing(folder).delimiter("/").build();
+    return call(
+        "list",
+        folder,
+        s3 ->
+            s3.listObjectsV2Paginator(request).commonPrefixes().stream()
+                .map(it -> nameOf(it.prefix()))
+                .sorted()
+                .toList());
+  }
+
+  private ListObjectsV2Request.Builder listing(String folder) {
+    return ListObjectsV2Request.builder().bucket(bucket()).prefix(key(folder));
+  }
+
+  @Override
+  public void copy(String from, String to) {
+    try {
+      call(
+          "copy",
+          from,
+          s3 ->
+              s3.copyObject(
+                  it ->
+                      it.sourceBucket(bucket())
+                          .sourceKey(key(from))
+                          .destinationBucket(bucket())
+                          .destinationKey(key(to))));
+    } catch (ObjectStoreException e) {
+      if (e.getCause() instanceof S3Exception) {
+        // Stores differ in their error for a missing source, but not in that of a read.
+        get(from, 0, 1);
+      }
+      throw e;
+    }
+  }
+
+  @Override
+  public void delete(String name) {
+    try {
+      call("delete", name, s3 -> s3.deleteObject(it -> it.bucket(bucket()).key(key(name))));
+    } catch (ObjectStoreException e) {
+      // Unlike Amazon's, some stores report that the object is gone already.
+      if (!e.isLost()) {
+        throw e;
+      }
+    }
+  }
+
+  @Override
+  public String urlOf(String name) {
+    return location.urlOf(name);
+  }
+
+  private String bucket() {
+    return location.bucket();
+  }
+
+  private String key(String name) {
+    return location.prefix() + name;
+  }
+
+  private String nameOf(String key) {
+    return key.substring(location.prefix().length());
+  }
+
+  private <T> T call(String action, String name, Function<S3Client, T> request) {
+    try {
+      return request.apply(client == null ? connect() : client);
+    } catch (RuntimeException e) {
+      throw new S3ExceptionTranslator(location).of(action, name, e);
+    }
+  }
+
+  private synchronized S3Client connect() {
+    if (client == null) {
+      S3ClientBuilder builder =
+          S3Client.builder()
+              .region(region())
+              .credentialsProvider(credentials)
+              // Many other stores reject the checksums and chunks that the SDK sends by default.
+              .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+              .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+              .serviceConfiguration(it -> it.chunkedEncodingEnabled(false))
+              .overrideConfiguration(it -> it.apiCallTimeout(timeout))
+              .httpClientBuilder(
+                  UrlConnectionHttpClient.builder()
+                      .connectionTimeout(CONNECT_TIMEOUT)
+                      .socketTimeout(SILENCE_TIMEOUT));
+      if (location.endpoint() != null) {
+        // Few other stores have a host name for each bucket.
+        builder.endpointOverride(location.endpoint()).forcePathStyle(true);
+      }
+      client = builder.build();
+    }
+    return client;
+  }
+
+  private Region region() {
+    try {
+      return location.region() != null
+          ? Region.of(location.region())
+          : new DefaultAwsRegionProviderChain().getRegion();
+    } catch (SdkClientException noneIsSet) {
+      // Most other stores accept it. Amazon's error says if the bucket is elsewhere.
+      return Region.US_EAST_1;
+    }
+  }
+
+  @Override
+  public void close() {
+    if (client != null) {
+      client.close();
+    }
+  }
+}

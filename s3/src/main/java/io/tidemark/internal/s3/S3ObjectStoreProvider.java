@@ -1,0 +1,27 @@
+package io.tidemark.internal.s3;
+
+import com.typesafe.config.Config;
+import io.tidemark.internal.archive.store.ObjectStore;
+import io.tidemark.internal.archive.store.ObjectStoreProvider;
+import java.net.URI;
+import java.time.Duration;
+import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
+
+/** Opens {@code s3://BUCKET/PREFIX} with the usual credentials of the AWS SDK. */
+public final class S3ObjectStoreProvider implements ObjectStoreProvider {
+  /** Enough for the largest object, of 256 MiB, at 1 MB/s. */
+  private static final Duration CALL_TIMEOUT = Duration.ofMinutes(5);
+
+  @Override
+  public String scheme() {
+    return "s3";
+  }
+
+  @Override
+  public ObjectStore open(URI url, Config config) {
+    return new S3ObjectStore(
+        S3Location.parse(url, System.getenv()),
+        DefaultCredentialsProvider.builder().build(),
+        CALL_TIMEOUT);
+  }
+}

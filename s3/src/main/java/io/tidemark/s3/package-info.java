@@ -1,2 +1,0 @@
-/** The object store for URLs that begin with {@code s3://}. Applications call nothing here. */
-package io.tidemark.s3;

@@ -1,0 +1,160 @@
+package io.tidemark.internal.s3;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.internal.archive.store.ObjectStore;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.archive.store.ObjectStores;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+
+/** The promises of {@link ObjectStore}, which each kind of store must keep. */
+abstract class ObjectStoreContract {
+  private static final int ALL = Integer.MAX_VALUE;
+
+  private ObjectStore store;
+
+  /** The URL of an empty store. */
+  abstract String url();
+
+  private ObjectStore store() {
+    if (store == null) {
+      store = ObjectStores.open(url(), ConfigFactory.empty());
+    }
+    return store;
+  }
+
+  @AfterEach
+  void close() {
+    if (store != null) {
+      store.close();
+    }
+  }
+
+  private void put(String name, String text) {
+    store().put(name, List.of(UTF_8.encode(text)));
+  }
+
+  private void putEach(String... names) {
+    List.of(names).forEach(it -> put(it, it));
+  }
+
+  private String get(String name, long position, int maxBytes) {
+    return UTF_8.decode(store().get(name, position, maxBytes)).toString();
+  }
+
+  @Test
+  void an_object_has_the_remaining_bytes_of_buffers_of_any_kind_which_stay_unchanged() {
+    List<ByteBuffer> parts =
+        List.of(
+            UTF_8.encode("..ab..").position(1).slice().position(1).limit(3),
+            ByteBuffer.allocateDirect(2).put(UTF_8.encode("cd")).flip(),
+            ByteBuffer.allocate(0),
+            UTF_8.encode("ef").asReadOnlyBuffer());
+
+    store().put("a/b", parts);
+
+    assertEquals("abcdef", get("a/b", 0, ALL));
+    assertEquals(List.of(2, 2, 0, 2), parts.stream().map(ByteBuffer::remaining).toList());
+  }
+
+  @Test
+  void a_large_object_is_read_as_a_whole_and_by_range() {
+    byte[] bytes = new byte[9 << 20];
+    new Random(1).nextBytes(bytes);
+
+    store().put("large", List.of(ByteBuffer.wrap(bytes)));
+
+    assertEquals(ByteBuffer.wrap(bytes), store().get("large", 0, ALL));
+    assertEquals(
+        ByteBuffer.wrap(bytes, 5_000_001, 4 << 20), store().get("large", 5_000_001, 4 << 20));
+  }
+
+  @Test
+  void a_read_ends_at_the_end_of_the_object() {
+    put("digits", "0123456789");
+    put("empty", "");
+
+    assertEquals("2", get("digits", 2, 1));
+    assertEquals("789", get("digits", 7, 100));
+    assertEquals("789", get("digits", 7, ALL));
+    assertEquals("", get("digits", 10, 1));
+    assertEquals("", get("digits", 11, ALL));
+    assertEquals("", get("empty", 0, ALL));
+  }
+
+  @Test
+  void a_second_write_replaces_the_whole_object() {
+    put("a", "the first one");
+    put("a", "second");
+
+    assertEquals("second", get("a", 0, ALL));
+    assertEquals(List.of("a"), store().list("", "", ALL));
+  }
+
+  @Test
+  void a_read_and_a_copy_name_a_missing_object() {
+    put("a/other", "");
+
+    for (Executable call :
+        List.<Executable>of(() -> get("a/gone", 0, 1), () -> store().copy("a/gone", "b"))) {
+      ObjectStoreException error = assertThrows(ObjectStoreException.class, call);
+      assertTrue(error.isLost(), error::toString);
+      assertEquals("the object " + store().urlOf("a/gone") + " is missing", error.getMessage());
+    }
+  }
+
+  @Test
+  void a_listing_is_sorted_and_begins_after_any_name() {
+    putEach("c/t-1/30", "c/t-10/10", "c/t-1/10", "c/t-1/20", "d");
+
+    assertEquals(List.of("c/t-1/10", "c/t-1/20", "c/t-1/30"), store().list("c/t-1/", "", ALL));
+    assertEquals(List.of("c/t-1/30"), store().list("c/t-1/", "c/t-1/20", ALL));
+    assertEquals(List.of("c/t-1/20"), store().list("c/t-1/", "c/t-1/15", 1));
+    assertEquals(List.of("c/t-1/20"), store().list("c/t-1/", "c/t-1/2", 1));
+    assertEquals(List.of(), store().list("c/t-1/", "c/t-1/30", ALL));
+    assertEquals(List.of("c/t-1/30", "c/t-10/10"), store().list("c/", "c/t-1/20", ALL));
+    assertEquals(List.of(), store().list("nothing/", "", ALL));
+  }
+
+  @Test
+  void a_listing_may_be_longer_than_a_page() {
+    ObjectStore opened = store();
+    List<String> names =
+        IntStream.range(0, 1_003).mapToObj(index -> "p/" + (1_000 + index)).toList();
+    names.parallelStream().forEach(it -> opened.put(it, List.of(ByteBuffer.allocate(0))));
+
+    assertEquals(names, opened.list("p/", "", ALL));
+    assertEquals(names.subList(1, 1_002), opened.list("p/", "p/1000", 1_001));
+  }
+
+  @Test
+  void the_folders_are_those_directly_in_a_folder() {
+    putEach("c/b/deep/1", "c/a/1", "c/a/2", "c/object", "d/1");
+
+    assertEquals(List.of("c/", "d/"), store().folders(""));
+    assertEquals(List.of("c/a/", "c/b/"), store().folders("c/"));
+    assertEquals(List.of(), store().folders("nothing/"));
+  }
+
+  @Test
+  void a_copy_outlasts_its_original_which_may_be_deleted_twice() {
+    put("a/1", "text");
+
+    store().copy("a/1", "b/1");
+    store().delete("a/1");
+    store().delete("a/1");
+
+    assertEquals("text", get("b/1", 0, ALL));
+    assertEquals(List.of("b/1"), store().list("", "", ALL));
+  }
+}

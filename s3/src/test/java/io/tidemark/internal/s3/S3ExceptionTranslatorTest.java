@@ -1,0 +1,140 @@
+package io.tidemark.internal.s3;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.sun.net.httpserver.HttpServer;
+import io.tidemark.internal.archive.store.ObjectStore;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProviderChain;
+
+/** Answers that a sound server with the right settings never gives. */
+class S3ExceptionTranslatorTest {
+  private final HttpServer server;
+  private AwsCredentialsProvider credentials = () -> AwsBasicCredentials.create("key", "secret");
+
+  S3ExceptionTranslatorTest() throws IOException {
+    server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.start();
+  }
+
+  @AfterEach
+  void stop() {
+    server.stop(0);
+  }
+
+  private void answer(int status, String body, int missingBytes) {
+    server.createContext(
+        "/",
+        call -> {
+          call.sendResponseHeaders(status, body.length() + missingBytes);
+          call.getResponseBody().write(body.getBytes(UTF_8));
+          call.getResponseBody().flush();
+          call.getResponseBody().close();
+        });
+  }
+
+  private void assertReadFailsWith(String text, long position) {
+    String url = "s3://shop/backups?region=any&endpoint=http://127.0.0.1:";
+    S3Location at = S3Location.parse(URI.create(url + server.getAddress().getPort()), Map.of());
+    try (ObjectStore store = new S3ObjectStore(at, credentials, Duration.ofMinutes(2))) {
+      ObjectStoreException error =
+          assertThrows(ObjectStoreException.class, () -> store.get("a", position, 100));
+
+      assertTrue(error.getMessage().startsWith("cannot read s3://shop/backups/a: "));
+      assertTrue(error.getMessage().contains(text), error::getMessage);
+      assertFalse(error.isLost());
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "404, NoSuchBucket, the bucket 'shop' does not exist at http://127.0.0.1:",
+    "403, SignatureDoesNotMatch, rejects the credentials (SignatureDoesNotMatch)",
+    "403, AccessDenied, delete in the bucket 'shop'",
+    "301, PermanentRedirect, add ?region=NAME",
+    "403, QuotaExceeded, answers with QuotaExceeded: full"
+  })
+  void a_refusal_is_explained(int status, String code, String explanation) {
+    answer(status, "<Error><Code>" + code + "</Code><Message>full</Message></Error>", 0);
+
+    assertReadFailsWith(explanation, 0);
+  }
+
+  @Test
+  void the_404_of_a_proxy_is_no_lost_object() {
+    answer(404, "Not Found", 0);
+
+    assertReadFailsWith("HTTP 404", 0);
+  }
+
+  @Test
+  void an_answer_that_breaks_off_is_no_short_object() {
+    answer(200, "abc", 7);
+
+    assertReadFailsWith("has failed", 0);
+  }
+
+  @Test
+  void the_whole_object_is_not_taken_for_a_range() {
+    answer(200, "abc", 0);
+
+    assertReadFailsWith("does not support reads of a range", 1);
+  }
+
+  @Test
+  void missing_credentials_are_named() {
+    AwsCredentialsProvider none =
+        () -> {
+          throw new IllegalStateException("none");
+        };
+    credentials = AwsCredentialsProviderChain.of(none);
+
+    assertReadFailsWith("no credentials were found", 0);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "s3://key:secret@shop, must not contain credentials",
+    "s3:///backups, must begin with a bucket",
+    "s3://host:9000/shop, must begin with a bucket",
+    "s3://shop?password=secret, has the option 'password'",
+    "s3://shop?endpoint=host:9000, needs an endpoint like"
+  })
+  void a_wrong_url_is_rejected_and_not_repeated(String url, String reason) {
+    String error =
+        assertThrows(
+                IllegalArgumentException.class, () -> S3Location.parse(URI.create(url), Map.of()))
+            .getMessage();
+
+    assertTrue(error.contains(reason) && !error.contains("secret"), error);
+  }
+
+  @Test
+  void the_endpoint_of_the_url_comes_before_that_of_the_environment() {
+    Map<String, String> environment = Map.of("AWS_ENDPOINT_URL", "http://usual");
+
+    assertEquals(
+        new S3Location("shop", "", URI.create("http://usual"), null),
+        S3Location.parse(URI.create("s3://shop"), environment));
+    assertEquals(
+        new S3Location("shop", "a/b/", URI.create("https://own:1"), "r"),
+        S3Location.parse(
+            URI.create("s3://shop/a//b/?endpoint=https://own:1&region=r"), environment));
+  }
+}

@@ -1,0 +1,83 @@
+package io.tidemark.internal.s3;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.tidemark.internal.archive.store.ObjectStore;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
+
+/** Most of these tests need a real server, which {@code .ci/seaweedfs} provides. */
+@Tag("long")
+class S3ObjectStoreTest extends ObjectStoreContract {
+  private static final AwsCredentialsProvider STRANGER =
+      () -> AwsBasicCredentials.create("stranger", "guessed");
+
+  @Override
+  String url() {
+    String bucket = System.getenv("TIDEMARK_TEST_STORE");
+    assumeTrue(bucket != null, "no S3 server: TIDEMARK_TEST_STORE is not set");
+    return bucket + "/" + UUID.randomUUID();
+  }
+
+  private static ObjectStore open(String url, AwsCredentialsProvider user, Duration timeout) {
+    return new S3ObjectStore(S3Location.parse(URI.create(url), System.getenv()), user, timeout);
+  }
+
+  private static void assertEachCallFailsWith(String text, ObjectStore store, int bytes) {
+    try (store) {
+      for (Executable call :
+          List.<Executable>of(
+              () -> store.put("a", List.of(ByteBuffer.allocate(bytes))),
+              () -> store.get("a", 0, 1),
+              () -> store.list("", "", 1))) {
+        ObjectStoreException error = assertThrows(ObjectStoreException.class, call);
+        assertTrue(error.getMessage().contains(text), error::getMessage);
+        assertFalse(error.isLost());
+      }
+    }
+  }
+
+  @Test
+  void a_wrong_bucket_is_named() {
+    String url = url().replaceFirst("//[^/]+", "//no-such-bucket");
+    ObjectStore store =
+        open(url, DefaultCredentialsProvider.builder().build(), Duration.ofMinutes(1));
+
+    assertEachCallFailsWith("the bucket 'no-such-bucket'", store, 8 << 20);
+  }
+
+  @Test
+  void wrong_credentials_are_named() {
+    assertEachCallFailsWith(
+        "the credentials", open(url(), STRANGER, Duration.ofMinutes(1)), 8 << 20);
+  }
+
+  @Test
+  @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void a_call_ends_although_the_server_neither_reads_nor_answers() throws IOException {
+    try (ServerSocket deaf = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      String endpoint = "http://127.0.0.1:" + deaf.getLocalPort();
+      ObjectStore store =
+          open("s3://bucket?region=any&endpoint=" + endpoint, STRANGER, Duration.ofSeconds(1));
+
+      assertEachCallFailsWith(endpoint + " has not answered in time", store, 16 << 20);
+    }
+  }
+}

@@ -1,0 +1,117 @@
+package io.tidemark.client.internal.core.producer;
+
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.internal.core.producer.ProducerEffect.AskProducerId;
+import io.tidemark.client.internal.core.producer.ProducerEffect.AskTopic;
+import io.tidemark.client.internal.core.producer.ProducerEffect.Failed;
+import io.tidemark.client.internal.core.producer.ProducerEffect.SendBatch;
+import io.tidemark.client.internal.core.producer.ProducerEffect.Succeeded;
+import io.tidemark.common.Acks;
+import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
+
+/** A producer's core, for a shell outside of this package. */
+public final class SimProducer {
+
+  /** What the shell does for it. */
+  public interface Shell {
+    void send(long requestId, int broker, ProduceRequest request);
+
+    void succeeded(long token, int partition, long offset);
+
+    void failed(long token, ErrorCode error, int partition, boolean mayBeWritten);
+
+    void askTopic();
+
+    void askProducerId(long requestId);
+  }
+
+  private final String topic;
+  private final ProducerCore core;
+  private final Shell shell;
+
+  /** Gives a record its key before it is sent. */
+  public UnaryOperator<ProducerRecord<ByteBuffer, ByteBuffer>> keys = UnaryOperator.identity();
+
+  /**
+   * @param batchBytes with 1, each record fills a batch, and as many are under way as may be
+   */
+  public SimProducer(
+      String topic, Acks acks, int batchBytes, Duration deliveryTimeout, Shell shell) {
+    ProducerCoreSettings settings =
+        new ProducerCoreSettings(
+            acks,
+            batchBytes,
+            Duration.ZERO,
+            Compression.NONE,
+            deliveryTimeout,
+
+            // As the defaults have it: 3 s of 2 minutes.
+            Duration.ofMillis(Math.max(250, deliveryTimeout.toMillis() / 40)),
+            Duration.ofMillis(40));
+    this.topic = topic;
+    this.core = new ProducerCore(topic, settings, 0);
+    this.shell = shell;
+  }
+
+  public void send(long token, int partition, long timestamp, ByteBuffer value, long now) {
+    ProducerRecord<ByteBuffer, ByteBuffer> record =
+        new ProducerRecord<>(topic, partition, timestamp, null, value, List.of());
+    perform(core.send(ProducerFixture.outgoing(keys.apply(record), token), now));
+  }
+
+  public void answered(long requestId, ProduceResponse response, long now) {
+    perform(core.answered(requestId, response, now));
+  }
+
+  public void described(UUID topic, int maxBatchBytes, List<PartitionState> partitions, long now) {
+    perform(core.topicDescribed(topic, maxBatchBytes, partitions, now));
+  }
+
+  public void begin(TransactionalProducer producer) {
+    core.begin(producer);
+  }
+
+  public void idAnswered(long requestId, ControllerResponse response, long now) {
+    perform(core.idAnswered(requestId, response, now));
+  }
+
+  public void timePassed(long now) {
+    perform(core.timePassed(now));
+  }
+
+  public boolean isIdle() {
+    return core.isIdle();
+  }
+
+  private void perform(List<ProducerEffect> effects) {
+    for (ProducerEffect effect : effects) {
+      if (effect instanceof SendBatch send) {
+        shell.send(send.requestId(), send.leaderId(), send.request());
+      } else if (effect instanceof Succeeded success) {
+        List<Long> tokens = ProducerFixture.numbers(success.records());
+        for (int i = 0; i < tokens.size(); i++) {
+          shell.succeeded(tokens.get(i), success.partition(), success.offset(i));
+        }
+      } else if (effect instanceof Failed failure) {
+        for (long token : ProducerFixture.numbers(failure.records())) {
+          shell.failed(token, failure.error(), failure.partition(), failure.mayBeWritten());
+        }
+      } else if (effect instanceof AskTopic) {
+        shell.askTopic();
+      } else if (effect instanceof AskProducerId ask) {
+        shell.askProducerId(ask.requestId());
+      }
+    }
+  }
+}

@@ -1,0 +1,41 @@
+package io.tidemark.internal.metadata;
+
+import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.record.RecordBatch;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * Metadata in its batches, for a shell outside of this package. Remembers what it read, since to
+ * decode it again for each reader would take most of the time.
+ */
+public final class SimMetadata {
+  private final Map<ByteBuffer, MetadataRecord> decoded = new HashMap<>();
+
+  public MetadataRecord decode(byte[] record) {
+    return decoded.computeIfAbsent(
+        ByteBuffer.wrap(record), it -> MetadataRecordCodec.decode(record));
+  }
+
+  /** Whether a snapshot comes to the same as the records that it stands for. */
+  public boolean isSnapshotOf(MetadataImage image, LogSnapshot snapshot) {
+    MetadataImage loaded = MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset());
+    return loaded.nextOffset() == image.nextOffset()
+        && Objects.equals(loaded.clusterId(), image.clusterId())
+        && loaded.brokers().equals(image.brokers())
+        && loaded.topicsByName().equals(image.topicsByName())
+        && loaded.partitions().equals(image.partitions())
+        && loaded.backups().equals(image.backups())
+        && loaded.nodes().equals(image.nodes())
+        && loaded.versions().equals(image.versions())
+        && loaded.nextProducerId() == image.nextProducerId();
+  }
+
+  /** The image with this one batch. */
+  public MetadataImage apply(MetadataImage image, RecordBatch batch) {
+    return MetadataBatchCodec.change(image, batch.buffer(), Long.MAX_VALUE, this::decode).after();
+  }
+}

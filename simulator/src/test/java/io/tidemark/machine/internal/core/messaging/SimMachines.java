@@ -1,0 +1,52 @@
+package io.tidemark.machine.internal.core.messaging;
+
+import io.tidemark.internal.record.Record;
+import io.tidemark.machine.internal.core.lists.ListRecord;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.MessageEnvelope;
+import io.tidemark.machine.internal.core.model.TimerRecord;
+import java.nio.ByteBuffer;
+
+/** Reads the records of machines for the simulator. */
+public final class SimMachines {
+  private SimMachines() {}
+
+  public static boolean isDeletion(Record it) {
+    return it.key().get(it.key().position()) != 0 && it.value() == null;
+  }
+
+  public static boolean isMark(ByteBuffer key) {
+    return MachineRecords.kindOf(key) == AcceptedMessageIds.KIND;
+  }
+
+  public static boolean isMessage(Record it) {
+    return MachineRecords.kindOf(it.key()) == PendingMessages.KIND && PendingMessages.isMessage(it);
+  }
+
+  /** The type whose messages this record acknowledges; or null. */
+  public static String acknowledgedType(Record it) {
+    return MachineRecords.kindOf(it.key()) == PendingMessages.KIND && !isMessage(it)
+        ? MachineRecords.nameOf(it.key())
+        : null;
+  }
+
+  /** The machine and the key of a timer, a call or a parked message. */
+  public record Work(String id, String key) {}
+
+  /** Null for a record of another kind. */
+  public static Work workOf(Record it) {
+    if (MachineRecords.kindOf(it.key()) != TimerRecord.KIND) {
+      return null;
+    }
+    String[] parts = MachineRecords.text(it.key()).substring(2).split("\0");
+    return new Work(parts[0], parts[1]);
+  }
+
+  public static MessageEnvelope parkedIn(Record it) {
+    return ParkedMessages.read(TimerRecord.read(it.value())).envelope();
+  }
+
+  public static int listVersionOf(Record status) {
+    return ListRecord.versionOf(status);
+  }
+}

@@ -1,0 +1,116 @@
+package io.tidemark.simulation;
+
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.machine.internal.core.lists.ListRecord;
+import io.tidemark.machine.internal.core.messaging.SimMachines;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.MessageEnvelope;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.model.AccountPosting;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/** The committed balances and lists of one partition. It checks invariant 48 after each batch. */
+public final class AccountLogChecker {
+  public final PartitionId partition;
+
+  /** The messages that the log has not acknowledged. */
+  final List<MessageEnvelope> pending = new ArrayList<>();
+
+  private final LogOracle log;
+  private final Map<String, Long> balances = new TreeMap<>();
+  private final Map<String, Set<String>> entries = new HashMap<>();
+
+  /** The version of the code that has filled each list. */
+  private final Map<String, Integer> filled = new TreeMap<>();
+
+  private long read;
+
+  /** Messages that the events of this batch have sent, and whose records are still missing. */
+  private int unwritten;
+
+  AccountLogChecker(PartitionId partition, LogOracle log) {
+    this.partition = partition;
+    this.log = log;
+  }
+
+  /** Passes the records on that were committed since the last call. */
+  void update(Consumer<Record> reader) {
+    while (read < log.end()) {
+      RecordBatch batch = log.at(read).batch();
+      batch.records().forEach(reader.andThen(this::add));
+      read = batch.nextOffset();
+      if (unwritten != 0) {
+        throw new InvariantViolation(
+            "46", "%s lacks %s messages at %s".formatted(partition, unwritten, read));
+      }
+      filled.keySet().forEach(it -> checkList(it, List.copyOf(entriesOf(it)), "the log"));
+    }
+  }
+
+  /** Null for a record that is no event. */
+  static AccountPosting eventOf(Record record) {
+    Payload event = MachineRecords.eventOf(record.value(), record.headers());
+    return event == null ? null : AccountPosting.of(event);
+  }
+
+  private void add(Record record) {
+    AccountPosting event = eventOf(record);
+    ListRecord entry = ListRecord.of(record);
+    if (event != null) {
+      balances.merge(event.account(), (long) event.verb().amount, Long::sum);
+      unwritten += event.verb().messages;
+    } else if (SimMachines.isMessage(record)) {
+      pending.add(MessageEnvelope.read(record.value()));
+      unwritten--;
+    } else if (entry != null && entry.id().isEmpty()) {
+      int version = SimMachines.listVersionOf(record);
+      filled.compute(entry.list(), (list, old) -> version > 0 ? version : null);
+    } else if (entry != null && entry.isPresent()) {
+      entriesOf(entry.list()).add(entry.id());
+    } else if (entry != null) {
+      entriesOf(entry.list()).remove(entry.id());
+    }
+  }
+
+  private Set<String> entriesOf(String list) {
+    return entries.computeIfAbsent(list, it -> new TreeSet<>());
+  }
+
+  void checkList(String list, List<String> found, Object holder) {
+    Predicate<? super Long> condition = AccountMachine.listsOf(filled.get(list)).get(list);
+    List<String> expected =
+        balances.keySet().stream()
+            .filter(it -> balanceOf(it) != 0 && condition.test(balanceOf(it)))
+            .toList();
+    if (!expected.equals(found)) {
+      throw new InvariantViolation(
+          "48",
+          "%s lists %s as '%s', but %s is committed at %s"
+              .formatted(holder, found, list, balances, read));
+    }
+  }
+
+  boolean hasListsOf(int version) {
+    return filled.keySet().equals(AccountMachine.listsOf(version).keySet())
+        && filled.values().stream().allMatch(it -> it == version);
+  }
+
+  long balanceOf(String id) {
+    return balances.getOrDefault(id, 0L);
+  }
+
+  long end() {
+    return read;
+  }
+}

@@ -1,0 +1,467 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.archive.ArchiveListing;
+import io.tidemark.internal.archive.ArchiveSettings;
+import io.tidemark.internal.archive.ArchiveTask;
+import io.tidemark.internal.archive.CoveringObjects;
+import io.tidemark.internal.archive.MemoryStore;
+import io.tidemark.internal.archive.ObjectMergePass;
+import io.tidemark.internal.archive.ObjectMergePolicy;
+import io.tidemark.internal.archive.ObjectPrefetcher;
+import io.tidemark.internal.archive.format.ArchivedObject;
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.CompactRequest;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.record.BatchRewriter;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replication.follower.FollowerLogRules;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.model.CompactedTopicModel;
+import io.tidemark.simulation.model.SimulatedBatch;
+import io.tidemark.simulation.plan.SimulationFeature;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * The object store, and invariant 26. It notes the logs of leaders from time to time as a backup
+ * does, restores them, and deletes what the oldest one does not need.
+ */
+public final class ArchiveChecker implements Workload {
+  public static final String COVERAGE =
+      "object-uploaded base-uploaded store-answer-lost upload-failed local-start-advanced"
+          + " remote-part-installed remote-read remote-search log-restored base-restored"
+          + " objects-deleted objects-merged epochs-merged object-trimmed";
+
+  private static final UUID CLUSTER = new UUID(0, 7);
+
+  /** A leader's log at one moment, and the batches that it stands for. */
+  private static final class Noted {
+    final LogRange range;
+    final List<RecordBatch> written;
+    boolean isComplete;
+
+    Noted(LogRange range, List<RecordBatch> written) {
+      this.range = range;
+      this.written = written;
+    }
+
+    /**
+     * A leader refuses backups until its high watermark has reached its own epoch. Until then it
+     * may be below the end of an earlier backup, whose base replaces the objects.
+     */
+    boolean mustStay() {
+      return range.epochs().entries().stream().allMatch(it -> it.startOffset() <= range.end());
+    }
+  }
+
+  private static final class Partition {
+    final List<Noted> kept = new ArrayList<>();
+
+    /** Each offset with its epoch that an object has ever had. */
+    final Set<Long> uploaded = new HashSet<>();
+
+    /** The objects below it may be deleted, because a leader has deleted their records. */
+    long deletedTo;
+
+    /** Whether a request or a full disk has allowed a replica to run ahead of the uploads. */
+    boolean mayCleanAhead;
+
+    boolean mayDeleteAhead;
+
+    /** A listing and a leader's log from some time ago; null at first. */
+    ArchiveListing oldListing;
+
+    LogRange oldRange;
+  }
+
+  MemoryStore store = new MemoryStore();
+  private final Simulation sim;
+  private final Map<PartitionId, Partition> partitions = new HashMap<>();
+  private ArchiveSettings settings;
+  private long awayUntil;
+
+  ArchiveChecker(Simulation sim) {
+    this.sim = sim;
+  }
+
+  /** Null in a run without a store. */
+  ArchiveSettings settings() {
+    if (settings == null && sim.mix.has(SimulationFeature.ARCHIVE)) {
+      settings =
+          new ArchiveSettings(
+              "memory:", 50 + sim.random.below(300), 86_400_000, 200 + sim.random.below(1_500));
+    }
+    return settings;
+  }
+
+  PartitionFolder folderOf(PartitionId id) {
+    UUID cluster =
+        sim.mix.has(SimulationFeature.BACKUP) ? sim.invariants.image().clusterId() : CLUSTER;
+    return PartitionFolder.of(store, cluster, id.topicId(), id.partition());
+  }
+
+  private Partition of(PartitionId id) {
+    return partitions.computeIfAbsent(id, it -> new Partition());
+  }
+
+  void mayFail() {
+    if (sim.faults.isHealed()) {
+      return;
+    }
+    if (sim.random.happens(0.005)) {
+      awayUntil = sim.now + sim.random.below(1_500 * MS);
+    }
+    if (sim.now < awayUntil || sim.random.happens(0.05)) {
+      throw new ObjectStoreException("the store is away", null);
+    }
+  }
+
+  void mayDeleteBelow(PartitionId id, long offset) {
+    of(id).deletedTo = Math.max(of(id).deletedTo, offset);
+  }
+
+  boolean isDeleted(PartitionId id, long offset) {
+    return offset < of(id).deletedTo;
+  }
+
+  private static List<RecordBatch> batchesOf(List<ByteBuffer> object) {
+    return object.subList(0, object.size() - 1).stream()
+        .flatMap(it -> RecordBatches.list(it).stream())
+        .toList();
+  }
+
+  /** An object has only committed records, of transactions whose markers are committed. */
+  void uploads(SimulatedReplica by, ArchiveTask task, List<ByteBuffer> object) {
+    PartitionChecker watch = sim.invariants.partition(by.partition);
+    if (!watch.holdsSince(task.log().lastEpoch())) {
+      return;
+    }
+    for (RecordBatch batch : batchesOf(object)) {
+      boolean hasEnded =
+          !batch.isTransactional()
+              || watch.wasUnclean()
+              || watch.oracle().isAnyDeleted()
+              || watch.oracle().committed().stream()
+                  .anyMatch(
+                      it ->
+                          it.base() >= batch.baseOffset()
+                              && it.producerId() == batch.producerId()
+                              && it.firstSequence() < 0);
+      if (batch.nextOffset() > watch.oracle().end() || !hasEnded) {
+        throw new InvariantViolation(
+            "26",
+            "%s uploads offset %s, which is not stable".formatted(by.node, batch.baseOffset()));
+      }
+    }
+  }
+
+  void put(PartitionId id, String name, List<ByteBuffer> object) {
+    store.put(name, object);
+    sim.coverage.count(name.endsWith(".base") ? "base-uploaded" : "object-uploaded");
+    for (RecordBatch batch : batchesOf(object)) {
+      for (long offset = batch.baseOffset(); offset < batch.nextOffset(); offset++) {
+        of(id).uploaded.add(offset << 24 | batch.leaderEpoch());
+      }
+    }
+  }
+
+  void receives(SimulatedReplica replica, ReplicaInput input) {
+    Partition partition = of(replica.partition);
+    partition.mayDeleteAhead |=
+        input instanceof ReplicaInput.CheckRetention it && it.diskNearlyFull();
+    partition.mayCleanAhead |=
+        input instanceof ReplicaInput.Asked ask && ask.request() instanceof CompactRequest
+            || input instanceof ReplicaInput.CheckCompaction it && it.disk().nearlyFull();
+  }
+
+  /** No record leaves a disk, or is cleaned, before its upload. */
+  void persists(SimulatedReplica replica, LogEvent event) {
+    if (settings == null) {
+      return;
+    }
+    Partition partition = of(replica.partition);
+    if (event instanceof LogEvent.LocalStartAdvanced it) {
+      sim.coverage.count("local-start-advanced");
+      isUploadedTo(replica, it.localStartOffset());
+    } else if (event instanceof LogEvent.RemotePartInstalled) {
+      sim.coverage.count("remote-part-installed");
+    } else if (event instanceof LogEvent.LogStartAdvanced it
+        && replica.core().isLeader()
+        && !partition.mayDeleteAhead) {
+      isUploadedTo(replica, it.startOffset());
+    } else if (event instanceof LogEvent.BatchesCleaned it
+        && it.completed() != null
+        && !partition.mayCleanAhead
+        && !partition.mayDeleteAhead
+        && !sim.invariants.partition(replica.partition).wasUnclean()) {
+      isUploadedTo(replica, it.completed().highWatermark());
+    }
+  }
+
+  private void isUploadedTo(SimulatedReplica replica, long end) {
+    Partition partition = of(replica.partition);
+    LogState log = replica.log.state();
+    long from = Math.max(log.localStartOffset(), partition.deletedTo);
+    // A follower may begin below its leader, which has never had the records to upload them.
+    from =
+        replica.core().isLeader()
+            ? from
+            : Math.max(from, sim.invariants.partition(replica.partition).oracle().deletedTo());
+    for (long offset = from; offset < end; offset++) {
+      if (!partition.uploaded.contains(offset << 24 | log.epochs().epochAt(offset))) {
+        throw new InvariantViolation(
+            "26",
+            "%s gives up offset %s of %s, which is not uploaded"
+                .formatted(replica.node, offset, replica.log));
+      }
+    }
+  }
+
+  /** It takes backups only where the controller takes none. */
+  @Override
+  public void start(SeededRandom random) {
+    if (!sim.mix.has(SimulationFeature.BACKUP)) {
+      backUp();
+    }
+    mergeLate();
+  }
+
+  /**
+   * As a deposed controller would: with an old listing, and perhaps for a history that has ended.
+   */
+  private void mergeLate() {
+    if (sim.second.sharesFolder) {
+      // No controller of a copy has ever merged.
+      return;
+    }
+    for (PartitionId id : sim.invariants.partitions().keySet()) {
+      Partition partition = of(id);
+      if (partition.oldListing != null) {
+        merge(id, partition.oldListing, null, partition.oldRange);
+      }
+      if (leaderOf(id) != null) {
+        partition.oldListing = ArchiveListing.list(folderOf(id));
+        partition.oldRange = LogRange.ledAs(leaderOf(id).log.state());
+      }
+    }
+    if (!sim.faults.isHealed()) {
+      sim.clients.after(sim.random.below(1_000 * MS), "a late merge", this::mergeLate);
+    }
+  }
+
+  /** Runs have few objects, so two are enough for a merge. The store may fail at any call. */
+  private void merge(PartitionId id, ArchiveListing listing, LogRange oldest, LogRange newest) {
+    PartitionFolder folder =
+        new PartitionFolder(sim.backups.catalog(true).store(), folderOf(id).path());
+    try {
+      sim.rules.merge(
+          new ObjectMergePass(folder, listing, ObjectPrefetcher.Threads.NONE),
+          oldest,
+          newest,
+          new ObjectMergePolicy(2 + sim.random.below(3), 4_000, Long.MAX_VALUE));
+    } catch (ObjectStoreException e) {
+      if (e.isLost()) {
+        throw new InvariantViolation("26", "a merge fails: " + e.getMessage());
+      }
+    }
+    for (ObjectName name : ArchiveListing.list(folderOf(id)).names()) {
+      if (!name.isDeletionMark()
+          && listing.names().stream()
+              .anyMatch(it -> it.first() < name.first() && name.replaces(it, name.first()))) {
+        sim.coverage.count("object-trimmed");
+      } else if (name.ends().size() > 1) {
+        sim.coverage.count(
+            name.ends().get(0).epoch() < name.epoch() ? "epochs-merged" : "objects-merged");
+      }
+    }
+  }
+
+  /** Also reads old records, as clients do. */
+  private void backUp() {
+    for (PartitionId id : sim.invariants.partitions().keySet()) {
+      SimulatedReplica leader = leaderOf(id);
+      if (leader != null) {
+        note(leader, leader.core().highWatermark());
+        expire(id);
+        long offset = sim.random.below(leader.log.state().localStartOffset() + 1);
+        if (leader.log.state().hasRemotePart()) {
+          int any = sim.random.oneOf(sim.invariants.partition(id).state().replicas());
+          sim.askReplica(
+              0, any, FetchRequest.reader(id, -1, offset, 0, 300), it -> readBack(id, offset, it));
+          var search =
+              new ListOffsetsRequest(
+                  id, -1, ListOffsetsRequest.Position.AT_TIME, sim.random.below(sim.now / MS + 1));
+          sim.askReplica(0, leader.node.id, search, it -> {});
+        }
+      }
+    }
+    if (!sim.faults.isHealed()) {
+      sim.clients.after(sim.random.below(400 * MS), "a backup", this::backUp);
+    }
+  }
+
+  private void readBack(PartitionId id, long from, Object response) {
+    PartitionChecker watch = sim.invariants.partition(id);
+    if (!watch.wasUnclean()) {
+      for (RecordBatch batch : RecordBatches.list(((FetchResponse) response).records())) {
+        CompactionChecker.hasWrittenRecords(batch, from, watch.oracle()::at, "a reader");
+      }
+    }
+  }
+
+  private SimulatedReplica leaderOf(PartitionId id) {
+    PartitionState state = sim.invariants.partition(id).state();
+    SimulatedBroker broker =
+        state == null || state.leader() < 0 ? null : sim.node(state.leader()).broker();
+    SimulatedReplica leader = broker == null ? null : broker.replica(id);
+    return leader != null
+            && !leader.isStopped()
+            && leader.core().isLeader()
+            && leader.core().leaderEpoch() == state.leaderEpoch()
+        ? leader
+        : null;
+  }
+
+  private Noted note(SimulatedReplica leader, long end) {
+    LogRange range = LogRange.of(leader.log.state(), end);
+    List<RecordBatch> written =
+        leader.log.batches().stream()
+            .filter(it -> it.end() > range.start() && it.end() <= end)
+            .map(SimulatedBatch::batch)
+            .toList();
+    Noted noted = new Noted(range, written);
+    of(leader.partition).kept.add(noted);
+    return noted;
+  }
+
+  /** Keeps two complete backups, and those that are still incomplete after the first. */
+  private void expire(PartitionId id) {
+    List<Noted> kept = of(id).kept;
+    PartitionFolder folder = folderOf(id);
+    ArchiveListing before = ArchiveListing.list(folder);
+    kept.stream()
+        .filter(it -> !it.isComplete)
+        .forEach(it -> it.isComplete = restores(id, before, it));
+    while (kept.stream().skip(1).filter(it -> it.isComplete).count() >= 2) {
+      kept.remove(0);
+    }
+    LogRange oldest = kept.get(0).range;
+    LogRange newest = kept.get(kept.size() - 1).range;
+    sim.rules.deleteUnneeded(before, folder, oldest, newest, leaderOf(id).log.state());
+    of(id).deletedTo = Math.max(of(id).deletedTo, Math.min(oldest.start(), newest.start()));
+    merge(id, ArchiveListing.list(folder), oldest, newest);
+    ArchiveListing after = ArchiveListing.list(folder);
+    if (!after.equals(before)) {
+      sim.coverage.count("objects-deleted");
+      for (Noted noted : kept) {
+        if (noted.isComplete && !restores(id, after, noted) && noted.mustStay()) {
+          throw new InvariantViolation(
+              "26", "the backup %s is no longer in %s".formatted(noted.range, after));
+        }
+      }
+    }
+  }
+
+  /** Returns false if the backup is incomplete. A complete one must give the log as it was. */
+  private boolean restores(PartitionId id, ArchiveListing listing, Noted noted) {
+    CoveringObjects cover = listing.cover(noted.range);
+    if (!cover.isComplete()) {
+      return false;
+    }
+    if (cover.start() > Math.max(noted.range.start(), of(id).deletedTo)) {
+      throw new InvariantViolation(
+          "26", "the backup %s begins at %s".formatted(noted.range, cover.start()));
+    }
+    LogState log = LogState.EMPTY.apply(cover.firstEvent(folderOf(id)));
+    List<RecordBatch> restored = new ArrayList<>();
+    for (ObjectName name : cover.objects()) {
+      ArchivedObject object = ArchivedObject.open(folderOf(id), name);
+      for (int i = 0; i < object.ranges(); i++) {
+        long from = log.endOffset();
+        List<RecordBatch> next =
+            RecordBatches.list(object.read(i)).stream()
+                .filter(
+                    it ->
+                        it.nextOffset() > from
+                            && it.baseOffset() < Math.min(name.end(), cover.end()))
+                .toList();
+        if (!next.isEmpty() && from < cover.end()) {
+          var checked = FollowerLogRules.check(log, RecordBatches.join(next), Integer.MAX_VALUE);
+          if (checked.problem() != null) {
+            throw new InvariantViolation("26", "%s in %s".formatted(checked.problem(), cover));
+          }
+          log = log.apply(new LogEvent.BatchesAppended(checked.good(), 0));
+          restored.addAll(next);
+        }
+      }
+    }
+    List<RecordBatch> written =
+        noted.written.stream()
+            .filter(it -> it.nextOffset() > cover.start() && cover.start() < cover.end())
+            .toList();
+    boolean isSame =
+        cover.cleanedHighWatermark() == 0
+            ? buffersOf(written, cover.start()).equals(buffersOf(restored, cover.start()))
+            : CompactedTopicModel.live(written, cover.start())
+                .equals(CompactedTopicModel.live(restored, cover.start()));
+    if (!isSame || log.endOffset() != cover.end()) {
+      throw new InvariantViolation(
+          "26", "%s gives another log than %s was".formatted(cover, noted.range));
+    }
+    sim.coverage.count(cover.cleanedHighWatermark() == 0 ? "log-restored" : "base-restored");
+    return true;
+  }
+
+  private static List<ByteBuffer> buffersOf(List<RecordBatch> batches, long start) {
+    return batches.stream().map(it -> BatchRewriter.emptiedBelow(it, start).buffer()).toList();
+  }
+
+  /** In the end, the store has all stable records of each leader. */
+  @Override
+  public void atRest() {
+    long end = sim.now + sim.timeout();
+    for (PartitionId id : sim.invariants.image().partitions().keySet()) {
+      while (leaderOf(id) != null && !isUploaded(leaderOf(id))) {
+        if (sim.now > end) {
+          throw new InvariantViolation(
+              "26",
+              "the store never gets %s, but has %s"
+                  .formatted(leaderOf(id).log, ArchiveListing.list(folderOf(id))));
+        }
+        for (long until = sim.now + 100 * MS; sim.now < until; ) {
+          sim.step();
+        }
+      }
+    }
+  }
+
+  private boolean isUploaded(SimulatedReplica leader) {
+    LogState log = leader.log.state();
+    long stable = log.lastStableOffset(leader.core().highWatermark());
+    return stable < log.cleaning().highWatermark()
+        || restores(
+            leader.partition,
+            ArchiveListing.list(folderOf(leader.partition)),
+            note(leader, stable));
+  }
+}

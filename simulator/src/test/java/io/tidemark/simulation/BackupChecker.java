@@ -1,0 +1,336 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.common.Backup;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.archive.MemoryStore;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.catalog.BackupCatalog;
+import io.tidemark.internal.catalog.BackupCatalogProvider;
+import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.BackupTask;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.model.SimulatedBatch;
+import io.tidemark.simulation.plan.SimulationFeature;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/** Invariant 25 for each cut that is written, and 26 for those that are kept. */
+public final class BackupChecker implements Workload {
+
+  public static final List<String> COVERAGE =
+      List.of(
+          "cut-written",
+          "cut-expired",
+          "cluster-restored",
+          "cluster-restored-itself",
+          "old-producer-fenced",
+          "restored-from-trailer",
+          "restored-from-base");
+
+  /**
+   * What was committed when a controller began to release the leaders.
+   *
+   * @param unclean the partitions that have had an unclean election
+   * @param committed the numbers of the transactions whose producers knew of their commit
+   */
+  public record Moment(
+      MetadataImage image,
+      Map<PartitionId, List<SimulatedBatch>> logs,
+      Map<PartitionId, Long> ends,
+      Set<PartitionId> unclean,
+      Set<Integer> committed) {}
+
+  private static final long WEEK_MS = 604_800_000;
+
+  private final Simulation sim;
+  private String movedTo = "";
+  private final Map<Long, List<Moment>> byTime = new HashMap<>();
+  private final Map<Backup, Moment> written = new HashMap<>();
+  private final Map<Backup, Cut> cuts = new HashMap<>();
+  private long lastInstant = -1;
+
+  /** When all clocks that date the backups jump a week ahead, in ms. */
+  private long jumpAtMs = Long.MAX_VALUE;
+
+  BackupChecker(Simulation sim) {
+    this.sim = sim;
+  }
+
+  BackupSettings settings() {
+    // Parked work ends seconds after the load, and some backup must still be from before.
+    long retentionMs = sim.mix.has(SimulationFeature.TRANSFERS) ? 6_000 : 1_500;
+    return new BackupSettings(
+        sim.mix.has(SimulationFeature.BACKUP), 300, retentionMs, 5_000, 40, 50, movedTo);
+  }
+
+  /**
+   * If all nodes that the folder's owner has noted are dead, the others look like a copy. The
+   * operator then does what the status says.
+   */
+  void confirmMoveIfAsked() {
+    var backups = sim.invariants.image().backups();
+    if (movedTo.isEmpty()
+        && backups.status().problem().contains("moved-to")
+        && sim.nodes().stream()
+            .filter(it -> it.isDead)
+            .map(it -> (it.id + "@" + it.address).hashCode())
+            .toList()
+            .containsAll(backups.writer().addresses())) {
+      movedTo = sim.nodes().stream().filter(SimulatedNode::isUp).findFirst().orElseThrow().address;
+    }
+  }
+
+  /** The store, with its faults or without. */
+  BackupCatalog catalog(boolean faulty) {
+    return new BackupCatalog(
+        !faulty
+            ? sim.archive.store
+            : new MemoryStore(sim.archive.store) {
+              @Override
+              public void put(String name, List<ByteBuffer> content) {
+                sim.archive.mayFail();
+                sim.second.changes(name);
+                super.put(name, content);
+                sim.archive.mayFail();
+              }
+
+              @Override
+              public ByteBuffer get(String name, long position, int maxBytes) {
+                sim.archive.mayFail();
+                return super.get(name, position, maxBytes);
+              }
+
+              @Override
+              public void delete(String name) {
+                sim.archive.mayFail();
+                sim.second.changes(name);
+                super.delete(name);
+              }
+            });
+  }
+
+  BackupCatalogProvider catalogs(boolean faulty) {
+    return url -> catalog(faulty);
+  }
+
+  void mayShiftClocks() {
+    if (settings().enabled() && !sim.faults.isHealed() && sim.random.happens(0.005)) {
+      jumpAtMs = Math.min(jumpAtMs, sim.now / MS + 1);
+    }
+  }
+
+  long wallClockMs() {
+    return sim.now / MS + (sim.now / MS >= jumpAtMs ? WEEK_MS : 0);
+  }
+
+  public static long trueTimeOf(Backup backup) {
+    return backup.timeMs() % WEEK_MS;
+  }
+
+  long storeDelay() {
+    return 1
+        + sim.random.below((!sim.faults.isHealed() && sim.random.happens(0.03) ? 500 : 5) * MS);
+  }
+
+  void instant() {
+    if (lastInstant == sim.trace.steps()) {
+      return;
+    }
+    lastInstant = sim.trace.steps();
+    Moment now =
+        new Moment(
+            sim.invariants.image(),
+            new HashMap<>(),
+            new HashMap<>(),
+            new HashSet<>(),
+            sim.transactions.committed());
+    for (PartitionId id : now.image().partitions().keySet()) {
+      PartitionChecker watch = sim.invariants.partition(id);
+      now.logs().put(id, List.copyOf(watch.oracle().committed()));
+      now.ends().put(id, watch.oracle().end());
+      if (watch.wasUnclean()) {
+        now.unclean().add(id);
+      }
+    }
+    byTime.computeIfAbsent(sim.now / MS, time -> new ArrayList<>()).add(now);
+  }
+
+  /** The backups of this cluster that the store has now. */
+  public List<Backup> kept() {
+    return catalog(false).list(sim.invariants.image().clusterId());
+  }
+
+  public Moment momentOf(Backup backup) {
+    return written.get(backup);
+  }
+
+  void checkNewCuts() {
+    if (sim.second.sharesFolder) {
+      // They are its original's.
+      return;
+    }
+    List<Backup> kept = kept();
+    for (Backup backup : kept) {
+      if (!written.containsKey(backup)) {
+        Cut cut = catalog(false).read(backup);
+        // A cut without partitions asks no leader.
+        List<Moment> moments =
+            cut.partitions().isEmpty()
+                ? List.of(new Moment(cut.metadata(), Map.of(), Map.of(), Set.of(), Set.of()))
+                : byTime.getOrDefault(trueTimeOf(backup), List.of());
+        written.put(
+            backup,
+            moments.stream()
+                .filter(it -> isStateAt(it, cut))
+                .findAny()
+                .orElseThrow(
+                    () ->
+                        new InvariantViolation(
+                            "25",
+                            "%s has %s, but committed was %s"
+                                .formatted(
+                                    backup,
+                                    cut.partitions(),
+                                    moments.stream()
+                                        .map(it -> it.ends() + " in " + it.image().partitions())
+                                        .toList()))));
+        cut.older()
+            .forEach(
+                (id, timeMs) -> {
+                  sim.coverage.count("cut-with-older-part");
+                  if (cuts.values().stream()
+                      .noneMatch(
+                          it ->
+                              it.backup().timeMs() == timeMs
+                                  && cut.partitions().get(id).equals(it.partitions().get(id)))) {
+                    throw new InvariantViolation(
+                        "25", "%s has %s as no earlier backup".formatted(backup, id));
+                  }
+                });
+        sim.coverage.count("cut-written");
+        cuts.put(backup, cut);
+      }
+    }
+    // The stopwatches of the nodes drift.
+    long horizonMs = sim.now / MS - settings().retentionMs() * 8 / 10;
+    if (written.size() > kept.size() && trueTimeOf(kept.get(0)) > horizonMs) {
+      throw new InvariantViolation(
+          "26", "the backups before %s have expired early".formatted(kept.get(0)));
+    }
+    kept.stream()
+        .findFirst()
+        .ifPresent(
+            oldest ->
+                cuts.get(oldest)
+                    .partitions()
+                    .forEach((id, part) -> sim.archive.mayDeleteBelow(id, part.range().start())));
+  }
+
+  private static boolean isStateAt(Moment moment, Cut cut) {
+    return cut.partitions().keySet().equals(moment.ends().keySet())
+        && moment.ends().keySet().stream()
+            .filter(id -> !cut.older().containsKey(id))
+            .allMatch(
+                id ->
+                    cut.partitions().get(id).range().end() == moment.ends().get(id)
+                        && cut.metadata().partition(id).leaderEpoch()
+                            == moment.image().partition(id).leaderEpoch());
+  }
+
+  /** A healthy cluster completes a backup, and all kept ones have their objects. */
+  @Override
+  public void atRest() {
+    MetadataImage image = sim.invariants.image();
+    boolean canComplete =
+        image.partitions().keySet().stream()
+            .allMatch(
+                id ->
+                    image.partition(id).leader() != PartitionState.NO_LEADER
+                        && image.partition(id).isr().size() == image.partition(id).replicas().size()
+                        && sim.node(image.partition(id).leader()).log(id).unreadable().isEmpty()
+                        && sim.node(image.partition(id).leader())
+                            .log(id)
+                            .state()
+                            .transactions()
+                            .open()
+                            .isEmpty());
+    if (canComplete) {
+      await(new BackupTask(BackupTask.Kind.TAKE, ""));
+    }
+    List<String> problems = await(new BackupTask(BackupTask.Kind.VERIFY, "")).check().problems();
+    if (!problems.isEmpty()) {
+      throw new InvariantViolation("26", "a backup that is kept cannot be restored: " + problems);
+    }
+    if (written.size() > kept().size()) {
+      sim.coverage.count("cut-expired");
+    }
+  }
+
+  /**
+   * A restore cannot know whether a partition that has lost its only disk was empty. The operator
+   * gives that disk up.
+   */
+  private void electLeadersIfAsked(ControllerResponse last) {
+    MetadataImage image = sim.invariants.image();
+    String step = last instanceof ControllerResponse.BackupTaskState it ? it.progress().step() : "";
+    image
+        .partitions()
+        .forEach(
+            (id, state) -> {
+              if (state.isr().isEmpty()
+                  && state.elr().isEmpty()
+                  && step.contains("is empty; " + image.nameOf(id))) {
+                String topic = image.topicsById().get(id.topicId()).name();
+                sim.clients.askController(
+                    new ControllerRequest.ElectLeader(topic, id.partition(), true), answer -> {});
+              }
+            });
+  }
+
+  /** Runs the cluster, with its faults, until the task is done. */
+  ControllerResponse.BackupTaskState await(BackupTask task) {
+    ControllerResponse[] last = {null};
+    UUID id = sim.random.uuid();
+    long askAt = 0;
+    long began = sim.now;
+    while (!(last[0] instanceof ControllerResponse.BackupTaskState it && it.done())) {
+      // The call only watches a restore that the cluster must begin by itself.
+      boolean mayAsk = !sim.restoreOrder().exists() || sim.invariants.image().nextProducerId() > 0;
+      if (mayAsk && sim.now >= askAt) {
+        askAt = sim.now + 100 * MS;
+        // A failed call is not repeated under its ID.
+        id = last[0] instanceof ControllerResponse.Failed ? sim.random.uuid() : id;
+        sim.clients.askController(
+            new ControllerRequest.RunBackupTask(id, task, null), answer -> last[0] = answer);
+        if (task.kind() == BackupTask.Kind.RESTORE && sim.faults.isHealed()) {
+          electLeadersIfAsked(last[0]);
+        }
+      }
+      if (!sim.faults.isHealed() && sim.trace.steps() >= sim.mix.steps()) {
+        sim.faults.heal();
+      }
+      if (sim.faults.isHealed()
+          && sim.now > Math.max(began, sim.faults.healedAt()) + sim.timeout()) {
+        throw new InvariantViolation(
+            "15",
+            "%s never ends: %s in %s"
+                .formatted(task.kind(), last[0], sim.invariants.image().partitions()));
+      }
+      sim.faults.due(sim.trace.steps());
+      sim.step();
+    }
+    return it;
+  }
+}

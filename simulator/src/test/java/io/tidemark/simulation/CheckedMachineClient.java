@@ -1,0 +1,268 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.client.internal.core.session.SessionOperation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.standby.TimeSlice;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineReply;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.model.CommandRecordingMachine;
+import io.tidemark.simulation.plan.SimulationFeature;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** A caller of machines with the real client core. It checks each result (invariants 41, 42). */
+public final class CheckedMachineClient extends SimulatedMachineSession {
+  /** A call, and its result once it has one. */
+  public static final class Call {
+    private final Kind kind;
+    private final String id;
+    private final String text;
+
+    /** The result must include the records below this offset. */
+    private long floor;
+
+    private long earlierRevision;
+    private long madeAt;
+
+    public String reply;
+    public ErrorCode error;
+    public boolean outcomeUnknown;
+    public long tookNanos;
+    private long position;
+    private Runnable then = () -> {};
+
+    private Call(Kind kind, String id, String text) {
+      this.kind = kind;
+      this.id = id;
+      this.text = text;
+    }
+
+    public boolean hasEnded() {
+      return reply != null || error != null;
+    }
+
+    @Override
+    public String toString() {
+      return "%s '%s' to %s".formatted(kind, text, id);
+    }
+  }
+
+  private final MachineChecker watch;
+  private final char name;
+  private final List<Call> notRun = new ArrayList<>();
+  private final Map<Integer, Long> seen = new HashMap<>();
+  private final Map<String, String> watched = new TreeMap<>();
+  private int numbers;
+  public long timeoutNanos = 30_000 * MS;
+
+  /**
+   * @param localBroker its reads go there; −1 for the leader
+   */
+  CheckedMachineClient(Simulation sim, char name, int localBroker) {
+    super(sim, MachineChecker.TOPIC, name, localBroker);
+    this.watch = sim.machines;
+    this.name = name;
+  }
+
+  /** Makes random calls until the world is healed. */
+  void start(SeededRandom random) {
+    if (sim.faults.isHealed() || stopped) {
+      return;
+    }
+    timeoutNanos = random.oneOf(List.of(300L, 3_000L, 10_000L)) * MS;
+    // The first caller overloads slow handlers.
+    boolean floods = name == 'A' && watch.handlerNanos == TimeSlice.NANOS;
+    for (int i = random.below(floods ? 10 : 3); i >= 0 && open < (floods ? 80 : 12); i--) {
+      String id = "m" + random.below(MachineChecker.MACHINES);
+      String timer = " t" + random.below(2);
+      switch (random.below(16)) {
+        case 0, 1, 2 -> read(Kind.READ, id);
+        case 3, 4 -> read(Kind.READ_LOCAL, id);
+        case 5, 6, 7 -> command(id, "try", "");
+        case 8 -> command(id, "two", "");
+        case 9 ->
+            command(
+                id,
+                random.oneOf(List.of("start", "start", "faulty")),
+                timer + " " + random.below(400));
+        case 10 -> command(id, random.oneOf(List.of("cancel", "clear", "throw")), timer);
+        case 11, 13 -> command(id, "once", " k" + random.below(3) + " " + random.below(2));
+        case 12 ->
+            command(
+                id,
+                sim.mix.has(SimulationFeature.RELEASES)
+                    ? random.oneOf(List.of("new", "guarded", "add", "clear"))
+                    : "add",
+                "");
+        default -> command(id, "add", "");
+      }
+    }
+    sim.clients.after(random.below(80 * MS), "a caller's turn", () -> start(random));
+  }
+
+  public Call command(String id, String verb, String arguments) {
+    Call call = new Call(Kind.COMMANDS, id, verb + " " + name + ++numbers + arguments);
+    if (!verb.equals("once")) {
+      return submit(call, "", 0);
+    }
+    watch.keyAges.sent(call.text);
+    return submit(call, arguments.split(" ")[1], 0);
+  }
+
+  public Call readAt(Kind kind, String id, long position) {
+    return submit(new Call(kind, id, ""), "", position);
+  }
+
+  public Call read(Kind kind, String id) {
+    return readAt(kind, id, 0);
+  }
+
+  void watch(String id, long position) {
+    Call call = new Call(Kind.WATCH, id, "");
+    watched.putIfAbsent(id, "nothing");
+    call.then =
+        () -> {
+          watched.compute(id, (same, old) -> call.reply == null ? old : call.reply);
+          // An error shows no state, so the caller has seen nothing at its position.
+          long seenAt = call.reply == null ? position : call.position;
+          sim.clients.after(MS, "a watch goes on", () -> watch(id, seenAt));
+        };
+    submit(call, "", position);
+  }
+
+  private Call submit(Call call, String key, long position) {
+    call.floor =
+        call.kind == Kind.READ_LOCAL
+            ? seen.getOrDefault(watch.partitionOf(call.id), 0L)
+            : watch.history(call.id).end();
+    call.madeAt = sim.now;
+    call.earlierRevision = watch.revisions.getOrDefault(call.id, -1L);
+    open += call.kind == Kind.WATCH ? 0 : 1;
+    SessionOperation.Callback callback =
+        new SessionOperation.Callback() {
+          @Override
+          public void replied(ByteBuffer bytes, long at) {
+            MachineReply reply = MachineReply.decode(bytes);
+            call.position = at;
+            call.reply = reply.value() == null ? null : CommandRecordingMachine.text(reply.value());
+            if (call.reply != null && call.text.startsWith("add")) {
+              checkRevision(call, Long.parseLong(reply.value().type()));
+            }
+            ended(call, reply.value() == null ? reply.error() : null, false);
+          }
+
+          @Override
+          public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+            if (sim.rules.repeatsAfter(error)) {
+              sim.clients.after(1, "again", () -> submit(call, key, position));
+            } else {
+              ended(call, error, outcomeUnknown);
+            }
+          }
+        };
+    ByteBuffer body =
+        new MachineCall(call.id, key, CommandRecordingMachine.payload(call.text)).encode();
+    submit(
+        new SessionOperation(
+            call.kind,
+            count -> MachineCall.partitionOf(call.id, count),
+            body,
+            position,
+            timeoutNanos,
+            callback));
+    return call;
+  }
+
+  private void checkRevision(Call call, long revision) {
+    if (revision <= call.earlierRevision) {
+      throw new InvariantViolation(
+          "41", "%s got revision %s after %s".formatted(call, revision, call.earlierRevision));
+    }
+    watch.revisions.merge(call.id, revision, Math::max);
+  }
+
+  private void ended(Call call, ErrorCode error, boolean outcomeUnknown) {
+    open -= call.kind == Kind.WATCH ? 0 : 1;
+    call.error = error;
+    call.tookNanos = sim.now - call.madeAt;
+    call.outcomeUnknown = outcomeUnknown;
+    sim.coverage.count(
+        "machine-"
+            + call.kind
+            + "-"
+            + (outcomeUnknown ? "unknown-" : "")
+            + (error == null ? "replied" : error));
+    boolean isRefused = error == ErrorCode.IDEMPOTENCY_KEY_REUSED;
+    if (call.text.startsWith("once")
+        && (isRefused || error == null)
+        && !watch.history(call.id).hasUsedKey(call.id, call.text, !isRefused)) {
+      throw new InvariantViolation(
+          "41",
+          call
+              + (isRefused ? " was refused, but is a retry" : " got the reply of another command"));
+    }
+    if (error == null) {
+      check(call, watch.history(call.id));
+      seen.merge(watch.partitionOf(call.id), call.position, Math::max);
+    } else if (call.kind == Kind.COMMANDS && !outcomeUnknown) {
+      notRun.add(call);
+    }
+    call.then.run();
+  }
+
+  private void check(Call call, MachineHistory history) {
+    String state = call.reply.replace(CommandRecordingMachine.REJECTED, "");
+    boolean hasEvent = call.kind == Kind.COMMANDS && state.equals(call.reply);
+    String ownState = hasEvent ? history.stateAfter(call.text.split(" ")[1]) : null;
+    boolean isRight;
+    if (hasEvent && (ownState != null || !call.text.startsWith("once"))) {
+      isRight = state.equals(ownState);
+    } else {
+      // The first command with an idempotency key may have run long ago.
+      isRight = history.had(call.id, state, hasEvent ? 0 : call.floor, call.position);
+    }
+    if (!isRight || call.position > history.end()) {
+      throw new InvariantViolation(
+          call.kind == Kind.COMMANDS ? "41" : "42",
+          "%s got '%s' at %s; it began at %s, and '%s' is committed at %s"
+              .formatted(
+                  call,
+                  call.reply,
+                  call.position,
+                  call.floor,
+                  history.stateOf(call.id),
+                  history.end()));
+    }
+    if (call.kind == Kind.COMMANDS && !hasEvent) {
+      notRun.add(call);
+    }
+  }
+
+  void checkFailedCommandsDidNotRun() {
+    for (Call call : notRun) {
+      if (watch.history(call.id).stateAfter(call.text.split(" ")[1]) != null) {
+        throw new InvariantViolation("41", call + " has run, although its result says otherwise");
+      }
+    }
+  }
+
+  /** Null when all calls have ended, and each watch has the newest state. */
+  String missing() {
+    for (Map.Entry<String, String> each : watched.entrySet()) {
+      String id = each.getKey();
+      if (watch.hasLeader(id) && !each.getValue().equals(watch.history(id).stateOf(id))) {
+        return "the watch of %s stays at '%s'".formatted(id, each.getValue());
+      }
+    }
+    return open == 0 ? null : "caller %s waits for %s results".formatted(name, open);
+  }
+}

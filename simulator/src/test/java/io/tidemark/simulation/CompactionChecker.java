@@ -1,0 +1,283 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.client.internal.core.producer.SimProducer;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.log.CleanedRange;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.compaction.CleanerSizes;
+import io.tidemark.internal.log.compaction.CompactionSettings;
+import io.tidemark.internal.log.producer.LogTransactions;
+import io.tidemark.internal.log.producer.ProducerStates;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.CompactRequest;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.model.CompactedTopicModel;
+import io.tidemark.simulation.model.SimulatedBatch;
+import io.tidemark.simulation.model.UncompactedBatches;
+import io.tidemark.simulation.plan.SimulationFeature;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.LongFunction;
+
+/**
+ * Invariants 21 to 24. It compares the batches that a log serves with the written batches that they
+ * stand for. All other invariants look at the written ones.
+ */
+public final class CompactionChecker implements Workload {
+  private final Simulation sim;
+  private final Map<PartitionId, UncompactedBatches> written = new HashMap<>();
+
+  CompactionChecker(Simulation sim) {
+    this.sim = sim;
+  }
+
+  SimulatedLog newLog(PartitionId id) {
+    return sim.mix.rewritesLogs()
+        ? new SimulatedLog(
+            id, written.computeIfAbsent(id, it -> new UncompactedBatches()), sim.rules)
+        : new SimulatedLog(id);
+  }
+
+  void giveKeys(SimProducer producer) {
+    if (sim.mix.rewritesLogs()) {
+      producer.keys = CompactedTopicModel::keyed;
+    }
+  }
+
+  /** So small that passes need several rounds and events, and sometimes run out of marks. */
+  CleanerSizes sizes() {
+    SeededRandom random = sim.random;
+    return sim.mix.rewritesLogs() && sim.mix.hasTinyLimits()
+        ? new CleanerSizes(
+            24 * (4 + random.below(16)),
+            random.happens(0.2) ? 2 : 4_096,
+            300 + random.below(3_000),
+            1 + random.below(800),
+            1 + random.below(400))
+        : CleanerSizes.DEFAULT;
+  }
+
+  /** Requested passes do not wait long for uploads, so most runs with a store have none. */
+  @Override
+  public void start(SeededRandom random) {
+    if (!sim.mix.has(SimulationFeature.ARCHIVE) || random.happens(0.4)) {
+      requestPasses();
+    }
+  }
+
+  /** Such passes do not wait for replicas that are out of sync. */
+  private void requestPasses() {
+    List<PartitionId> ids = List.copyOf(sim.invariants.partitions().keySet());
+    if (!ids.isEmpty()) {
+      sim.askReplica(
+          0,
+          sim.random.oneOf(sim.nodes()).id,
+          new CompactRequest(sim.random.oneOf(ids), -1),
+          it -> sim.coverage.count("compact-" + it.error()));
+    }
+    if (!sim.faults.isHealed()) {
+      sim.clients.after(sim.random.below(150 * MS), "compact now", this::requestPasses);
+    }
+  }
+
+  /**
+   * Checks a log when a pass, a copy or a truncation has changed it, and when it begins to lead.
+   */
+  void stepped(SimulatedReplica replica) {
+    if (replica.core().log() == null) {
+      return;
+    }
+    LogState before = replica.seen.cleaned;
+    LogState log = replica.log.state();
+    replica.seen.cleaned = log;
+    count(before, log);
+    boolean leads = replica.core().isLeader();
+    boolean changed =
+        log.cleaning().pass() != before.cleaning().pass()
+            || before.isHalfCopied()
+            || log.endOffset() < before.endOffset()
+            || leads && !replica.seen.leads;
+    if (log.isHalfCopied() && !leads) {
+      sim.faults.partitions().cleaning.copies(replica);
+    } else if (changed && log.cleaning().highWatermark() > 0) {
+      check(replica.log, replica.node);
+    }
+  }
+
+  private void count(LogState before, LogState log) {
+    if (log.sequenceNr() != before.sequenceNr() + 1) {
+      return;
+    }
+    CleanedRange range = log.cleaning().range();
+    boolean switched = log.cleaning().pass() == log.sequenceNr();
+    if (switched && log.cleaning().began() > 0) {
+      sim.coverage.count("sweep-finished");
+      if (range.tombstonesRemovedBelow() > before.cleaning().range().tombstonesRemovedBelow()) {
+        sim.coverage.count("tombstones-removed");
+      }
+    } else if (switched) {
+      sim.coverage.count(before.isHalfCopied() ? "copy-begun-again" : "copy-begun");
+    } else if (range.highWatermark() < before.cleaning().highWatermark()) {
+      sim.coverage.count(before.isHalfCopied() ? "half-copy-dropped" : "cleaned-log-dropped");
+    } else if (before.cleaning().running() != null && log.endOffset() < before.endOffset()) {
+      sim.coverage.count("pass-truncated");
+    }
+  }
+
+  private void check(SimulatedLog log, SimulatedNode holder) {
+    LogState state = log.state();
+    long start = state.startOffset();
+    List<RecordBatch> served = servedBy(log);
+    long next = start;
+    for (RecordBatch batch : served) {
+      if (batch.baseOffset() > next || batch.baseOffset() < next && next > start) {
+        break;
+      }
+      batch.validate();
+      hasWrittenRecords(batch, start, log::at, holder);
+      next = batch.nextOffset();
+    }
+    if (next != state.endOffset()) {
+      throw new InvariantViolation(
+          "22", "%s serves no batch for offset %s of %s".formatted(holder, next, log));
+    }
+    List<RecordBatch> originals = log.batches().stream().map(SimulatedBatch::batch).toList();
+    List<Long> expected = CompactedTopicModel.live(originals, start);
+    List<Long> found = CompactedTopicModel.live(served, start);
+    if (!expected.equals(found)) {
+      throw new InvariantViolation(
+          "21",
+          "%s has the values at %s, but those at %s were written last: %s"
+              .formatted(holder, found, expected, log));
+    }
+    // Deleted records and unclean elections make a log forget producers without any cleaning.
+    if (start == 0 && !sim.invariants.partition(log.partition()).wasUnclean()) {
+      knowsProducers(log, originals, holder);
+    }
+  }
+
+  public static List<RecordBatch> servedBy(SimulatedLog log) {
+    LogState state = log.state();
+    return RecordBatches.list(log.read(state.startOffset(), state.endOffset(), Integer.MAX_VALUE));
+  }
+
+  /** From an offset on, the batch has only written records, and their leader epoch. */
+  static void hasWrittenRecords(
+      RecordBatch batch, long from, LongFunction<SimulatedBatch> written, Object holder) {
+    for (long offset : List.of(Math.max(from, batch.baseOffset()), batch.lastOffset())) {
+      SimulatedBatch original = written.apply(offset);
+      if (original == null || original.epoch() != batch.leaderEpoch()) {
+        throw new InvariantViolation(
+            "22",
+            "%s has epoch %s at offset %s, where %s was written"
+                .formatted(holder, batch.leaderEpoch(), offset, original));
+      }
+    }
+    if (written.apply(batch.lastOffset()).batch().buffer().equals(batch.buffer())) {
+      return;
+    }
+    for (Record record : batch.records()) {
+      if (record.offset() >= from
+          && !written.apply(record.offset()).batch().records().contains(record)) {
+        throw new InvariantViolation(
+            "22", "%s has another record at offset %s".formatted(holder, record.offset()));
+      }
+    }
+  }
+
+  private static void knowsProducers(
+      SimulatedLog log, List<RecordBatch> originals, SimulatedNode holder) {
+    ProducerStates all = ProducerStates.EMPTY;
+    for (RecordBatch batch : originals) {
+      all = all.append(batch, batch.baseOffset(), Long.MAX_VALUE);
+    }
+    List<Object> known = summaryOf(log.state().producers());
+    if (!summaryOf(all).equals(known)) {
+      throw new InvariantViolation(
+          "23",
+          "%s knows the producers %s, but %s was written: %s"
+              .formatted(holder, known, summaryOf(all), log));
+    }
+  }
+
+  private static List<Object> summaryOf(ProducerStates producers) {
+    Map<Long, Object> last = new TreeMap<>();
+    producers
+        .asMap()
+        .forEach(
+            (id, batches) -> {
+              ProducerStates.Batch batch = batches.get(batches.size() - 1);
+              last.put(
+                  id, List.of(batch.baseOffset(), batch.producerEpoch(), batch.lastSequence()));
+            });
+    LogTransactions transactions = producers.transactions();
+    return List.of(
+        last, new TreeMap<>(transactions.markers()), new TreeMap<>(transactions.open()).keySet());
+  }
+
+  /** Invariant 24: every pass ends, and with a maximum lag every log loses all dead records. */
+  @Override
+  public void atRest() {
+    long end = sim.now + sim.timeout();
+    for (SimulatedNode node : sim.nodes()) {
+      for (PartitionId id : sim.invariants.image().partitionsOn(node.id)) {
+        long reached = 0;
+        long leastBytes = Long.MAX_VALUE;
+        while (!isAtRest(node, id)) {
+          // A cleaner with tiny limits needs many passes. It has time while they get further,
+          // or free bytes: a pass that has used up its marks keeps the first dirty offset.
+          LogState log = node.log(id).state();
+          long firstDirty = log.cleaning().range().firstDirty();
+          boolean advances = firstDirty > reached || log.liveBytes() < leastBytes;
+          end = advances ? sim.now + sim.timeout() : end;
+          leastBytes = Math.min(leastBytes, log.liveBytes());
+          reached = Math.max(reached, firstDirty);
+          if (sim.now > end) {
+            throw new InvariantViolation(
+                "24", "%s never finishes cleaning %s".formatted(node, node.log(id)));
+          }
+          for (long until = sim.now + 100 * MS; sim.now < until; ) {
+            sim.step();
+          }
+        }
+      }
+    }
+  }
+
+  private boolean isAtRest(SimulatedNode node, PartitionId id) {
+    MetadataImage image = sim.invariants.image();
+    CompactionSettings settings = image.topicsById().get(id.topicId()).config().compaction();
+    // The controller may have moved the replica meanwhile.
+    if (settings == null
+        || image.partition(id).leader() == PartitionState.NO_LEADER
+        || !image.partition(id).replicas().contains(node.id)) {
+      return true;
+    }
+    SimulatedLog log = node.log(id);
+    LogState state = log.state();
+    if (state.cleaning().running() != null || state.isHalfCopied()) {
+      return false;
+    }
+    check(log, node);
+    if (!settings.hasMaxLag() || !state.transactions().open().isEmpty()) {
+      return true;
+    }
+    List<RecordBatch> served = servedBy(log);
+    int records = served.stream().mapToInt(it -> it.isControl() ? 0 : it.recordCount()).sum();
+    return records == CompactedTopicModel.live(served, state.startOffset()).size()
+        && !state.hasResidue();
+  }
+
+  void inherit(CompactionChecker source) {
+    source.written.forEach((id, batches) -> written.put(id, batches.copy()));
+  }
+}

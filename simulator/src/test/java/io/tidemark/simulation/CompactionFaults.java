@@ -1,0 +1,109 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.CompactRequest;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
+import java.util.List;
+
+/** Faults that need a leader which has cleaned its log while all its followers were behind. */
+final class CompactionFaults {
+  private final Simulation sim;
+  private final FaultScheduler faults;
+
+  /** The partition whose next copy meets a fault; null for none. */
+  private PartitionId copied;
+
+  private Runnable duringCopy;
+
+  /** The world is not healed before this time, because an unclean election takes long. */
+  long busyUntil;
+
+  CompactionFaults(Simulation sim, FaultScheduler faults) {
+    this.sim = sim;
+    this.faults = faults;
+  }
+
+  /** The leader fails when a follower has copied a part of its log. So a half copy is elected. */
+  boolean leaderFailsDuringCopy(SeededRandom salt) {
+    return leaveFollowersBehind(
+        salt,
+        (id, leader) -> {
+          copied = id;
+          duringCopy =
+              () -> {
+                faults.crash(leader, false, salt);
+                faults.restartAfter(leader, 2_000 * MS);
+              };
+        });
+  }
+
+  /** The leader removes tombstones whose older values a follower has already copied. */
+  boolean leaderCleansDuringCopy(SeededRandom salt) {
+    return leaveFollowersBehind(
+        salt,
+        (id, leader) -> {
+          copied = id;
+          duringCopy =
+              () -> {
+                faults.partitions().stall(id, PartitionFaults.ALL, 700 * MS);
+                for (long ms = 200; ms < 700; ms += 200) {
+                  sim.clients.after(
+                      ms * MS,
+                      "a pass during a copy",
+                      () -> sim.askReplica(0, leader.id, new CompactRequest(id, -1), answer -> {}));
+                }
+              };
+        });
+  }
+
+  void copies(SimulatedReplica follower) {
+    if (follower.partition.equals(copied) && !follower.log.state().isEmpty()) {
+      copied = null;
+      sim.scheduler.add(sim.now + 1, Kind.FAULT, 0, "a fault during a copy", duringCopy);
+    }
+  }
+
+  /**
+   * The leader is isolated until an unclean election has replaced it, and must then truncate. Its
+   * pass has ended before, or hangs until after the truncation.
+   */
+  boolean cleanedLogDiverges(SeededRandom salt) {
+    return leaveFollowersBehind(
+        salt,
+        (id, leader) -> {
+          long away = 1_200 * MS + salt.below(400 * MS);
+          if (salt.happens(0.5)) {
+            leader.cleanerHangsUntil = sim.now + away + 300 * MS;
+          }
+          faults.depose(leader, away);
+        });
+  }
+
+  private boolean leaveFollowersBehind(
+      SeededRandom salt, java.util.function.BiConsumer<PartitionId, SimulatedNode> then) {
+    List<PartitionId> possible = faults.partitions().mayElectUncleanly();
+    if (possible.isEmpty() || busyUntil > 0) {
+      return false;
+    }
+    PartitionId id = salt.oneOf(possible);
+    SimulatedNode leader = sim.node(sim.invariants.image().partition(id).leader());
+    long nanos = (2 * sim.shape.replication().lagTimeMaxMs() + 50) * MS;
+    busyUntil = sim.now + nanos + 2_000 * MS;
+    faults.partitions().stall(id, PartitionFaults.ALL, nanos + 50 * MS);
+    leader.after(
+        nanos,
+        Kind.FAULT,
+        "a pass without followers",
+        () -> {
+          SimulatedReplica replica = sim.replicaAt(leader.id, id);
+          if (replica != null && !faults.isHealed()) {
+            replica.asked(new CompactRequest(id, -1), answer -> {});
+            then.accept(id, leader);
+          }
+        });
+    return true;
+  }
+}

@@ -1,0 +1,398 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.client.internal.core.consumer.GroupMemberCore;
+import io.tidemark.client.internal.core.consumer.GroupMemberEffect;
+import io.tidemark.client.internal.core.consumer.GroupMemberSettings;
+import io.tidemark.client.internal.core.producer.ProducerCoreSettings;
+import io.tidemark.client.internal.core.producer.SimProducer;
+import io.tidemark.client.internal.core.producer.TransactionCore;
+import io.tidemark.client.internal.core.producer.TransactionEffect;
+import io.tidemark.common.Acks;
+import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
+import io.tidemark.internal.protocol.replica.CoordinatorRequest;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.TransactionRequest;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.SeededRandom;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+
+/**
+ * One process of an application that consumes, transforms and produces. Its input is endless, and
+ * its output names the input's partition and offset. It crashes, stalls, and is replaced while it
+ * still runs.
+ *
+ * <p>Some behave as Kafka's clients before 4.0: they add their partitions themselves, and keep
+ * their epoch. A late request of such a client can end its next transaction, as in Kafka. So it
+ * begins one only when all of its requests are answered; otherwise it restarts.
+ */
+public final class ConsumeTransformProduceClient implements SimProducer.Shell {
+  static final String GROUP = "copiers";
+  public static final int TIMEOUT_MS = 700;
+  private static final int PROBE_TIMEOUT_MS = 60_000;
+
+  private final SimulatedClients clients;
+  private final Simulation sim;
+  private final SeededRandom random;
+  private final String id;
+  private final boolean legacy;
+  private final Duration timeout;
+  private final GroupMemberCore member;
+  private final TransactionCore core;
+  private final SimProducer records;
+
+  /** The next offset of each partition that it reads. */
+  private final Map<PartitionId, Long> next = new LinkedHashMap<>();
+
+  private final Map<PartitionId, CommittedOffset> emitted = new LinkedHashMap<>();
+  private CommitOffsets membership;
+  private TransactionChecker.Attempt attempt;
+  private boolean hasWritten;
+  private int unanswered;
+  private boolean busy;
+  private int unacknowledged;
+  private boolean failed;
+  private boolean dead;
+  private boolean replaced;
+  private long stalledUntil;
+
+  ConsumeTransformProduceClient(SimulatedClients clients, String id) {
+    this.clients = clients;
+    this.sim = clients.sim();
+    this.random = clients.random();
+    this.id = id;
+    this.legacy = !sim.faults.isHealed() && random.happens(0.4);
+    // After the faults it is as patient as a real client, because it must succeed.
+    boolean isProbe = sim.faults.isHealed();
+    this.timeout = Duration.ofMillis(isProbe ? PROBE_TIMEOUT_MS : 1_500);
+    UUID instance = random.uuid();
+    this.member =
+        GroupMemberCore.transactional(
+            new GroupMemberSettings(
+                GROUP,
+                instance.toString(),
+                List.of(TransactionChecker.TOPIC),
+                250,
+                1_000,
+                300,
+                1_000));
+    this.core =
+        new TransactionCore(
+            new TransactionRequest.InitProducer(
+                new TransactionalProducer(id, -1, (short) -1, legacy),
+                isProbe ? PROBE_TIMEOUT_MS : TIMEOUT_MS,
+                instance,
+                "a copier"),
+            new ProducerCoreSettings(
+                Acks.ALL,
+                1,
+                Duration.ZERO,
+                Compression.NONE,
+                timeout,
+                Duration.ofMillis(isProbe ? 3_000 : 200),
+                Duration.ofMillis(20)));
+    this.records =
+        new SimProducer(
+            TransactionChecker.TOPIC, Acks.ALL, random.happens(0.5) ? 1 : 1_024, timeout, this);
+    sim.compaction.giveKeys(records);
+  }
+
+  void start() {
+    sim.transactions.running.add(this);
+    tick();
+  }
+
+  private void tick() {
+    if (!sim.transactions.goesOn() && !busy) {
+      die();
+      return;
+    }
+    follow(member.timePassed(sim.now));
+    records.timePassed(sim.now);
+    perform(core.timePassed(sim.now));
+    begin();
+    clients.after(50 * MS, "copier ticks", () -> run(this::tick));
+  }
+
+  /** Each step may be its last. */
+  private void run(Runnable step) {
+    if (dead) {
+      return;
+    }
+    if (sim.now < stalledUntil) {
+      clients.after(stalledUntil - sim.now, "copier wakes up", () -> run(step));
+      return;
+    }
+    step.run();
+    if (!sim.faults.isHealed() && random.happens(busy ? 0.008 : 0.001)) {
+      switch (random.below(3)) {
+        case 0 -> die();
+        case 1 -> replace();
+        default -> stalledUntil = sim.now + random.below(1_500 * MS);
+      }
+    }
+  }
+
+  private void die() {
+    dead = true;
+    sim.transactions.running.remove(this);
+    replace();
+  }
+
+  private void replace() {
+    if (!replaced && sim.transactions.goesOn()) {
+      replaced = true;
+      new ConsumeTransformProduceClient(clients, random.happens(0.8) ? id : id + "'").start();
+    }
+  }
+
+  private void begin() {
+    if (!busy && sim.transactions.goesOn()) {
+      busy = true;
+      perform(core.begin(sim.now));
+    }
+  }
+
+  private void addPartitions(TransactionalProducer producer, long deadline) {
+    UUID topic = clients.topicId(TransactionChecker.TOPIC);
+    var all =
+        List.of(
+            new PartitionId(topic, 0),
+            new PartitionId(topic, 1),
+            sim.transactions.first(TopicName.GROUPS));
+    var request =
+        new CoordinatorRequest(
+            sim.transactions.first(TopicName.TRANSACTIONS),
+            new TransactionRequest.AddPartitions(producer, all, false));
+    int coordinator = Math.max(1, sim.transactions.leaderOf(TopicName.TRANSACTIONS));
+    CompletableFuture<ErrorCode> result = new CompletableFuture<>();
+    clients.after(timeout.toNanos(), "copier gives up", () -> result.complete(null));
+    askReplica(coordinator, request, it -> result.complete(it.error()));
+    result.thenAccept(
+        error ->
+            clients.after(
+                MS, "partitions added", () -> run(() -> added(producer, error, deadline))));
+  }
+
+  /**
+   * @param error null without an answer
+   */
+  private void added(TransactionalProducer producer, ErrorCode error, long deadline) {
+    if (error == ErrorCode.NONE) {
+      write(producer);
+    } else if (error != null && error.isRetriable() && sim.now < deadline) {
+      clients.after(20 * MS, "copier retries", () -> run(() -> addPartitions(producer, deadline)));
+    } else {
+      die();
+    }
+  }
+
+  private void askReplica(int broker, ReplicaRequest<?> request, Consumer<Response> answer) {
+    ask(counted -> sim.askReplica(0, broker, request, counted::accept), answer);
+  }
+
+  private void ask(Consumer<Consumer<Response>> sending, Consumer<Response> answer) {
+    if (!legacy) {
+      sending.accept(answer);
+      return;
+    }
+    unanswered++;
+    AtomicBoolean first = new AtomicBoolean(true);
+    sim.network.withoutDuplicates(
+        () ->
+            sending.accept(
+                response -> {
+                  if (first.getAndSet(false)) {
+                    unanswered--;
+                    answer.accept(response);
+                  }
+                }));
+  }
+
+  /** Without input, it writes a transaction without offsets. */
+  private void write(TransactionalProducer producer) {
+    if (legacy && hasWritten) {
+      sim.coverage.count("transaction-in-the-same-epoch");
+    } else {
+      records.begin(producer);
+    }
+    hasWritten = true;
+    failed = false;
+    unacknowledged = 1 + random.below(3);
+    attempt = sim.transactions.begun(unacknowledged);
+    boolean copies = !sim.transactions.needsCommit && !next.isEmpty() && random.happens(0.7);
+    for (int i = 0; i < attempt.records; i++) {
+      ByteBuffer value = ByteBuffer.allocate(20).putInt(attempt.number).putInt(i);
+      if (copies) {
+        PartitionId input = random.oneOf(List.copyOf(next.keySet()));
+        long after = next.merge(input, 1L, Long::sum);
+        emitted.put(input, new CommittedOffset(input, after, 0));
+        value.putInt(input.partition()).putLong(after - 1);
+      } else {
+        value.putInt(-1).putLong(-1);
+      }
+      records.send(i, random.below(2), sim.now / MS, value.flip(), sim.now);
+    }
+  }
+
+  private void settled() {
+    if (--unacknowledged > 0) {
+      return;
+    }
+    if (failed || !sim.transactions.needsCommit && random.happens(emitted.isEmpty() ? 0.4 : 0.03)) {
+      perform(core.abort(sim.now));
+    } else {
+      attempt.mayCommit = true;
+      perform(
+          core.commit(
+              emitted.isEmpty()
+                  ? List.of()
+                  : List.of(membership.with(List.copyOf(emitted.values()))),
+              sim.now));
+    }
+  }
+
+  private void perform(List<TransactionEffect> effects) {
+    for (TransactionEffect effect : effects) {
+      if (effect instanceof TransactionEffect.AskTopic ask) {
+        clients.describe(
+            ask.topic(),
+            it ->
+                run(
+                    () ->
+                        perform(
+                            core.described(ask.topic(), it.topicId(), it.partitions(), sim.now))));
+      } else if (effect instanceof TransactionEffect.AskCoordinator ask) {
+        askReplica(ask.broker(), ask.request(), it -> answered(ask.requestId(), it));
+      } else if (effect instanceof TransactionEffect.AskGroup ask) {
+        ask(
+            counted -> sim.askGroup(ask.broker(), ask.request(), counted::accept),
+            it -> answered(ask.requestId(), it));
+      } else if (effect instanceof TransactionEffect.Begun begun && legacy) {
+        addPartitions(begun.producer(), sim.now + timeout.toNanos());
+      } else if (effect instanceof TransactionEffect.Begun begun) {
+        write(begun.producer());
+      } else {
+        ended(effect);
+      }
+    }
+  }
+
+  private void answered(long requestId, Response response) {
+    run(() -> perform(core.answered(requestId, response, sim.now)));
+  }
+
+  private void ended(TransactionEffect result) {
+    ErrorCode error = result instanceof TransactionEffect.Aborted aborted ? aborted.error() : null;
+    sim.coverage.count(
+        "transaction-" + result.getClass().getSimpleName() + (error == null ? "" : "-" + error));
+    if ((error == ErrorCode.INVALID_TXN_STATE || error == ErrorCode.INVALID_PRODUCER_ID_MAPPING)
+        && !sim.transactions.mayHaveLostState()) {
+      throw new InvariantViolation("19", "a producer that keeps the rules was ended: " + result);
+    }
+    if (attempt != null) {
+      attempt.ended(result);
+    }
+    attempt = null;
+    busy = false;
+    if (result instanceof TransactionEffect.Committed) {
+      sim.transactions.needsCommit = false;
+      follow(member.committedByTransaction(List.copyOf(emitted.values()), sim.now));
+      emitted.clear();
+    }
+    boolean mayBeLate = legacy && (failed || unanswered > 0 || !core.isIdle());
+    if (!emitted.isEmpty() || error == ErrorCode.PRODUCER_FENCED || mayBeLate) {
+      sim.askGroup(
+          Math.max(1, sim.transactions.leaderOf(TopicName.GROUPS)),
+          new GroupRequest.Leave(GROUP, member.membership().memberId()),
+          left -> {});
+      die();
+    } else if (random.happens(0.3)) {
+      begin();
+    }
+  }
+
+  private void follow(List<GroupMemberEffect> effects) {
+    for (GroupMemberEffect effect : effects) {
+      if (effect instanceof GroupMemberEffect.FindCoordinator) {
+        clients.describe(TopicName.GROUPS, it -> found(it.partitions().get(0)));
+      } else if (effect instanceof GroupMemberEffect.Send send) {
+        sim.askGroup(
+            send.broker(),
+            send.request(),
+            it -> run(() -> follow(member.answered(send.requestId(), it, sim.now))));
+      } else if (effect instanceof GroupMemberEffect.Start start) {
+        membership = member.membership();
+        next.put(start.partition().partition(), Math.max(0, start.partition().offset()));
+      } else if (effect instanceof GroupMemberEffect.Revoke revoke) {
+        next.remove(revoke.partition());
+        follow(member.stopped(revoke.partition(), emitted.get(revoke.partition()), sim.now));
+      } else if (effect instanceof GroupMemberEffect.Lost lost) {
+        next.remove(lost.partition());
+      } else if (effect instanceof GroupMemberEffect.Rejected) {
+        // Its open transaction goes on for a while, as in a stream that has not yet seen the
+        // failure.
+        replace();
+        clients.after(300 * MS, "copier ends", this::die);
+      }
+    }
+  }
+
+  private void found(PartitionState state) {
+    run(() -> follow(member.coordinatorFound(state.leader(), state.leaderEpoch(), sim.now)));
+  }
+
+  @Override
+  public void send(long requestId, int broker, ProduceRequest request) {
+    askReplica(
+        broker,
+        ProducerClient.received(request),
+        it -> run(() -> records.answered(requestId, (ProduceResponse) it, sim.now)));
+  }
+
+  @Override
+  public void succeeded(long token, int partition, long offset) {
+    settled();
+  }
+
+  @Override
+  public void failed(long token, ErrorCode error, int partition, boolean mayBeWritten) {
+    failed = true;
+    settled();
+  }
+
+  @Override
+  public void askTopic() {
+    clients.describe(
+        TransactionChecker.TOPIC,
+        it ->
+            run(
+                () ->
+                    records.described(it.topicId(), it.maxBatchBytes(), it.partitions(), sim.now)));
+  }
+
+  @Override
+  public void askProducerId(long requestId) {
+    throw new IllegalStateException("a transaction has its producer id");
+  }
+}

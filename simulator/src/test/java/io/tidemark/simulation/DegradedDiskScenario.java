@@ -1,0 +1,299 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.simulation.engine.CoverageCounters;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.SeededRandom;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Brings one fault to a healthy cluster with the default settings, and checks invariants 31 to 33:
+ * min ISR, the time that writes wait, and how often the ISR shrinks.
+ */
+final class DegradedDiskScenario {
+  static final long FOLLOWER_WAIT = 1_000 * MS;
+  static final long LEADER_WAIT = 6_000 * MS;
+  static final long SPACE_WAIT = 3_000 * MS;
+  private static final long DURATION = 12_000 * MS;
+  private static final long UNBOUNDED = Long.MAX_VALUE;
+
+  enum Kind {
+    HANGS(1),
+    /** A flush takes 0.1 to 2.4 s. */
+    SLOW(1),
+    FULL(1),
+    SUSPENDED(1),
+    /** The node pauses for 0.9 s every 3 s. The second probation outlasts that interval. */
+    LONG_PAUSES(2),
+    /** One node after the other pauses for up to 0.6 s, as on a busy machine. */
+    SHORT_PAUSES(0),
+    /**
+     * The leader of the first partition pauses for up to 0.95 s, while a follower is a little slow.
+     */
+    LEADER_PAUSES(0),
+    /** On each node, a flush takes the same 0.1 to 0.7 s. */
+    ALL_SLOW(0),
+    /** On each node, a flush takes over a second, and the controller resigns. */
+    SLOW_ELECTION(1),
+    ALL_FULL(Integer.MAX_VALUE);
+
+    /** How often the ISR of one partition may shrink. */
+    final int shrinks;
+
+    Kind(int shrinks) {
+      this.shrinks = shrinks;
+    }
+  }
+
+  private final Simulation sim;
+
+  /** Chooses the fault, so that a seed keeps it when the cores change. */
+  private final SeededRandom salt;
+
+  private final List<PartitionId> partitions;
+  private final List<WriteLatencyProbe> writers = new ArrayList<>();
+  private final Map<PartitionId, Integer> shrinks = new HashMap<>();
+  private MetadataImage before;
+  private MetadataImage seen;
+  private SimulatedNode controllerBefore;
+  private Kind kind;
+  private SimulatedNode sick;
+
+  /** Waits until the cluster is whole, and starts two writers for each partition. */
+  private DegradedDiskScenario(Simulation sim, SeededRandom salt) {
+    this.sim = sim;
+    this.salt = salt;
+    await("the start", () -> image().topicsByName().size() == sim.shape.topics().size());
+    LivenessChecker whole = new LivenessChecker(sim);
+    await("the start", whole::isReached);
+    // New partitions move to their preferred leaders, and a lost first fetch is repeated.
+    pass(3_000 * MS);
+    partitions = image().partitionsOf("topic0");
+    for (PartitionId partition : partitions) {
+      writers.add(
+          new WriteLatencyProbe(sim, partition, sim.node(image().partition(partition).leader())));
+      writers.add(new WriteLatencyProbe(sim, partition, sim.random.oneOf(sim.nodes())));
+    }
+    pass(500 * MS + sim.random.below(1_000 * MS));
+  }
+
+  static void strikeAny(Simulation sim, SeededRandom salt) {
+    new DegradedDiskScenario(sim, salt).strike(salt.oneOf(List.of(Kind.values())));
+  }
+
+  private MetadataImage image() {
+    return sim.invariants.image();
+  }
+
+  /** Null while there is none. */
+  private SimulatedNode controller() {
+    return sim.nodes().stream().filter(it -> it.quorum().isActive()).findFirst().orElse(null);
+  }
+
+  private void strike(Kind fault) {
+    kind = fault;
+    SimulatedNode leader = sim.node(image().partition(partitions.get(0)).leader());
+    SimulatedNode other =
+        sim.nodes().stream()
+            .filter(it -> it != leader && it != controller())
+            .findFirst()
+            .orElseThrow();
+    sick = fault == Kind.LEADER_PAUSES ? leader : salt.oneOf(List.of(controller(), leader, other));
+    sim.coverage.count("sick-" + CoverageCounters.title(fault));
+    sim.trace.note("%s: %s".formatted(sick, fault));
+    before = image();
+    seen = before;
+    controllerBefore = controller();
+    bring();
+    sim.nodes().forEach(each -> each.flushNanos = 0);
+    pass(SPACE_WAIT + 500 * MS);
+  }
+
+  private void bring() {
+    switch (kind) {
+      case HANGS -> {
+        sick.hangsUntil = sim.now + 1_000 * MS + salt.below(DURATION);
+        pass(sick.hangsUntil - sim.now);
+      }
+      case SLOW -> {
+        sick.flushNanos = salt.between(100, salt.happens(0.5) ? 500 : 2_400) * MS;
+        pass(DURATION);
+        endsAsFollower();
+      }
+      case FULL -> {
+        sick.fullUntil = sim.now + DURATION;
+        pass(DURATION);
+      }
+      case SUSPENDED -> pause(sick, 3_000 * MS, 3_000 * MS);
+      case LONG_PAUSES -> repeat(() -> pause(sick, 900 * MS, 3_000 * MS));
+      case SHORT_PAUSES ->
+          repeat(() -> pause(salt.oneOf(sim.nodes()), salt.below(600 * MS), 900 * MS));
+      case LEADER_PAUSES -> {
+        sim.node(sick.id % 3 + 1).flushNanos = 40 * MS;
+        repeat(() -> pause(sick, salt.between(600, 950) * MS, 1_500 * MS));
+      }
+      case ALL_SLOW -> slowAll(salt.between(100, 700) * MS, DURATION);
+      case SLOW_ELECTION -> slowElection();
+      case ALL_FULL -> fillAll();
+    }
+  }
+
+  private void repeat(Runnable fault) {
+    for (long end = sim.now + DURATION; sim.now < end; ) {
+      fault.run();
+    }
+  }
+
+  private void pause(SimulatedNode node, long nanos, long untilNext) {
+    node.pausedUntil = sim.now + nanos;
+    pass(untilNext);
+  }
+
+  /**
+   * It begins between two writes. Else one follower would really be the only slow one for a write.
+   */
+  private void slowAll(long flushNanos, long nanos) {
+    await(
+        "a moment without writes", () -> writers.stream().noneMatch(WriteLatencyProbe::isWaiting));
+    sim.nodes().forEach(each -> each.flushNanos = flushNanos);
+    pass(nanos);
+  }
+
+  private void slowElection() {
+    slowAll(salt.between(1_000, 1_200) * MS, 0);
+    controllerBefore.quorum().give(new QuorumInput.DiskHangs(controllerBefore.id));
+    await("an election on slow disks", () -> controller() != null);
+  }
+
+  private void fillAll() {
+    long nanos = salt.between(1_000, 20_000) * MS;
+    sim.nodes().forEach(each -> each.fullUntil = sim.now + nanos);
+    sim.nodes().forEach(each -> each.metadataHasRoom = salt.happens(0.6));
+    pass(nanos);
+    writers.forEach(WriteLatencyProbe::resetClock);
+  }
+
+  /** A leader whose flushes take 0.5 s makes no write miss its bound, but it must not stay. */
+  private void endsAsFollower() {
+    for (PartitionId partition : partitions) {
+      if (sick.flushNanos >= 500 * MS
+          && hasSpareReplica()
+          && image().partition(partition).leader() == sick.id) {
+        throw new InvariantViolation(
+            "32", "%s still leads %s with a slow disk".formatted(sick, partition));
+      }
+    }
+  }
+
+  private boolean hasSpareReplica() {
+    return sim.shape.topics().get(0).minInsync() < 3;
+  }
+
+  private void await(String what, BooleanSupplier condition) {
+    long end = sim.now + Simulation.TIMEOUT;
+    while (!condition.getAsBoolean()) {
+      if (sim.now > end) {
+        throw new InvariantViolation("32", what + " does not end");
+      }
+      step();
+    }
+  }
+
+  private void pass(long nanos) {
+    boolean[] over = {false};
+    sim.clients.after(nanos, "the next phase", () -> over[0] = true);
+    while (!over[0]) {
+      step();
+    }
+  }
+
+  private void step() {
+    sim.step();
+    if (kind == null) {
+      return;
+    }
+    if (seen != image()) {
+      noNodeIsFenced();
+      partitions.forEach(this::isrChanged);
+      image().partitionsOf("single").forEach(this::lastReplicaStays);
+      seen = image();
+    }
+    for (WriteLatencyProbe writer : writers) {
+      if (writer.longestWait() > boundFor(writer.partition)) {
+        throw new InvariantViolation(
+            "32",
+            "a write to %s has waited for %s ms (%s: %s)"
+                .formatted(writer.partition, writer.longestWait() / MS, sick, kind));
+      }
+    }
+  }
+
+  private long boundFor(PartitionId partition) {
+    boolean leads = before.partition(partition).leader() == sick.id || controllerBefore == sick;
+    return switch (kind) {
+      case ALL_FULL -> sick.fullUntil > sim.now - 1 ? UNBOUNDED : SPACE_WAIT;
+      case ALL_SLOW, SLOW_ELECTION -> UNBOUNDED;
+      case SHORT_PAUSES -> FOLLOWER_WAIT;
+      default -> !hasSpareReplica() ? UNBOUNDED : leads ? LEADER_WAIT : FOLLOWER_WAIT;
+    };
+  }
+
+  /** No disk is a reason to fence a node, not even its own. */
+  private void noNodeIsFenced() {
+    for (SimulatedNode node : sim.nodes()) {
+      if (image().brokers().get(node.id).fenced() && !(kind == Kind.SUSPENDED && node == sick)) {
+        throw new InvariantViolation("32", "%s is fenced (%s: %s)".formatted(node, sick, kind));
+      }
+    }
+  }
+
+  private void isrChanged(PartitionId partition) {
+    PartitionState was = seen.partition(partition);
+    PartitionState now = image().partition(partition);
+    if (now.isr().containsAll(was.isr())) {
+      return;
+    }
+    // A log that fails, a leader that hangs and a node that is silent leave in any case.
+    boolean mustLeave =
+        kind == Kind.FULL
+            || kind == Kind.ALL_FULL
+            || kind == Kind.SUSPENDED
+            || (kind == Kind.HANGS && was.leader() == sick.id);
+    if (now.isr().size() < sim.shape.topics().get(0).minInsync() && !mustLeave) {
+      throw new InvariantViolation(
+          "31", "%s went below min ISR: %s (%s: %s)".formatted(partition, now, sick, kind));
+    }
+    boolean followsPausedNode = kind == Kind.LEADER_PAUSES && was.leader() != sick.id;
+    sim.coverage.count(
+        "sick-"
+            + CoverageCounters.title(kind)
+            + (followsPausedNode ? "-follower" : "")
+            + "-isr-shrunk");
+    int count = shrinks.merge(partition, 1, Integer::sum);
+    // A failed log that min ISR needs is tried again and again.
+    boolean isRetried = kind == Kind.FULL && !hasSpareReplica();
+    int allowed = (followsPausedNode ? Kind.LONG_PAUSES : kind).shrinks;
+    if (!isRetried && count > allowed) {
+      throw new InvariantViolation(
+          "33",
+          "the ISR of %s has shrunk %s times (%s: %s)".formatted(partition, count, sick, kind));
+    }
+  }
+
+  private void lastReplicaStays(PartitionId partition) {
+    boolean works = kind != Kind.SUSPENDED && kind != Kind.FULL && kind != Kind.ALL_FULL;
+    if (works && image().partition(partition).leader() == PartitionState.NO_LEADER) {
+      throw new InvariantViolation(
+          "31", "the last replica of %s is offline (%s: %s)".formatted(partition, sick, kind));
+    }
+  }
+}

@@ -1,0 +1,45 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.internal.protocol.controller.ControllerRequest.RevokeLease;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.plan.SimulationFeature;
+
+/**
+ * An application with entities on each node. Each {@link SimulatedLeaseHolder} checks its own
+ * lease.
+ */
+record EntityLeaseWorkload(Simulation sim) implements Workload {
+
+  /** Null for an application without entities, whose node holds no lease. */
+  SimulatedLeaseHolder sessionOf(SimulatedBroker broker) {
+    return sim.mix.has(SimulationFeature.LEASES) ? new SimulatedLeaseHolder(broker) : null;
+  }
+
+  double clockRate() {
+    return sim.mix.has(SimulationFeature.LEASES) ? 0.98 + sim.random.below(40) * 0.001 : 1;
+  }
+
+  /** A lease must be safe whoever revokes it, and for whatever reason. */
+  @Override
+  public void start(SeededRandom random) {
+    if (sim.faults.isHealed() || sim.links.isJudging()) {
+      return;
+    }
+    SimulatedNode by = random.oneOf(sim.nodes());
+    if (by.isUp()) {
+      long offset = by.quorum().image().nextOffset();
+      by.broker().ask(new RevokeLease(random.oneOf(sim.nodes()).id, by.id, offset), answer -> {});
+    }
+    sim.clients.after(random.below(2_500 * MS), "a revocation", () -> start(random));
+  }
+
+  void lostBy(SimulatedNode node) {
+    if (sim.links.isJudging()) {
+      sim.links.ends(node);
+    } else {
+      sim.faults.left(node);
+    }
+  }
+}

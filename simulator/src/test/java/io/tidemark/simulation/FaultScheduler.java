@@ -1,0 +1,341 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.internal.metadata.BrokerFixtures;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
+import io.tidemark.simulation.plan.FaultPlan;
+import io.tidemark.simulation.plan.PlannedFault;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Brings the planned faults about, and ends them. */
+public final class FaultScheduler {
+  /** The topics that faults create begin with this. No workload uses them. */
+  static final String UNUSED_TOPIC = "new";
+
+  /** The first byte of a batch that its checksum covers. */
+  private static final int COVERED_FROM = 21;
+
+  private final Simulation sim;
+  private final SeededRandom random;
+  private final List<PlannedFault> plan;
+  private final Simulation.FaultFilter filter;
+  private final VoterFaultInjector voters;
+  public final NodeLifecycleFaults operations;
+  private int next;
+  private final PartitionFaults partitions;
+  private boolean healed;
+  private long healedAt;
+  int created;
+  private SeededRandom crashAfterAck;
+  private SeededRandom crashAfterVote;
+  private SeededRandom crashAfterCommit;
+  private RaftFigure8Fault overruled;
+  private long misdirectUntil;
+  private long damageUntil;
+
+  FaultScheduler(Simulation sim, SeededRandom random, Simulation.FaultFilter filter) {
+    this.sim = sim;
+    this.plan = FaultPlan.of(sim.mix, new SeededRandom(random.next()));
+    this.random = random;
+    this.filter = filter;
+    this.voters = new VoterFaultInjector(sim);
+    this.operations = new NodeLifecycleFaults(sim);
+    this.partitions = new PartitionFaults(sim, this);
+  }
+
+  boolean isHealed() {
+    return healed;
+  }
+
+  PartitionFaults partitions() {
+    return partitions;
+  }
+
+  long healedAt() {
+    return healedAt;
+  }
+
+  public List<PlannedFault> plan() {
+    return plan;
+  }
+
+  /** Brings about what is planned for this step or an earlier one. */
+  void due(long step) {
+    while (next < plan.size() && plan.get(next).step() <= step) {
+      PlannedFault fault = plan.get(next++);
+      if (filter.keeps(fault.index())) {
+        sim.scheduler.add(sim.now, Kind.FAULT, 0, fault, () -> inject(fault));
+      }
+    }
+  }
+
+  private void inject(PlannedFault fault) {
+    if (healed) {
+      return;
+    }
+    SeededRandom salt = new SeededRandom(fault.salt());
+    if (new FaultInjector(sim, this, salt).inject(fault.kind())) {
+      sim.coverage.count(fault.kind().counter());
+    }
+  }
+
+  void armAfterAck(SeededRandom salt) {
+    crashAfterAck = salt;
+  }
+
+  void armAfterVote(SeededRandom salt) {
+    crashAfterVote = salt;
+  }
+
+  void armAfterCommit(SeededRandom salt) {
+    crashAfterCommit = salt;
+  }
+
+  /** Returns whether there was a controller to overrule. */
+  boolean overrule(SeededRandom salt) {
+    overruled = new RaftFigure8Fault(sim, this, salt);
+    return overruled.begin();
+  }
+
+  void misdirect(long nanos) {
+    misdirectUntil = sim.now + nanos;
+  }
+
+  void damage(long nanos) {
+    damageUntil = sim.now + nanos;
+  }
+
+  VoterFaultInjector voters() {
+    return voters;
+  }
+
+  ClusterTopology.TopicSpec newTopic(SeededRandom salt) {
+    int replicas = 1 + salt.below(3);
+    return new ClusterTopology.TopicSpec(
+        UNUSED_TOPIC + created++, 1, replicas, 1 + salt.below(replicas), false, "unlimited");
+  }
+
+  /** Its process ends; the others see that, or not. In a healed world nothing crashes any more. */
+  void crash(SimulatedNode node, boolean power, SeededRandom salt) {
+    if (healed || !node.isUp()) {
+      return;
+    }
+    java.util.UUID incarnation = node.broker().core().incarnation();
+    if (power) {
+      node.losePower();
+    } else {
+      node.crash();
+    }
+    for (SimulatedNode other : sim.nodes()) {
+      if (other.isUp() && salt.happens(0.6)) {
+        other.after(
+            1 + salt.below(20 * MS),
+            Kind.LOCAL,
+            node + " is gone",
+            () -> {
+              if (other.broker().sessions() != null) {
+                other.broker().sessions().processEnded(incarnation);
+              }
+              seen(other, node, incarnation);
+            });
+      }
+    }
+  }
+
+  /** The others replace it at once, while its clients still reach it. */
+  void depose(SimulatedNode leader, long nanos) {
+    sim.network.isolate(leader.id, nanos);
+    for (SimulatedNode other : sim.nodes()) {
+      if (other != leader && other.isUp()) {
+        seen(other, leader, leader.broker().core().incarnation());
+      }
+    }
+  }
+
+  void seen(SimulatedNode by, SimulatedNode gone, java.util.UUID incarnation) {
+    by.broker().peerDied(gone.id, incarnation);
+    by.quorum().give(new QuorumInput.Suspected(gone.id));
+  }
+
+  void restartAfter(SimulatedNode node, long nanos) {
+    sim.scheduler.add(
+        sim.now + nanos,
+        Kind.FAULT,
+        node.id,
+        "the process starts",
+        () -> {
+          if (!node.isUp()) {
+            node.start();
+          }
+        });
+  }
+
+  /** It has handed over, and ends. */
+  void left(SimulatedNode node) {
+    sim.coverage.count("broker-left");
+    node.crash();
+    restartAfter(node, 50 * MS + random.below(800 * MS));
+  }
+
+  /** An acks=all write was answered. */
+  void acknowledged(SimulatedReplica by) {
+    SeededRandom salt = crashAfterAck;
+    if (salt != null && !healed) {
+      crashAfterAck = null;
+      sim.coverage.count("crashed-after-ack");
+      soon(by.node, salt, salt.happens(0.5), 600 * MS);
+    }
+  }
+
+  void quorumStepped(SimulatedQuorumMember member, List<QuorumEffect> effects) {
+    if (healed) {
+      return;
+    }
+    if (overruled != null) {
+      overruled.stepped(member, effects);
+    }
+    for (QuorumEffect effect : effects) {
+      boolean voted =
+          effect instanceof QuorumEffect.AnswerVote answer
+              && answer.response().granted()
+              && !answer.response().preVote();
+      if (crashAfterVote != null && voted) {
+        SeededRandom salt = crashAfterVote;
+        crashAfterVote = null;
+        sim.coverage.count("crashed-after-vote");
+        soon(member.node, salt, salt.happens(0.5), 15 * MS);
+      }
+      if (crashAfterCommit != null
+          && effect instanceof QuorumEffect.HighWatermarkMoved
+          && member.core().leaderId() == member.node.id) {
+        SeededRandom salt = crashAfterCommit;
+        crashAfterCommit = null;
+        sim.coverage.count("crashed-after-commit");
+        soon(member.node, salt, true, 400 * MS);
+      }
+    }
+  }
+
+  private void soon(SimulatedNode node, SeededRandom salt, boolean power, long downFor) {
+    long down = 1 + salt.below(downFor);
+    node.after(
+        1 + salt.below(salt.happens(0.5) ? MS / 20 : 2 * MS),
+        Kind.FAULT,
+        "crash",
+        () -> {
+          crash(node, power, salt);
+          restartAfter(node, down);
+        });
+  }
+
+  /** The replica that a message really reaches. */
+  SimulatedReplica misdirected(SimulatedBroker broker, PartitionId partition) {
+    if (misdirectUntil > sim.now && random.happens(0.4)) {
+      for (SimulatedReplica other : broker.replicas()) {
+        if (!other.partition.equals(partition)) {
+          sim.coverage.count("message-misdirected");
+          return other;
+        }
+      }
+    }
+    return broker.replica(partition);
+  }
+
+  /** The message as it arrives: not always as it was sent. */
+  Object damaged(Object message) {
+    if (damageUntil <= sim.now || !random.happens(0.3)) {
+      return message;
+    }
+    if (message instanceof FetchResponse response && response.records().hasRemaining()) {
+      sim.coverage.count("message-damaged");
+      return response.withRecords(damaged(response.records(), random));
+    }
+    if (message instanceof ProduceRequest request) {
+      sim.coverage.count("message-damaged");
+      return new ProduceRequest(
+          request.partition(), request.acks(), damaged(request.batches(), random));
+    }
+    return message;
+  }
+
+  /** A bit flips in what a checksum covers; the rest of a header is guarded by the transport. */
+  static ByteBuffer damaged(ByteBuffer batches, SeededRandom random) {
+    ByteBuffer copy = ByteBuffer.allocate(batches.remaining()).put(batches.duplicate()).flip();
+    int start = 0;
+    for (RecordBatch batch : RecordBatches.list(copy)) {
+      if (start > 0 && random.happens(0.5)) {
+        break;
+      }
+      int at = start + COVERED_FROM + random.below(batch.sizeInBytes() - COVERED_FROM);
+      copy.put(at, (byte) (copy.get(at) ^ 1 << random.below(8)));
+      start += batch.sizeInBytes();
+    }
+    return copy;
+  }
+
+  /** A process with an empty directory claims that broker's id. */
+  void impersonating(int broker) {
+    int to = sim.node(1 + random.below(sim.shape.nodes())).id;
+    RegisterBroker request =
+        BrokerFixtures.registration(
+            broker,
+            random.uuid(),
+            random.uuid(),
+            null,
+            ClusterTopology.address(broker),
+            0,
+            "",
+            1 << 20,
+            false,
+            List.of());
+    SimulatedNode node = sim.node(to);
+    if (node.quorum() != null && node.quorum().isActive()) {
+      sim.network.send(
+          0,
+          to,
+          request,
+          () -> {
+            if (node.quorum() != null && node.quorum().isActive()) {
+              node.quorum()
+                  .asked(
+                      BrokerFixtures.ordering(
+                          sim.restoreOrder(), BrokerFixtures.running(node.build, request)),
+                      answer -> {});
+            }
+          });
+    }
+  }
+
+  public void heal() {
+    healed = true;
+    healedAt = sim.now;
+    sim.network.heal();
+    misdirectUntil = 0;
+    damageUntil = 0;
+    for (SimulatedNode node : new ArrayList<>(sim.nodes())) {
+      node.pausedUntil = 0;
+      node.slowUntil = 0;
+      node.slowDiskUntil = 0;
+      node.fullUntil = 0;
+      node.hangsUntil = 0;
+      node.cleanerHangsUntil = 0;
+      node.setClock(0, 1);
+      node.hasJoined = true;
+      if (!node.isUp()) {
+        node.start();
+      }
+    }
+  }
+}

@@ -1,0 +1,226 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.Compression;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.metadata.BrokerFixtures;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ClockReading;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
+import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.simulation.engine.SeededRandom;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/** Asks for what nobody should ask for. All of it must be refused, and change nothing. */
+final class InvalidRequestClient {
+  private static final long FIRST_PRODUCER = 1L << 40;
+  private static final int UNKNOWN_BROKER = 99;
+
+  private final Simulation sim;
+  private final SimulatedClients clients;
+  private final SeededRandom random;
+  private long producer = FIRST_PRODUCER;
+
+  InvalidRequestClient(SimulatedClients clients) {
+    this.clients = clients;
+    this.sim = clients.sim();
+    this.random = clients.random();
+  }
+
+  void start() {
+    clients.after(random.below(150 * MS), "rogue", this::act);
+  }
+
+  private void act() {
+    if (sim.faults.isHealed()) {
+      return;
+    }
+    if (random.happens(0.4)) {
+      askController();
+    } else {
+      askReplica();
+    }
+    start();
+  }
+
+  private void askController() {
+    UUID id = random.uuid();
+    String known = sim.shape.topics().get(0).name();
+    Map<Integer, RegisteredBroker> brokers = sim.invariants.image().brokers();
+    boolean exists = sim.invariants.image().topicsByName().containsKey(known);
+    int broker = 1 + random.below(sim.shape.nodes());
+    ControllerRequest request =
+        switch (random.below(8)) {
+          case 0 -> new CreateTopic(id, "no name?", 1, 1, Map.of());
+          case 1 -> new CreateTopic(id, "strange", 1, 1, Map.of("colour", "blue"));
+          case 2 -> new CreateTopic(id, "wide", 1, UNKNOWN_BROKER, Map.of());
+          case 3 -> new CreateTopic(id, exists ? known : "", 1, 1, Map.of());
+          case 4 -> new Heartbeat(UNKNOWN_BROKER, 1, 1, false, List.of(), ClockReading.NONE);
+          case 5 ->
+              BrokerFixtures.registration(
+                  broker,
+                  id,
+                  id,
+                  null,
+                  ClusterTopology.address(broker),
+                  -1,
+                  "",
+                  1 << 20,
+                  false,
+                  List.of());
+          case 6 -> new Heartbeat(broker, random.below(3), 0, false, List.of(), ClockReading.NONE);
+          default -> alteration(brokers);
+        };
+    if (request instanceof RegisterBroker && random.happens(0.5)) {
+      impersonate(broker, brokers);
+    }
+    toController(request);
+  }
+
+  /** Another directory under the id of a broker that lives. */
+  private void impersonate(int broker, Map<Integer, RegisteredBroker> brokers) {
+    RegisteredBroker known = brokers.get(broker);
+    if (known != null && !known.fenced() && sim.node(broker).isUp()) {
+      sim.faults.impersonating(broker);
+    }
+  }
+
+  private ControllerRequest alteration(Map<Integer, RegisteredBroker> brokers) {
+    List<PartitionId> ids = List.copyOf(sim.invariants.partitions().keySet());
+    if (ids.isEmpty()) {
+      return new AlterPartition(new PartitionId(random.uuid(), 0), 1, 1, 1, 1, List.of(), false);
+    }
+    PartitionId id = random.oneOf(ids);
+    PartitionState state = sim.invariants.image().partition(id);
+    if (state == null || state.leader() < 0) {
+      return new AlterPartition(new PartitionId(random.uuid(), 0), 1, 1, 1, 1, List.of(), false);
+    }
+    long epoch = brokers.get(state.leader()).epoch();
+    int ahead = random.happens(0.5) ? 1_000 : 0;
+    return new AlterPartition(
+        id,
+        state.leader(),
+        epoch,
+        state.leaderEpoch() + ahead,
+        state.partitionEpoch(),
+        List.of(),
+        false);
+  }
+
+  private void toController(ControllerRequest request) {
+    SimulatedNode node = random.oneOf(sim.nodes());
+    sim.network.send(
+        0,
+        node.id,
+        request,
+        () -> {
+          if (node.quorum() != null) {
+            node.quorum().asked(request, answer -> {});
+          }
+        });
+  }
+
+  private void askReplica() {
+    SimulatedNode node = random.oneOf(sim.nodes());
+    List<PartitionId> ids = List.copyOf(sim.invariants.partitions().keySet());
+    if (ids.isEmpty()) {
+      return;
+    }
+    PartitionId id = random.oneOf(ids);
+    if (id.topicId().equals(clients.topicId(TransactionChecker.TOPIC))) {
+      // Some of its writes are valid, and the copiers' output must have only their records.
+      return;
+    }
+    int epoch = random.below(8) - 1;
+    PartitionId unknown = new PartitionId(random.uuid(), id.partition());
+    switch (random.below(11)) {
+      case 0 -> produce(node, id, batch(-1, 0, 0, 3_000));
+      case 1 -> produce(node, id, twice(batch(-1, 0, 0, 8)));
+      case 2 -> produce(node, id, damaged(batch(-1, 0, 0, 8)));
+      case 3 -> {
+        long next = producer++;
+        produce(node, id, batch(next, 1, 0, 9));
+        produce(node, id, batch(next, 0, 0, 9));
+        produce(node, id, batch(next, 1, 7, 9));
+      }
+      case 4 ->
+          ask(
+              node,
+              id,
+              new ListOffsetsRequest(
+                  id,
+                  epoch,
+                  random.oneOf(List.of(ListOffsetsRequest.Position.values())),
+                  random.below(6_000)));
+      case 5 -> ask(node, id, new OffsetsForLeaderEpochRequest(id, epoch, random.below(6)));
+      case 6 -> fetch(node, id, FetchRequest.reader(id, epoch, random.below(400), 0, 1));
+      case 7 -> ask(node, id, new DeleteRecordsRequest(id, epoch, random.below(200) - 1));
+      case 8 -> clients.deleteRecords(id);
+      case 9 -> fetch(node, id, stranger(id, Math.max(0, epoch)));
+      default -> fetch(node, id, FetchRequest.reader(unknown, epoch, 0, 0, 1));
+    }
+  }
+
+  private static FetchRequest stranger(PartitionId id, int epoch) {
+    return new FetchRequest(UNKNOWN_BROKER, 1, null, 0, 1, id, epoch, 0, 0, -1, 0, 1, 0, "");
+  }
+
+  private void fetch(SimulatedNode node, PartitionId id, FetchRequest request) {
+    ask(node, id, request);
+  }
+
+  private void produce(SimulatedNode node, PartitionId id, ByteBuffer batches) {
+    ask(node, id, new ProduceRequest(id, Acks.ALL, batches));
+  }
+
+  private void ask(SimulatedNode node, PartitionId id, ReplicaRequest<?> request) {
+    sim.network.send(
+        0,
+        node.id,
+        request,
+        () -> {
+          SimulatedReplica replica = sim.replicaAt(node.id, id);
+          if (replica != null) {
+            replica.asked(request, answer -> {});
+          }
+        });
+  }
+
+  private ByteBuffer batch(long producerId, int epoch, int sequence, int bytes) {
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
+    ByteBuffer value = ByteBuffer.allocate(bytes + 1);
+    value.putLong(0, random.next() & Long.MAX_VALUE);
+    builder.append(sim.now / MS, null, value, List.of());
+    if (producerId >= 0) {
+      builder.producer(producerId, (short) epoch, sequence);
+    }
+    return builder.build(0, -1);
+  }
+
+  private static ByteBuffer twice(ByteBuffer batch) {
+    return ByteBuffer.allocate(2 * batch.remaining())
+        .put(batch.duplicate())
+        .put(batch.duplicate())
+        .flip();
+  }
+
+  private ByteBuffer damaged(ByteBuffer batch) {
+    return FaultScheduler.damaged(batch, random);
+  }
+}

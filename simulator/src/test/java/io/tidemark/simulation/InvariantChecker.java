@@ -1,0 +1,166 @@
+package io.tidemark.simulation;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.simulation.engine.InvariantViolation;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * The onlooker who sees all disks and processes at once, and judges them by part 7 of
+ * docs/internals/protocol.md. Looks only at what a step touched.
+ */
+public final class InvariantChecker {
+  private final Simulation sim;
+  private QuorumChecker quorum;
+  private final Map<PartitionId, PartitionChecker> partitions = new LinkedHashMap<>();
+  private MetadataImage image = MetadataImage.EMPTY;
+
+  InvariantChecker(Simulation sim) {
+    this.sim = sim;
+    this.quorum = new QuorumChecker(sim, this);
+  }
+
+  /** All committed metadata, even if no node knows it. */
+  public MetadataImage image() {
+    return image;
+  }
+
+  QuorumChecker quorum() {
+    return quorum;
+  }
+
+  Map<PartitionId, PartitionChecker> partitions() {
+    return partitions;
+  }
+
+  PartitionChecker partition(PartitionId id) {
+    return partitions.computeIfAbsent(id, key -> new PartitionChecker(sim, key));
+  }
+
+  void newDisk(UUID directory, SimulatedLog metadata) {
+    quorum.newDisk(directory, metadata);
+  }
+
+  void replicaStepped(SimulatedReplica replica) {
+    partition(replica.partition).stepped(replica);
+  }
+
+  void quorumEffect(SimulatedQuorumMember member, QuorumEffect effect) {
+    quorum.of(member.node).effect(member, effect);
+  }
+
+  void quorumStepped(SimulatedQuorumMember member) {
+    quorum.of(member.node).stepped(member);
+  }
+
+  MetadataImage imageAt(SimulatedQuorumMember member, long highWatermark) {
+    return quorum.of(member.node).imageAt(member, highWatermark);
+  }
+
+  /** The process has ended; what its disk lost is not known before it is asked for. */
+  void ended(SimulatedNode node) {
+    sim.trace.mix(node.id);
+  }
+
+  /** A forced recovery has made the survivor's log the history of the cluster. */
+  void recovered(SimulatedLog log, MetadataImage newer) {
+    quorum = quorum.recovered(log, newer);
+    MetadataImage older = image;
+    image = newer;
+    newer.partitions().forEach((id, state) -> partition(id).changed(older.partition(id), state));
+  }
+
+  private void usesOnlyActiveNodes(PartitionState before, PartitionState after) {
+    for (int node : after.replicas()) {
+      NodeState.Mode mode = image.nodes().of(node).mode();
+      if (mode != NodeState.Mode.ACTIVE && (before == null || !before.replicas().contains(node))) {
+        throw new InvariantViolation(
+            "51", "node %s is %s, and gets a replica: %s".formatted(node, mode, after));
+      }
+    }
+  }
+
+  void noteIfForgotten(SimulatedNode node) {
+    RegisteredBroker broker = image.brokers().get(node.id);
+    boolean isKnown = broker != null && broker.directoryId().equals(node.directory());
+    if (!isKnown && image.nodes().seenOffset(node.directory()) == 0) {
+      node.forgotten();
+    }
+  }
+
+  /** A batch of the metadata is committed. */
+  void committed(MetadataImage newer) {
+    MetadataImage older = image;
+    image = newer;
+    sim.upgrades.committed(older, newer);
+    for (SimulatedNode node : sim.nodes()) {
+      RegisteredBroker broker = newer.brokers().get(node.id);
+      RegisteredBroker before = older.brokers().get(node.id);
+      noteIfForgotten(node);
+      if (broker != null && (before == null || !before.equals(broker))) {
+        brokerChanged(node, before, broker);
+      }
+    }
+    for (Map.Entry<PartitionId, PartitionState> entry : newer.partitions().entrySet()) {
+      PartitionState before = older.partition(entry.getKey());
+      if (entry.getValue() != before) {
+        usesOnlyActiveNodes(before, entry.getValue());
+        partition(entry.getKey()).changed(before, entry.getValue());
+      }
+    }
+    if (newer.brokers() != older.brokers()) {
+      newer.partitions().keySet().forEach(id -> partition(id).isWellFormed());
+    }
+  }
+
+  private void brokerChanged(SimulatedNode node, RegisteredBroker before, RegisteredBroker broker) {
+    if (before != null && broker.epoch() < before.epoch()) {
+      throw new InvariantViolation("9", "the epoch of broker %s went back".formatted(node.id));
+    }
+    if (node.isOldCopy
+        && node.isUp()
+        && broker.eligible()
+        && broker.incarnation().equals(node.broker().core().incarnation())) {
+      throw new InvariantViolation("50", node + " is in service on an old copy of its directory");
+    }
+    sim.coverage.count(broker.fenced() ? "broker-fenced" : "broker-unfenced");
+    if (before != null && before.epoch() == broker.epoch()) {
+      return;
+    }
+    if (node.broker() != null && node.broker().core().incarnation().equals(broker.incarnation())) {
+      image.partitionsOn(node.id).forEach(id -> isNotTrusted(node, id));
+    }
+    node.registered(broker.incarnation());
+  }
+
+  /** A replica that may have lost records has to get them again before it counts. */
+  private void isNotTrusted(SimulatedNode node, PartitionId id) {
+    boolean removed = node.removed().contains(id);
+    if (!node.isUnclean() && !removed) {
+      return;
+    }
+    sim.coverage.count(removed ? "registered-without-log" : "registered-unclean");
+    PartitionState state = image.partition(id);
+    if (state.isr().contains(node.id) || state.elr().contains(node.id)) {
+      throw new InvariantViolation(
+          "11", "%s may have lost records and is in sync in %s".formatted(node, state));
+    }
+  }
+
+  /** Whether a partition of the topic cannot be led by anyone. */
+  boolean isAnyOffline(String topic) {
+    return image.partitionsOf(topic).stream()
+        .anyMatch(id -> image.partition(id).leader() == PartitionState.NO_LEADER);
+  }
+
+  /** Everything once more, when all is at rest. */
+  void atRest() {
+    partitions.values().forEach(PartitionChecker::atRest);
+  }
+}

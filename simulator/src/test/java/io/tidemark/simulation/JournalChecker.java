@@ -1,0 +1,293 @@
+package io.tidemark.simulation;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.cluster.internal.journal.JournalCommand;
+import io.tidemark.cluster.internal.journal.JournalTopic;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.cluster.internal.journal.state.JournalState;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.standby.ReplicatedState;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.stream.IndexCheckpoint;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.SeededRandom;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+
+/** The replicated journal of a simulation, and invariants 60 to 65. */
+public final class JournalChecker implements Workload {
+  /** The last one is in another partition, if the topic has two. */
+  static final List<String> ENTITIES = List.of("a", "b", "A0");
+
+  private final Simulation sim;
+  private final Map<Integer, JournalHistory> histories = new HashMap<>();
+  private final List<SimulatedEntities> users = new ArrayList<>();
+  private JournalTailReader tail;
+
+  /** A checkpoint is in its log's folder, and so is lost with the log. */
+  public final Map<SimulatedLog, byte[]> checkpoints = new IdentityHashMap<>();
+
+  /** The writes that must never be committed, with their streams. */
+  final Map<String, StreamId> refused = new TreeMap<>();
+
+  /** What the standbys hear of their disks; null for enough space. */
+  public String diskFull;
+
+  public int pageBytes = 1 << 20;
+
+  /** No two clients in the life of a log have the same name, not even across a restore. */
+  char nextName = 'A';
+
+  JournalChecker(Simulation sim) {
+    this.sim = sim;
+  }
+
+  @Override
+  public void start(SeededRandom random) {
+    if (sim.mix.hasTinyLimits()) {
+      pageBytes = random.oneOf(List.of(0, 500, 1 << 20));
+    }
+
+    for (int i = 0; i < 3; i++) {
+      newUser(nextName++, i == 0 ? -1 : 1 + random.below(sim.shape.nodes())).start(random);
+    }
+    if (random.happens(0.4)) {
+      tail = new JournalTailReader(sim);
+      tail.start(random);
+    }
+  }
+
+  public SimulatedEntities newUser(char name, int localBroker) {
+    users.add(new SimulatedEntities(sim, name, localBroker));
+    return users.get(users.size() - 1);
+  }
+
+  ReplicatedState stateOn(SimulatedNode node, ReplicatedStateContext host) {
+    return new JournalState(
+        host,
+        new JournalState.Setup(
+            sim.random.uuid(),
+            restore(checkpoints.get(node.log(host.partition()))),
+            checkpoint -> store(node.log(host.partition()), checkpoint),
+            0));
+  }
+
+  private void store(SimulatedLog log, IndexCheckpoint checkpoint) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try {
+      checkpoint.write(out);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    if (log != null) {
+      checkpoints.put(log, out.toByteArray());
+    }
+  }
+
+  private IndexCheckpoint restore(byte[] bytes) {
+    if (bytes == null) {
+      return null;
+    }
+    try {
+      IndexCheckpoint checkpoint =
+          IndexCheckpoint.read(new ByteArrayInputStream(bytes), bytes.length);
+      sim.coverage.count("checkpoint-read");
+      return checkpoint;
+    } catch (IOException damaged) {
+      return null;
+    }
+  }
+
+  /** The simulated topic has fewer partitions than the journal. */
+  public PartitionId partition(int journalPartition) {
+    return new PartitionId(
+        sim.clients.topicId(TopicName.JOURNAL),
+        journalPartition % sim.shape.topic(TopicName.JOURNAL).partitions());
+  }
+
+  public JournalHistory history(StreamId id) {
+    return history(JournalTopic.DEFAULT.partitionOf(id));
+  }
+
+  JournalHistory history(int journalPartition) {
+    PartitionId id = partition(journalPartition);
+    return histories.computeIfAbsent(id.partition(), it -> newHistory(id)).update();
+  }
+
+  /** A stage would swallow the violation, so the next step throws it. */
+  void check(Runnable check) {
+    try {
+      check.run();
+    } catch (RuntimeException | AssertionError e) {
+      sim.clients.after(
+          0,
+          "a check has failed",
+          () -> {
+            throw e;
+          });
+    }
+  }
+
+  private PartitionState stateOf(int journalPartition) {
+    return sim.invariants.image().partition(partition(journalPartition));
+  }
+
+  /** Invariant 65: after healing all calls end, and all replicas and the outbox catch up. */
+  @Override
+  public String missing() {
+    for (int i = 0; i < sim.shape.topic(TopicName.JOURNAL).partitions(); i++) {
+      for (int replica :
+          stateOf(i) == null || stateOf(i).leader() < 0
+              ? List.<Integer>of()
+              : stateOf(i).replicas()) {
+        SimulatedBroker broker = sim.node(replica).broker();
+        SimulatedStandby standby = broker == null ? null : broker.standby(partition(i));
+        if (standby == null || !standby.isLoaded() || standby.host.applied() < history(i).end()) {
+          return "%s has not loaded %s".formatted(sim.node(replica), partition(i));
+        }
+      }
+    }
+    if (tail != null && stateOf(0) != null && stateOf(0).leader() >= 0 && !tail.hasReadAll()) {
+      return "the outbox has not read all";
+    }
+    return users.stream().anyMatch(it -> it.open > 0)
+        ? "calls to the journal have not ended"
+        : null;
+  }
+
+  private List<String> entitiesWithLeader() {
+    return ENTITIES.stream()
+        .filter(
+            it ->
+                stateOf(JournalTopic.DEFAULT.partitionOf(StreamId.Kind.EVENTS.of(it))).leader()
+                    >= 0)
+        .toList();
+  }
+
+  /** Each entity recovers and writes. */
+  @Override
+  public void probe() {
+    SimulatedEntities last = newUser(nextName++, -1);
+    for (String id : entitiesWithLeader()) {
+      succeed(last.snapshot(id));
+      succeed(last.state(id));
+      recoverAndWrite(last, id);
+    }
+  }
+
+  /** Each index equals the log (invariant 63). */
+  @Override
+  public void atRest() {
+    until(() -> missing() == null);
+    for (String id : entitiesWithLeader()) {
+      Stream.of(StreamId.Kind.values()).forEach(kind -> requireIndexed(kind.of(id)));
+    }
+    refused.forEach(
+        (text, id) -> {
+          if (history(id).offsetOf(text) != null) {
+            throw new InvariantViolation(
+                "61", text + " was refused or missed by a recovery, but is committed");
+          }
+        });
+  }
+
+  /**
+   * A write whose caller has given up may still be on its way. Then the refusal is right, and the
+   * entity recovers again.
+   */
+  private void recoverAndWrite(SimulatedEntities user, String id) {
+    StreamId stream = StreamId.Kind.EVENTS.of(id);
+    long highest = succeed(user.recover(id));
+    CompletableFuture<Long> write = user.write(id, highest, 1);
+    CompletableFuture<ErrorCode> error = write.handle((done, it) -> SimulatedEntities.errorOf(it));
+    if (succeed(error) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
+        && history(stream).last(stream).head().number() != highest) {
+      recoverAndWrite(user, id);
+    } else {
+      succeed(write);
+    }
+  }
+
+  private void requireIndexed(StreamId id) {
+    StreamHead expected = history(id).last(id).head();
+    for (int replica : stateOf(JournalTopic.DEFAULT.partitionOf(id)).replicas()) {
+      sim.node(replica)
+          .broker()
+          .standby(partition(JournalTopic.DEFAULT.partitionOf(id)))
+          .state
+          .query(
+              UTF_8.encode(id.key()),
+              answer -> {
+                StreamHead found = JournalCommand.Result.decode(answer).head();
+                if (!found.equals(expected)) {
+                  throw new InvariantViolation(
+                      "63",
+                      "broker %s has %s for %s, not %s"
+                          .formatted(replica, found, id.key(), expected));
+                }
+              });
+    }
+  }
+
+  public <T> T succeed(CompletableFuture<T> call) {
+    until(call::isDone);
+    // A failed check is the next step.
+    sim.step();
+    try {
+      return call.join();
+    } catch (CompletionException e) {
+      throw new InvariantViolation("65", "a call failed without a fault: " + e.getCause(), e);
+    }
+  }
+
+  public void until(BooleanSupplier condition) {
+    long end = sim.now + sim.timeout();
+    while (!condition.getAsBoolean()) {
+      if (sim.now > end) {
+        throw new InvariantViolation("65", "the journal does not get there: " + missing());
+      }
+      sim.step();
+    }
+  }
+
+  private JournalHistory newHistory(PartitionId id) {
+    LogOracle log = sim.invariants.partition(id).oracle();
+    log.onRestart = histories::clear;
+    return new JournalHistory(log);
+  }
+
+  /** The clients have ended with their nodes. New ones continue with the logs that are left. */
+  @Override
+  public void quorumRecovered() {
+    users.forEach(it -> it.port.stopped = true);
+    if (tail != null) {
+      tail.port.stopped = true;
+      tail = null;
+    }
+    refused.clear();
+    users.clear();
+    sim.clients.whenDecided(
+        List.of(TopicName.JOURNAL),
+        () -> {
+          sim.coverage.count("journal-after-forced-recovery");
+          start(sim.random);
+        });
+  }
+}

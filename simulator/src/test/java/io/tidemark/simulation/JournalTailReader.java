@@ -1,0 +1,104 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.cluster.internal.journal.JournalCommand;
+import io.tidemark.cluster.internal.journal.LogPosition;
+import io.tidemark.cluster.internal.journal.Scan;
+import io.tidemark.cluster.internal.journal.ScanFilter;
+import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.cluster.internal.journal.Term;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.SeededRandom;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Reads the journal's first partition in its order, behind a hold, as an outbox does. It must find
+ * each write after its first hold, however far the deletions are ahead, but no purged one
+ * (invariant 64).
+ */
+public final class JournalTailReader {
+  private final Simulation sim;
+  final SimulatedJournalClient port;
+
+  /** −1 until its first hold is committed. */
+  private long heldSince = -1;
+
+  private LogPosition position = LogPosition.START;
+  private boolean reads;
+
+  public JournalTailReader(Simulation sim) {
+    this.sim = sim;
+    this.port = new SimulatedJournalClient(sim, sim.journal.nextName++, -1);
+  }
+
+  void start(SeededRandom random) {
+    if (port.stopped) {
+      return;
+    }
+    if (heldSince >= 0) {
+      read();
+    } else {
+      hold();
+    }
+    sim.clients.after(
+        random.below(sim.faults.isHealed() ? 50 * MS : 1_500 * MS),
+        "the outbox reads",
+        () -> start(random));
+  }
+
+  public CompletableFuture<?> hold() {
+    return port.run(0, new JournalCommand.Hold("outbox", position.offset()))
+        .thenRun(() -> heldSince = heldSince < 0 ? history().end() : heldSince)
+        .toCompletableFuture();
+  }
+
+  /** Returns whether it has passed all writes. */
+  public boolean hasReadAll() {
+    return heldSince >= 0 && history().writesIn(position.offset(), Long.MAX_VALUE).isEmpty();
+  }
+
+  public void read() {
+    if (!reads && !hasReadAll()) {
+      reads = true;
+      Scan scan =
+          new Scan(
+              ScanFilter.of(Term.all(StreamId.Kind.EVENTS)), position, Long.MAX_VALUE, 1 << 20);
+      port.scan(SessionRequest.Kind.READ, 0, scan)
+          .whenComplete(
+              (page, failure) -> {
+                reads = false;
+                if (page != null && !port.stopped) {
+                  sim.journal.check(() -> take(page));
+                }
+              });
+    }
+  }
+
+  private void take(ScanPage page) {
+    if (page.diverges()) {
+      throw new InvariantViolation("64", "a replica denies the position " + position);
+    }
+    for (long write :
+        history().writesIn(Math.max(position.offset(), heldSince), page.next().offset())) {
+      boolean isFound = page.entries().stream().anyMatch(it -> it.offset() == write);
+      if (isFound == history().isPurged(write, page.end().offset())) {
+        throw new InvariantViolation(
+            "64",
+            "the outbox has %s write at %s"
+                .formatted(isFound ? "got the purged" : "missed the", write));
+      }
+    }
+    position = page.next();
+    hold();
+    if (page.isCut()) {
+      read();
+    }
+  }
+
+  private JournalHistory history() {
+    return sim.journal.history(0);
+  }
+}

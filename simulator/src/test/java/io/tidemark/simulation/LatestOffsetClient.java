@@ -1,0 +1,51 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
+import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
+
+/**
+ * Asks for latest offsets, as who measures lag does. It stays with the leaders that it knows until
+ * one of them answers with an error.
+ */
+final class LatestOffsetClient {
+  private final SimulatedClients clients;
+  private final String topic;
+  private TopicDescribed known;
+
+  LatestOffsetClient(SimulatedClients clients, String topic) {
+    this.clients = clients;
+    this.topic = topic;
+  }
+
+  void start() {
+    clients.after(1 + clients.random().below(80 * MS), "latest offset?", this::ask);
+  }
+
+  private void ask() {
+    if (clients.sim().faults.isHealed()) {
+      return;
+    }
+    if (known == null) {
+      clients.describe(topic, described -> known = described);
+    } else {
+      int partition = clients.random().below(known.partitions().size());
+      PartitionState state = known.partitions().get(partition);
+      if (state.leader() >= 0) {
+        PartitionId id = new PartitionId(known.topicId(), partition);
+        clients.listOffsets(
+            state.leader(),
+            new ListOffsetsRequest(id, state.leaderEpoch(), Position.LATEST, -1),
+            response -> known = response.error() == ErrorCode.NONE ? known : null);
+      } else {
+        known = null;
+      }
+    }
+    start();
+  }
+}

@@ -1,0 +1,138 @@
+package io.tidemark.simulation;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.simulation.engine.VirtualTimeScheduler;
+import io.tidemark.simulation.model.SimulatedBatch;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/** Invariant 15: what has to come true when nothing fails any more. */
+final class LivenessChecker {
+  private static final int LOOK_EVERY = 25;
+
+  private final Simulation sim;
+  private int calls;
+
+  LivenessChecker(Simulation sim) {
+    this.sim = sim;
+  }
+
+  /** Looks now and then. */
+  boolean isReached() {
+    return ++calls % LOOK_EVERY == 0 && missing() == null;
+  }
+
+  /** What is not as it should be; null when all is. */
+  String missing() {
+    if (sim.scheduler.awaits(VirtualTimeScheduler.Kind.FAULT)) {
+      return "a fault that began before the healing is not over";
+    }
+    MetadataImage image = sim.invariants.image();
+    if (sim.nodes().stream().noneMatch(node -> node.isUp() && node.quorum().isActive())) {
+      return "no controller";
+    }
+    for (SimulatedNode node : sim.nodes()) {
+      if (node.isDead) {
+        RegisteredBroker dead = image.brokers().get(node.id);
+        if (dead != null && !dead.fenced()) {
+          return node + " is dead, but not fenced";
+        }
+        continue;
+      }
+      if (!node.isUp() || node.quorum().image().nextOffset() != image.nextOffset()) {
+        return node + " does not know the newest metadata";
+      }
+      RegisteredBroker broker = image.brokers().get(node.id);
+      if (broker == null
+          || !broker.eligible()
+          || broker.epoch() != node.broker().core().brokerEpoch()) {
+        return node + " is not in service: " + broker;
+      }
+      if (!node.broker().isInTouch()) {
+        return node + " waits for the controller";
+      }
+    }
+    for (ClusterTopology.TopicSpec topic : sim.shape.topics()) {
+      if (!image.topicsByName().containsKey(topic.name())) {
+        return "no topic " + topic.name();
+      }
+    }
+    for (Map.Entry<PartitionId, PartitionState> entry : image.partitions().entrySet()) {
+      String missing = missingOf(entry.getKey(), entry.getValue(), image);
+      if (missing != null) {
+        return missing;
+      }
+    }
+    return sim.workloads.stream()
+        .map(Workload::missing)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(null);
+  }
+
+  private boolean hasOldLog(int node, PartitionId id) {
+    SimulatedLog log = sim.node(node).log(id);
+    return node == sim.invariants.image().nodes().survivor()
+            && !sim.invariants.image().partition(id).recovering()
+        || log != null && log.state().endOffset() > 0;
+  }
+
+  private String missingOf(PartitionId id, PartitionState state, MetadataImage image) {
+    List<Integer> whole =
+        state.replicas().stream()
+            .filter(it -> !sim.node(it).isDamaged(id) && !sim.node(it).isDead)
+            .toList();
+    if (state.leader() == PartitionState.NO_LEADER) {
+      boolean isAllowed = image.topicsById().get(id.topicId()).config().uncleanLeaderElection();
+      // After a forced recovery, a partition whose replicas are all new waits for the operator.
+      boolean unclean =
+          state.uncleanEpoch() > state.leaderEpoch()
+              ? whole.equals(state.replicas()) && isAllowed
+                  || whole.stream().anyMatch(it -> hasOldLog(it, id))
+              : isAllowed;
+      boolean hopeless =
+          whole.stream()
+              .noneMatch(it -> unclean || state.isr().contains(it) || state.elr().contains(it));
+      return hopeless ? null : "no leader: " + state;
+    }
+    SimulatedReplica leader = sim.node(state.leader()).broker().replica(id);
+    if (leader == null || !leader.core().isLeader()) {
+      return sim.node(state.leader()) + " does not lead: " + state;
+    }
+    // The last one with the records is kept as it is.
+    boolean canBeFilled = whole.stream().anyMatch(state.isr()::contains);
+    if (canBeFilled && whole.size() < state.replicas().size()) {
+      return "not all damaged logs are filled again: " + state;
+    }
+    if (state.isr().size() < state.replicas().size()) {
+      return "not all are in sync: " + state;
+    }
+    if (!state.adding().isEmpty() || !state.removing().isEmpty() || state.recovering()) {
+      return "not settled: " + state;
+    }
+    LogState log = leader.log.state();
+    for (int member : state.replicas()) {
+      SimulatedReplica replica = sim.node(member).broker().replica(id);
+      if (replica == null || replica.core().log() == null) {
+        return sim.node(member) + " has no replica of " + id;
+      }
+      for (SimulatedBatch lost : replica.log.unreadable()) {
+        if (state.replicas().stream()
+            .anyMatch(it -> sim.node(it).intactCopy(id, lost.base(), lost.epoch()) != null)) {
+          return "%s lacks %s, of which another replica has a copy"
+              .formatted(sim.node(member), lost);
+        }
+      }
+      if (replica.log.state().endOffset() != log.endOffset()
+          || replica.core().highWatermark() != log.endOffset()) {
+        return "%s has %s, the leader %s".formatted(sim.node(member), replica.log, leader.log);
+      }
+    }
+    return null;
+  }
+}

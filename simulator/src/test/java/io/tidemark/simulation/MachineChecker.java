@@ -1,0 +1,290 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.retry.RoundPacerSettings;
+import io.tidemark.internal.standby.StandbyStatus;
+import io.tidemark.machine.internal.core.MachinesStatus;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineReply;
+import io.tidemark.machine.internal.core.model.MachineSettings;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.model.CommandRecordingMachine;
+import io.tidemark.simulation.plan.SimulationFeature;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** The machines of a simulation: their settings, their callers, and invariants 40 to 44. */
+public final class MachineChecker implements Workload {
+  public static final String TOPIC = TopicName.MACHINES + "tags";
+  static final int MACHINES = 4;
+
+  final IdempotencyKeyExpiryModel keyAges;
+  private final Simulation sim;
+  private final Map<Integer, MachineHistory> histories = new HashMap<>();
+  private final List<CheckedMachineClient> callers = new ArrayList<>();
+
+  /** The highest that a caller has got from each machine, also before a recovery or a restore. */
+  final Map<String, Long> revisions = new HashMap<>();
+
+  /** The version of each node's code from its next start on; 1 by default. */
+  public final Map<Integer, Integer> versions = new HashMap<>();
+
+  /** So small that snapshots need chunks, and machines leave the heap. */
+  public MachineSettings settings = MachineSettings.DEFAULT.withSnapshots(150, 12);
+
+  public long sessionNanos = 60_000 * MS;
+  RoundPacerSettings pacing = RoundPacerSettings.DEFAULT;
+  private int fetchBytes = 1 << 20;
+
+  /** What a command or a query takes, and what all have taken. */
+  public long handlerNanos;
+
+  long work;
+
+  /** No two clients in the life of a log have the same name, not even across a restore. */
+  char nextName = 'A';
+
+  MachineChecker(Simulation sim) {
+    this.sim = sim;
+    this.keyAges = new IdempotencyKeyExpiryModel(sim);
+  }
+
+  /** Before the nodes start. The journal has the same sessions and fetches. */
+  void drawSettings(SeededRandom random) {
+    if (!sim.mix.hasTinyLimits()) {
+      return;
+    }
+    sessionNanos = random.oneOf(List.of(1_200 * MS, 60_000 * MS));
+    handlerNanos = random.oneOf(List.of(0L, 7 * MS, 20 * MS));
+    fetchBytes = random.oneOf(List.of(1, 1 << 20));
+    pacing =
+        new RoundPacerSettings(
+            random.oneOf(List.of(1, 3, 32)),
+            random.oneOf(List.of(1, 3, 1_000)),
+            2,
+            random.oneOf(List.of(0L, 0L, Long.MAX_VALUE)));
+    settings =
+        settings
+            .withSnapshots(150, random.oneOf(List.of(12, 12, 1_000)))
+            .withMaxInMemory(random.oneOf(List.of(1, MACHINES)));
+    if (sim.mix.has(SimulationFeature.MACHINES)) {
+      settings = settings.withKeyHashBits(random.oneOf(List.of(1, settings.keyHashBits())));
+      if (random.below(2) == 0) {
+        expireKeysSoon();
+      }
+    }
+  }
+
+  public void expireKeysSoon() {
+    keyAges.areShort = true;
+    settings = settings.withIdempotencyMs(IdempotencyKeyExpiryModel.SHORT_RETENTION_MS);
+  }
+
+  @Override
+  public void start(SeededRandom random) {
+    for (int i = 0; i < 3; i++) {
+      newCaller(nextName++, i == 0 ? -1 : 1 + random.below(sim.shape.nodes())).start(random);
+    }
+    callers.get(1).watch("m0", 0);
+  }
+
+  public CheckedMachineClient newCaller(char name, int localBroker) {
+    callers.add(new CheckedMachineClient(sim, name, localBroker));
+    return callers.get(callers.size() - 1);
+  }
+
+  MachineLogic<?> logicOn(SimulatedNode node, String topic) {
+    MachineSettings own = settings.withVersion(versions.getOrDefault(node.id, 1));
+    return topic.equals(TOPIC)
+        ? new CommandRecordingMachine(own, () -> work += handlerNanos)
+        : new AccountMachine(topic.substring(TopicName.MACHINES.length()), own, node);
+  }
+
+  public void fetchOneBatchAtATime() {
+    fetchBytes = 1;
+  }
+
+  /** A simulated log is so short that one fetch would otherwise load all of it. */
+  ReplicaRequest<?> limited(ReplicaRequest<?> request) {
+    return request instanceof FetchRequest it
+        ? FetchRequest.reader(
+            it.partition(), it.leaderEpoch(), it.fetchOffset(), it.maxWaitMs(), fetchBytes)
+        : request;
+  }
+
+  int partitionOf(String id) {
+    return MachineCall.partitionOf(id, sim.shape.topic(TOPIC).partitions());
+  }
+
+  public PartitionId partition(int number) {
+    return new PartitionId(sim.clients.topicId(TOPIC), number);
+  }
+
+  public MachineHistory history(String id) {
+    return histories.computeIfAbsent(partitionOf(id), it -> newHistory(partition(it))).update();
+  }
+
+  boolean hasLeader(String id) {
+    // Faults can delay the topic's creation until the cluster has healed.
+    var state = sim.invariants.image().partition(partition(partitionOf(id)));
+    return state != null && state.leader() >= 0;
+  }
+
+  /** Invariant 43. */
+  void ticked(SimulatedNode node, StandbyStatus status) {
+    MachinesStatus machines = (MachinesStatus) status.state();
+    if (machines.divergences() > 0) {
+      throw new InvariantViolation(
+          "43", "%s has diverged: %s".formatted(node, machines.problems()));
+    }
+    if (machines.inMemory() > settings.maxInMemory()) {
+      throw new InvariantViolation(
+          "43", "%s has %s machines in its heap".formatted(node, machines.inMemory()));
+    }
+    if (machines.parked() > 0) {
+      sim.coverage.count("timer-parked");
+    }
+    if (machines.unavailable() > 0) {
+      sim.coverage.count("machine-unreadable");
+    }
+    if (machines.inMemory() < machines.machines()) {
+      sim.coverage.count("machine-evicted");
+    }
+  }
+
+  private static Stream<String> ids() {
+    return IntStream.range(0, MACHINES).mapToObj(it -> "m" + it);
+  }
+
+  /** Invariant 44: after healing all calls end, all timers fire, and all standbys are loaded. */
+  @Override
+  public String missing() {
+    for (String id : ids().filter(this::hasLeader).toList()) {
+      MachineHistory history = history(id);
+      PartitionId partition = partition(partitionOf(id));
+      if (!history.openTimers().isEmpty()) {
+        return "these timers have not fired: " + history.openTimers();
+      }
+      for (int replica : sim.invariants.image().partition(partition).replicas()) {
+        SimulatedStandby standby = sim.node(replica).broker().standby(partition);
+        if (!hasApplied(standby, history.end()) || !standby.isLoaded()) {
+          return "%s has not loaded %s: %s"
+              .formatted(sim.node(replica), partition, standby == null ? null : standby.status);
+        }
+      }
+    }
+    return callers.stream()
+        .map(CheckedMachineClient::missing)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(null);
+  }
+
+  private static boolean hasApplied(SimulatedStandby standby, long end) {
+    return standby != null && standby.host.applied() >= end;
+  }
+
+  /** Each replica has the committed state of each machine. */
+  @Override
+  public void atRest() {
+    for (String id : ids().filter(this::hasLeader).toList()) {
+      PartitionId partition = partition(partitionOf(id));
+      long end = history(id).end();
+      until(
+          () ->
+              sim.nodes().stream()
+                  .filter(SimulatedNode::isUp)
+                  .map(it -> it.broker().standby(partition))
+                  .allMatch(it -> it == null || it.host.applied() >= end));
+      for (int replica : sim.invariants.image().partition(partition).replicas()) {
+        // The controller may move replicas meanwhile.
+        SimulatedBroker broker = sim.node(replica).broker();
+        BooleanSupplier hasLeft =
+            () -> !sim.invariants.image().partition(partition).replicas().contains(replica);
+        until(() -> hasLeft.getAsBoolean() || hasApplied(broker.standby(partition), end));
+        if (hasLeft.getAsBoolean()) {
+          continue;
+        }
+        List<ByteBuffer> answers = new ArrayList<>();
+        ByteBuffer query = new MachineCall(id, "", CommandRecordingMachine.payload("")).encode();
+        broker.standby(partition).state.query(query, answers::add);
+        until(() -> hasLeft.getAsBoolean() || !answers.isEmpty());
+        if (hasLeft.getAsBoolean()) {
+          continue;
+        }
+        Payload state = answers.get(0) == null ? null : MachineReply.decode(answers.get(0)).value();
+        if (state == null || !CommandRecordingMachine.text(state).equals(history(id).stateOf(id))) {
+          throw new InvariantViolation(
+              "43",
+              "%s has '%s' for %s, but '%s' is committed"
+                  .formatted(
+                      sim.node(replica),
+                      state == null ? null : CommandRecordingMachine.text(state),
+                      id,
+                      history(id).stateOf(id)));
+        }
+      }
+    }
+    callers.forEach(CheckedMachineClient::checkFailedCommandsDidNotRun);
+  }
+
+  /** Each machine runs a command. */
+  @Override
+  public void probe() {
+    CheckedMachineClient last = newCaller(nextName++, -1);
+    // On disks that stay slow, each change of the leader costs about ten seconds.
+    last.timeoutNanos = sim.timeout() / 2;
+    for (String id : ids().filter(this::hasLeader).toList()) {
+      CheckedMachineClient.Call probe = last.command(id, "add", "");
+      until(probe::hasEnded);
+      if (probe.error != null) {
+        throw new InvariantViolation(
+            "44", "%s failed after healing: %s".formatted(probe, probe.error));
+      }
+    }
+  }
+
+  public void until(BooleanSupplier condition) {
+    long end = sim.now + sim.timeout();
+    while (!condition.getAsBoolean()) {
+      if (sim.now > end) {
+        throw new InvariantViolation("44", "the machines do not get there: " + missing());
+      }
+      sim.step();
+    }
+  }
+
+  private MachineHistory newHistory(PartitionId id) {
+    LogOracle log = sim.invariants.partition(id).oracle();
+    log.onRestart = histories::clear;
+    return new MachineHistory(log, keyAges);
+  }
+
+  /** The clients have ended with their nodes. New ones continue with the logs that are left. */
+  @Override
+  public void quorumRecovered() {
+    callers.forEach(it -> it.stopped = true);
+    callers.clear();
+    sim.clients.whenDecided(
+        List.of(TOPIC),
+        () -> {
+          sim.coverage.count("machines-after-forced-recovery");
+          start(sim.random);
+        });
+  }
+}

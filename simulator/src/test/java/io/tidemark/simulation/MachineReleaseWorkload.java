@@ -1,0 +1,57 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.simulation.engine.SeededRandom;
+
+/** A team that rolls two releases of its machines forwards and back, and ends with the second. */
+final class MachineReleaseWorkload implements Workload {
+  private final Simulation sim;
+
+  MachineReleaseWorkload(Simulation sim) {
+    this.sim = sim;
+  }
+
+  @Override
+  public void start(SeededRandom random) {
+    sim.clients.after(
+        random.below(800 * MS),
+        "the team deploys",
+        () -> {
+          if (sim.faults.isHealed()) {
+            sim.nodes().stream().filter(it -> versionOn(it) == 1).toList().forEach(this::finish);
+          } else {
+            deploy(random.oneOf(sim.nodes()), random);
+          }
+          start(random);
+        });
+  }
+
+  private int versionOn(SimulatedNode node) {
+    return sim.machines.versions.getOrDefault(node.id, 1);
+  }
+
+  private void deploy(SimulatedNode node, SeededRandom random) {
+    boolean isOld = versionOn(node) == 1;
+    if (node.isUp() && (isOld || random.happens(0.5))) {
+      sim.coverage.count(isOld ? "release-deployed" : "release-rolled-back");
+      sim.machines.versions.put(node.id, isOld ? 2 : 1);
+      sim.faults.crash(node, false, random);
+      sim.faults.restartAfter(node, 5 * MS + random.below(100 * MS));
+    }
+  }
+
+  /** The other workloads expect no crash after the healing. */
+  private void finish(SimulatedNode node) {
+    sim.machines.versions.put(node.id, 2);
+    if (node.isUp()) {
+      node.broker().restartStandbys(MachineChecker.TOPIC);
+      TransferChecker.TOPICS.forEach(node.broker()::restartStandbys);
+    }
+  }
+
+  @Override
+  public String missing() {
+    return sim.nodes().stream().anyMatch(it -> versionOn(it) == 1) ? "the last deployment" : null;
+  }
+}

@@ -1,0 +1,345 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.controller.placement.ReassignmentPlanner;
+import io.tidemark.internal.controller.recovery.ForcedQuorumRecovery;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.BrokerFixtures;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.MetadataSnapshotCodec;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.engine.VirtualTimeScheduler;
+import io.tidemark.simulation.model.SimulatedBatch;
+import io.tidemark.simulation.plan.PlannedFault;
+import io.tidemark.simulation.plan.SimulationFeature;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.IntPredicate;
+
+/** Nodes that join, drain, die for good or return from old copies, and the forced recovery. */
+public final class NodeLifecycleFaults implements Workload {
+  /** The last one has no storage. With one node dead and one drained, three are left. */
+  static final int NODES = 6;
+
+  static final int FIRST_NODES = 4;
+
+  public static final List<String> COVERAGE =
+      List.of(
+          "fault-join",
+          "fault-drain",
+          "fault-die-for-good",
+          "quorum-recovered",
+          "old-copy-noticed",
+          "generation-learned",
+          "voter-healed");
+
+  private final Simulation sim;
+  private SimulatedNode drained;
+  public boolean isRecovered;
+
+  NodeLifecycleFaults(Simulation sim) {
+    this.sim = sim;
+  }
+
+  boolean joinsLater(int node) {
+    return sim.mix.has(SimulationFeature.OPERATIONS)
+        && node > (sim.mix.has(SimulationFeature.GROWTH) ? 1 : FIRST_NODES);
+  }
+
+  @Override
+  public void start(SeededRandom random) {
+    for (SimulatedNode node : sim.nodes().subList(0, FIRST_NODES)) {
+      if (!node.hasJoined) {
+        sim.scheduler.add(
+            sim.now + random.below(2_500 * MS),
+            VirtualTimeScheduler.Kind.FAULT,
+            node.id,
+            "the cluster grows",
+            () -> join(node));
+      }
+    }
+  }
+
+  /** The first node lists only itself until it has formed the cluster, as the status advises. */
+  List<String> listedVoters(SimulatedNode node) {
+    boolean isFirstStart = node.id == 1 && sim.invariants.image().nextOffset() == 0;
+    return sim.mix.has(SimulationFeature.GROWTH) && isFirstStart
+        ? List.of(node.address)
+        : sim.voterAddresses;
+  }
+
+  RegisterBroker withMode(RegisterBroker registration) {
+    return registration.brokerId() == NODES
+        ? BrokerFixtures.withoutStorage(registration)
+        : registration;
+  }
+
+  /** Returns whether the fault could strike. */
+  boolean inject(PlannedFault.Kind kind, SeededRandom salt) {
+    SimulatedNode node = sim.node(1 + salt.below(NODES - 1));
+    return switch (kind) {
+      case JOIN -> join(sim.node(FIRST_NODES + 1 + salt.below(NODES - FIRST_NODES)));
+      case DRAIN -> drain(node, salt);
+      case DIE_FOR_GOOD -> die(node, salt);
+      case RETURN_FROM_OLD_COPY -> copyDisk(node, salt);
+      case FORCED_RECOVERY -> recoverLater(node, salt);
+      default -> throw new IllegalArgumentException(kind.toString());
+    };
+  }
+
+  private static boolean join(SimulatedNode node) {
+    if (node.hasJoined) {
+      return false;
+    }
+    node.hasJoined = true;
+    node.start();
+    return true;
+  }
+
+  private boolean drain(SimulatedNode node, SeededRandom salt) {
+    drained = drained == null ? node : drained;
+    sim.clients.askController(
+        salt.happens(0.8)
+            ? new ControllerRequest.DrainBroker(drained.id)
+            : new ControllerRequest.ActivateBroker(drained.id),
+        answer -> {});
+    return true;
+  }
+
+  private boolean die(SimulatedNode node, SeededRandom salt) {
+    if (!node.isUp()
+        || sim.nodes().stream().anyMatch(it -> it.isDead)
+        || !sim.faults.voters().mayWipe(node)) {
+      return false;
+    }
+    sim.faults.crash(node, true, salt);
+    node.wipe();
+    node.isDead = true;
+    return true;
+  }
+
+  private boolean copyDisk(SimulatedNode node, SeededRandom salt) {
+    // A copy of a single voter elects itself, before any other node can tell it.
+    if (!node.isUp() || node.isOldCopy || node.metadata().state().voters().size() == 1) {
+      return false;
+    }
+    restoreLater(
+        node,
+        node.directory(),
+        node.generation,
+        node.metadata().state().endOffset(),
+        node.copyDisk(),
+        salt);
+    return true;
+  }
+
+  /** Waits until all other nodes have seen the disk later: no protocol can notice a copy before. */
+  private void restoreLater(
+      SimulatedNode node,
+      UUID directory,
+      long generation,
+      long end,
+      Runnable restore,
+      SeededRandom salt) {
+    sim.scheduler.add(
+        sim.now + 50 * MS,
+        VirtualTimeScheduler.Kind.FAULT,
+        node.id,
+        "an old copy is restored",
+        () -> {
+          if (sim.faults.isHealed()
+              || !node.hasVoteOf(directory)
+              || node.generation != generation) {
+            return;
+          }
+          boolean isSeen =
+              sim.nodes().stream()
+                  .filter(it -> it != node && it.hasJoined && !it.isDead)
+                  .allMatch(
+                      it ->
+                          it.generation == generation
+                              && it.isUp()
+                              && !it.isOldCopy
+                              && sim.invariants
+                                      .imageAt(it.quorum(), it.metadata().state().highWatermark())
+                                      .nodes()
+                                      .seenOffset(directory)
+                                  > end);
+          if (!isSeen || !node.isUp() || !sim.faults.voters().mayWipe(node)) {
+            restoreLater(node, directory, generation, end, restore, salt);
+            return;
+          }
+          // Often the others stop, too, so that the copy may be needed for a majority.
+          for (SimulatedNode each : salt.happens(0.5) ? sim.nodes() : List.of(node)) {
+            sim.faults.crash(each, false, salt);
+            sim.faults.restartAfter(each, salt.below(400 * MS));
+          }
+          restore.run();
+          sim.invariants.noteIfForgotten(node);
+        });
+  }
+
+  /** The survivor is cut off first, so that it misses records and decisions. */
+  private boolean recoverLater(SimulatedNode survivor, SeededRandom salt) {
+    long nanos = salt.below(1_500 * MS);
+    sim.network.isolate(survivor.id, nanos);
+    sim.scheduler.add(
+        sim.now + nanos,
+        VirtualTimeScheduler.Kind.FAULT,
+        survivor.id,
+        "a forced recovery",
+        () -> {
+          if (!sim.faults.isHealed() && recover(survivor, salt)) {
+            sim.coverage.count("quorum-recovered");
+            sim.workloads.forEach(Workload::quorumRecovered);
+          }
+        });
+    return true;
+  }
+
+  /** All nodes stop, some lose their disks, and the others return as they were. */
+  boolean recover(SimulatedNode survivor, SeededRandom salt) {
+    MetadataImage image = imageOf(survivor.metadata());
+    boolean isUsable =
+        image.brokers().containsKey(survivor.id)
+            && !survivor.hasLost()
+            // A recovered cluster refuses to begin a restore: the operator takes empty directories.
+            && (sim.restored == null || image.nextProducerId() > 0)
+            // The clients cannot do without their topics.
+            && image
+                .topicsById()
+                .keySet()
+                .containsAll(sim.invariants.image().topicsById().keySet());
+    // A single voter is a quorum without asking anybody.
+    boolean isAnyAlone =
+        sim.nodes().stream()
+            .anyMatch(
+                it ->
+                    it.metadata().state().voters().size() == 1
+                        || it.metadata().stateWithInFlight().voters().size() == 1);
+    if (isRecovered
+        || isAnyAlone
+        || !isUsable
+        || sim.node(1).metadata().state().voters().isEmpty()) {
+      return false;
+    }
+    isRecovered = true;
+    for (SimulatedNode node : sim.nodes()) {
+      sim.faults.crash(node, false, salt);
+      if (node != survivor && node.id > 1 && salt.happens(0.3)) {
+        node.wipe();
+      }
+      if (node != survivor && node.metadata().state().endOffset() == 0) {
+        // The survivor may not know that this directory ever had more, and no ISR counts any more.
+        node.forgotten();
+      }
+      sim.faults.restartAfter(node, salt.below(300 * MS));
+    }
+    SimulatedLog log = survivor.metadata();
+    image = imageOf(log);
+    Voter voter =
+        new Voter(survivor.id, survivor.directory(), image.brokers().get(survivor.id).address());
+    LogSnapshot snapshot = ForcedQuorumRecovery.snapshot(log.state(), image, voter);
+    MetadataImage recovered = MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset());
+    for (PartitionId id : image.partitions().keySet()) {
+      PartitionState state = sim.rules.afterRecovery(image.partition(id), recovered.partition(id));
+      recovered =
+          recovered.apply(recovered.nextOffset(), new MetadataRecord.PartitionChanged(id, state));
+    }
+    ByteBuffer content = MetadataSnapshotCodec.of(recovered);
+    survivor.generation = ForcedQuorumRecovery.nextGeneration(survivor.generation, sim.now / MS);
+    log.begin(
+        new LogEvent.SnapshotInstalled(
+            new LogSnapshot(snapshot.endOffset(), snapshot.epoch(), snapshot.voters(), content)));
+    log.complete();
+    log.flush();
+    sim.invariants.recovered(log, MetadataSnapshotCodec.load(content, snapshot.endOffset()));
+    return true;
+  }
+
+  private MetadataImage imageOf(SimulatedLog log) {
+    LogSnapshot snapshot = log.state().snapshot();
+    MetadataImage image =
+        snapshot.endOffset() == 0
+            ? MetadataImage.EMPTY
+            : MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset());
+    for (SimulatedBatch batch : log.batches()) {
+      image = batch.base() == image.nextOffset() ? sim.metadata.apply(image, batch.batch()) : image;
+    }
+    return image;
+  }
+
+  /**
+   * Old voters that reach only each other do form a quorum, and nothing can prevent that. So they
+   * reach each other only after both have heard from the new generation.
+   */
+  boolean keepsApart(SimulatedNode one, SimulatedNode other) {
+    return isRecovered
+        && one.generation == 0
+        && other.generation == 0
+        && !(one.hasHeardOfRecovery && other.hasHeardOfRecovery);
+  }
+
+  /** What the controller has not healed yet; null for nothing. */
+  @Override
+  public String missing() {
+    MetadataImage image = sim.invariants.image();
+    IntPredicate stays =
+        id -> !sim.node(id).isDead && image.nodes().of(id).mode() == NodeState.Mode.ACTIVE;
+    for (PartitionState state : image.partitions().values()) {
+      if (state.leader() != PartitionState.NO_LEADER
+          && !state.replicas().stream().allMatch(stays::test)) {
+        return "a replica has not moved: " + state;
+      }
+    }
+    for (ClusterTopology.TopicSpec topic : sim.shape.topics()) {
+      for (PartitionId id : image.partitionsOf(topic.name())) {
+        PartitionState state = image.partition(id);
+        if (state.leader() != PartitionState.NO_LEADER
+            && !state.pinned()
+            && state.replicas().size() < topic.replicas()) {
+          return "a partition has not grown: " + state;
+        }
+      }
+    }
+    SimulatedNode any = sim.nodes().stream().filter(SimulatedNode::isUp).findFirst().orElseThrow();
+    List<Voter> voters = any.quorum().core().voters();
+    boolean hasSuccessor =
+        sim.nodes().stream()
+            .anyMatch(
+                node -> stays.test(node.id) && voters.stream().noneMatch(it -> it.id() == node.id));
+    for (Voter voter : voters) {
+      boolean isBroken =
+          stays.test(voter.id())
+              ? !sim.node(voter.id()).hasVoteOf(voter.directoryId())
+              : hasSuccessor && image.brokers().containsKey(voter.id());
+      if (isBroken) {
+        return "voter " + voter + " is not replaced";
+      }
+    }
+    boolean isReduced =
+        image.nodes().states().values().stream()
+            .anyMatch(it -> it.vote() == NodeState.Vote.REMOVED);
+    if (voters.size() < 3 && !isReduced) {
+      return "the quorum has not grown: " + voters;
+    }
+    boolean isOwed =
+        sim.nodes().stream()
+            .anyMatch(
+                it ->
+                    stays.test(it.id) && image.nodes().of(it.id).takesVoteOf() != NodeState.NOBODY);
+    return isOwed || !ReassignmentPlanner.plan(image).moves().isEmpty()
+        ? "not healed: " + image.nodes()
+        : null;
+  }
+}

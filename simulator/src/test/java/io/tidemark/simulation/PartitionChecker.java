@@ -1,0 +1,343 @@
+package io.tidemark.simulation;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.index.LeaderEpochs;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.ReplicaCore;
+import io.tidemark.internal.replica.leader.SimReplica;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.model.SimulatedBatch;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The invariants of one partition. An unclean election may lose records: from then on the new
+ * leader's log is what has to be kept. Replicas that have not joined it yet are not judged.
+ */
+final class PartitionChecker {
+  private final Simulation sim;
+  private final PartitionId id;
+  private final LogOracle oracle = new LogOracle();
+  private final Map<Integer, SimulatedReplica> leaders = new HashMap<>();
+  private PartitionState state;
+
+  /** The epoch of the last unclean election, 0 when there was none. */
+  private int history;
+
+  /** Whether the leader of that election has not begun yet. */
+  private boolean undecided;
+
+  private boolean uncleanBeforeRestore;
+
+  PartitionChecker(Simulation sim, PartitionId id) {
+    this.sim = sim;
+    this.id = id;
+  }
+
+  LogOracle oracle() {
+    return oracle;
+  }
+
+  /** As it is committed; null before it is. */
+  PartitionState state() {
+    return state;
+  }
+
+  /** Whether committed records may be gone, with the leave of the topic. */
+  boolean wasUnclean() {
+    return history > 0 || uncleanBeforeRestore;
+  }
+
+  void restored(List<SimulatedBatch> batches, long start, long end, boolean unclean) {
+    oracle.restored(batches, start, end);
+    uncleanBeforeRestore = unclean;
+  }
+
+  /** Whether the responses of that leader epoch have to stay true. */
+  boolean holdsSince(int leaderEpoch) {
+    return !undecided && leaderEpoch >= history;
+  }
+
+  /** Whether the replica's log is known to be a part of the present one. */
+  boolean isJoined(SimulatedReplica replica) {
+    return holdsSince(replica.core().leaderEpoch())
+        && (history == 0 || replica.log.state().lastEpoch() >= history);
+  }
+
+  /**
+   * No replica needs records that a client has deleted. A leader that does not know yet that it was
+   * replaced deletes, too. After an unclean election, this counts for what it shares with the log
+   * of the new leader.
+   */
+  void deletes(SimulatedReplica leader, long before) {
+    oracle.deletedTo(isJoined(leader) ? before : Math.min(before, leader.log.verified));
+  }
+
+  void stepped(SimulatedReplica replica) {
+    ReplicaCore core = replica.core();
+    if (core.log() == null) {
+      return;
+    }
+    SimulatedReplica.Seen seen = replica.seen;
+    LogState log = replica.log.state();
+    long highWatermark = core.highWatermark();
+    boolean leads = core.isLeader();
+    int epoch = core.leaderEpoch();
+    boolean led = seen.leads && seen.leaderEpoch == epoch;
+    boolean logChanged = log.sequenceNr() != seen.logSequence;
+    if (logChanged || highWatermark != seen.highWatermark || leads != led) {
+      sim.trace.mix(log.endOffset() << 32 ^ highWatermark << 8 ^ epoch);
+      if (logChanged) {
+        logChanged(replica, log);
+      }
+      if (leads && !led) {
+        beginsToLead(replica, epoch);
+      } else if (leads && highWatermark < seen.highWatermark) {
+        throw new InvariantViolation(
+            "7",
+            "%s leads epoch %s, and its high watermark went back from %s to %s"
+                .formatted(replica.node, epoch, seen.highWatermark, highWatermark));
+      }
+      isWithinLog(replica, core);
+      if (!undecided) {
+        nothingIsLost(replica, highWatermark, leads);
+      }
+    }
+    if (leads) {
+      maximalIsrHoldsAll(replica);
+    }
+    seen.leads = leads;
+    seen.leaderEpoch = epoch;
+    seen.highWatermark = highWatermark;
+    seen.logSequence = log.sequenceNr();
+  }
+
+  private void logChanged(SimulatedReplica replica, LogState log) {
+    oracle.inspect(replica.log, replica.node);
+    List<LeaderEpochs.Entry> epochs = log.epochs().entries();
+    for (int i = 0; i < epochs.size(); i++) {
+      LeaderEpochs.Entry entry = epochs.get(i);
+      boolean inLog =
+          log.startOffset() <= entry.startOffset() && entry.startOffset() <= log.endOffset();
+      boolean increasing =
+          i == 0
+              || (epochs.get(i - 1).epoch() < entry.epoch()
+                  && epochs.get(i - 1).startOffset() < entry.startOffset());
+      if (!inLog || !increasing) {
+        throw new InvariantViolation("12", "%s has epochs %s".formatted(replica.node, replica.log));
+      }
+    }
+  }
+
+  private void beginsToLead(SimulatedReplica replica, int epoch) {
+    SimulatedReplica other = leaders.putIfAbsent(epoch, replica);
+    if (other != null && other != replica) {
+      throw new InvariantViolation(
+          "9",
+          "%s leads epoch %s, which %s led%s"
+              .formatted(
+                  replica.node,
+                  epoch,
+                  other.node,
+                  other.node == replica.node ? " before its restart" : ""));
+    }
+    if (undecided && epoch >= history) {
+      undecided = false;
+      long common = oracle.restart(replica.log);
+      for (SimulatedNode node : sim.nodes()) {
+        SimulatedLog log = node.log(id);
+        if (log != null) {
+          log.verified = Math.min(log.verified, common);
+        }
+      }
+    }
+  }
+
+  private void isWithinLog(SimulatedReplica replica, ReplicaCore core) {
+    long hw = core.highWatermark();
+    if (hw < core.log().startOffset() || hw > core.log().endOffset()) {
+      throw new InvariantViolation(
+          "7",
+          "%s has high watermark %s and a log of [%s, %s)"
+              .formatted(replica.node, hw, core.log().startOffset(), core.log().endOffset()));
+    }
+  }
+
+  private void nothingIsLost(SimulatedReplica replica, long highWatermark, boolean leads) {
+    if (isJoined(replica)) {
+      if (leads && highWatermark > oracle.end()) {
+        oracle.commit(replica.log, highWatermark);
+        membersHoldAll("1");
+      } else {
+        oracle.verify(replica.log, highWatermark, "4", replica.node);
+      }
+    }
+    if (state == null) {
+      return;
+    }
+    int node = replica.node.id;
+    if (leads && state.leader() == node && replica.core().leaderEpoch() == state.leaderEpoch()) {
+      holdsAll(replica.node, "3");
+    } else if (state.isr().contains(node) || state.elr().contains(node)) {
+      holdsAll(replica.node, "2");
+    }
+  }
+
+  private void membersHoldAll(String invariant) {
+    if (state != null && !undecided) {
+      state.isr().forEach(member -> holdsAll(sim.node(member), invariant));
+      state.elr().forEach(member -> holdsAll(sim.node(member), invariant));
+    }
+  }
+
+  private void holdsAll(SimulatedNode node, String invariant) {
+    if (node.hasLost() || node.removed().contains(id)) {
+      return;
+    }
+    SimulatedLog log = node.log(id);
+    long end = log == null ? 0 : log.state().endOffset();
+    if (end < oracle.end()) {
+      throw new InvariantViolation(
+          invariant,
+          "%s ends at %s, but all up to %s is committed, and it is counted on: %s"
+              .formatted(node, end, oracle.end(), state));
+    }
+    if (log != null) {
+      if (log.state().startOffset() > oracle.deletedTo()) {
+        throw new InvariantViolation(
+            invariant,
+            "%s has a log that starts at %s, but only what is before %s was deleted, and it is counted on: %s"
+                .formatted(node, log.state().startOffset(), oracle.deletedTo(), state));
+      }
+      oracle.verify(log, oracle.end(), invariant, node);
+    }
+  }
+
+  private void maximalIsrHoldsAll(SimulatedReplica replica) {
+    ReplicaCore core = replica.core();
+    if (state == null
+        || state.leader() != replica.node.id
+        || state.leaderEpoch() != core.leaderEpoch()
+        || state.isr().size() < minInsync()) {
+      return;
+    }
+    for (int member : state.isr()) {
+      if (!SimReplica.isInMaximalIsr(core, member)) {
+        throw new InvariantViolation(
+            "5", "%s leads and does not wait for %s: %s".formatted(replica.node, member, state));
+      }
+    }
+    if (!SimReplica.isIsrPending(core)
+        && SimReplica.partitionEpoch(core) == state.partitionEpoch()) {
+      for (int id : state.replicas()) {
+        if (SimReplica.isInMaximalIsr(core, id) && !state.isr().contains(id)) {
+          throw new InvariantViolation(
+              "5", "%s leads and waits for %s: %s".formatted(replica.node, id, state));
+        }
+      }
+    }
+  }
+
+  private int minInsync() {
+    return sim.invariants
+        .image()
+        .topicsById()
+        .get(id.topicId())
+        .config()
+        .minIsr(state.replicationFactor());
+  }
+
+  /** The controller's decision is committed. */
+  void changed(PartitionState before, PartitionState after) {
+    state = after;
+    if (before != null) {
+      epochsGrow(before, after);
+      kindOf(before, after);
+    }
+    isWellFormed();
+    membersHoldAll("2");
+    SimulatedNode leader = after.leader() < 0 ? null : sim.node(after.leader());
+    SimulatedReplica replica =
+        leader == null || leader.broker() == null ? null : leader.broker().replica(id);
+    if (replica != null && !replica.isStopped() && replica.core().isLeader()) {
+      maximalIsrHoldsAll(replica);
+    }
+  }
+
+  private void epochsGrow(PartitionState before, PartitionState after) {
+    boolean grows =
+        after.partitionEpoch() > before.partitionEpoch()
+            && after.leaderEpoch() >= before.leaderEpoch()
+            && (after.leader() == before.leader() || after.leaderEpoch() > before.leaderEpoch());
+    if (!grows) {
+      throw new InvariantViolation(
+          "9", "epochs do not grow from %s to %s".formatted(before, after));
+    }
+  }
+
+  private void kindOf(PartitionState before, PartitionState after) {
+    boolean isNew = after.leader() != before.leader() && after.leader() >= 0;
+    boolean isComplete =
+        before.isr().contains(after.leader()) || before.elr().contains(after.leader());
+    if (after.recovering() && isNew && !isComplete) {
+      history = after.leaderEpoch();
+      undecided = true;
+      sim.coverage.count("election-unclean");
+    } else if (after.leader() != before.leader()) {
+      if (after.leader() == PartitionState.NO_LEADER) {
+        sim.coverage.count("election-offline");
+      } else {
+        sim.coverage.count(
+            before.isr().contains(after.leader()) ? "election-from-isr" : "election-from-elr");
+      }
+    }
+    if (after.isr().size() > before.isr().size()) {
+      sim.coverage.count("isr-expanded");
+    } else if (after.isr().size() < before.isr().size()) {
+      sim.coverage.count("isr-shrunk");
+    }
+  }
+
+  void isWellFormed() {
+    MetadataImage image = sim.invariants.image();
+    PartitionState now = image.partition(id);
+    Set<Integer> both = new HashSet<>(now.isr());
+    both.addAll(now.elr());
+    boolean well =
+        both.size() == now.isr().size() + now.elr().size()
+            && now.replicas().containsAll(both)
+            && (now.leader() == PartitionState.NO_LEADER || now.isr().contains(now.leader()));
+    for (int member : now.isr()) {
+      RegisteredBroker broker = image.brokers().get(member);
+      well &= broker != null && !broker.fenced() && !now.offline().contains(member);
+    }
+    int minInsync = image.topicsById().get(id.topicId()).config().minIsr(now.replicationFactor());
+    well &= now.isr().size() < minInsync || now.elr().isEmpty();
+    if (!well) {
+      throw new InvariantViolation("10", "ill-formed: " + now);
+    }
+  }
+
+  /** All replicas are the same, and what is committed is what was ever committed. */
+  void atRest() {
+    if (undecided || state == null || state.leader() == PartitionState.NO_LEADER) {
+      return;
+    }
+    for (int member : state.isr()) {
+      SimulatedLog log = sim.node(member).log(id);
+      log.verified = 0;
+      oracle.verify(log, oracle.end(), "3", sim.node(member));
+    }
+  }
+
+  /** Whether it is not known yet with which log the partition continues. */
+  boolean isUndecided() {
+    return undecided || state.uncleanEpoch() > state.leaderEpoch();
+  }
+}

@@ -1,0 +1,112 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.simulation.engine.CoverageCounters;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.engine.VirtualTimeScheduler;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A fault that the healing leaves. It shows each retry that can never succeed. */
+public final class PermanentFault {
+  public static final List<String> COVERAGE =
+      List.of(
+          "worked-with-slow-reads",
+          "worked-with-slow-flushes",
+          "worked-with-slow-link",
+          "worked-with-dead-node");
+
+  private enum Kind {
+    SLOW_READS,
+    SLOW_FLUSHES,
+    SLOW_LINK,
+    DEAD_NODE
+  }
+
+  private final Simulation sim;
+  private final SeededRandom random;
+  private final Kind kind;
+
+  PermanentFault(Simulation sim, SeededRandom random) {
+    this.sim = sim;
+    this.random = random;
+    this.kind = random.oneOf(List.of(Kind.values()));
+  }
+
+  /** Disks become slow among the other faults, and the cluster must recover completely on them. */
+  void start() {
+    if (hitsDisks()) {
+      sim.scheduler.add(
+          sim.now + random.below(4_000 * MS),
+          VirtualTimeScheduler.Kind.FAULT,
+          0,
+          kind,
+          this::slowDisks);
+    }
+  }
+
+  private boolean hitsDisks() {
+    return kind == Kind.SLOW_READS || kind == Kind.SLOW_FLUSHES;
+  }
+
+  /** A write takes one or two flushes. Requests are repeated after 0.4 to 2.5 s. */
+  private void slowDisks() {
+    long read = kind == Kind.SLOW_READS ? random.between(2_100, 3_000) * MS : 0;
+    long flush = kind == Kind.SLOW_FLUSHES ? random.between(400, 1_200) * MS : 0;
+    for (SimulatedNode node : sim.nodes()) {
+      node.readNanos = read;
+      node.flushNanos = flush;
+    }
+    sim.trace.note("a read takes %s ms, a flush %s ms".formatted(read / MS, flush / MS));
+  }
+
+  /**
+   * A node or a link fails last: only a whole cluster promises to bear that, and it is never whole
+   * again.
+   */
+  void finish() {
+    if (!hitsDisks()) {
+      List<SimulatedNode> spare =
+          new ArrayList<>(sim.nodes().stream().filter(this::isSpare).toList());
+      if (spare.size() < 2) {
+        return;
+      }
+      strike(spare.remove(random.below(spare.size())), random.oneOf(spare));
+      // Once during the fail-over, and once after it.
+      sim.workloads.forEach(Workload::probe);
+      sim.workloads.forEach(Workload::probe);
+    }
+    sim.coverage.count("worked-with-" + CoverageCounters.title(kind));
+  }
+
+  private void strike(SimulatedNode node, SimulatedNode other) {
+    if (kind == Kind.DEAD_NODE) {
+      sim.trace.note(node + " stays dead");
+      node.losePower();
+      node.isDead = true;
+    } else {
+      long oneWay = random.between(200, 1_500) * MS;
+      sim.trace.note("a message between %s and %s takes %s ms".formatted(node, other, oneWay / MS));
+      sim.network.slow(node.id, other.id, oneWay);
+    }
+  }
+
+  /** Whether the quorum and min ISR of the workloads' topics can do without it. */
+  private boolean isSpare(SimulatedNode node) {
+    MetadataImage image = sim.invariants.image();
+    return sim.faults.voters().mayWipe(node)
+        && image.topicsById().values().stream()
+            .filter(topic -> !topic.name().startsWith(FaultScheduler.UNUSED_TOPIC))
+            .allMatch(
+                topic ->
+                    image.partitionsOf(topic.name()).stream()
+                        .map(image::partition)
+                        .allMatch(
+                            it ->
+                                !it.replicas().contains(node.id)
+                                    || it.isr().size()
+                                        > topic.config().minIsr(it.replicationFactor())));
+  }
+}

@@ -1,0 +1,221 @@
+package io.tidemark.simulation;
+
+import io.tidemark.internal.log.LogEvent.LogTruncated;
+import io.tidemark.internal.log.LogEvent.VotersRecorded;
+import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.model.SimulatedBatch;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/** Invariant 13: one leader per epoch, and nothing that was committed is lost. */
+final class QuorumChecker {
+  private final InvariantChecker invariants;
+  private final Simulation sim;
+  private final LogOracle oracle = new LogOracle();
+  private final Map<UUID, SimulatedLog> disks;
+  private final Map<Integer, UUID> leaders = new HashMap<>();
+  private final List<MetadataImage> images = new ArrayList<>();
+  private final Set<List<Voter>> sets;
+  private MetadataImage first = MetadataImage.EMPTY;
+
+  /** The watch of the generation before a forced recovery; null without one. */
+  private QuorumChecker older;
+
+  private boolean isReplaced;
+
+  QuorumChecker(Simulation sim, InvariantChecker invariants) {
+    this(sim, invariants, new HashMap<>(), new HashSet<>());
+  }
+
+  private QuorumChecker(
+      Simulation sim,
+      InvariantChecker invariants,
+      Map<UUID, SimulatedLog> disks,
+      Set<List<Voter>> sets) {
+    this.sim = sim;
+    this.invariants = invariants;
+    this.disks = disks;
+    this.sets = sets;
+  }
+
+  /** The watch of the next generation, which begins with the survivor's log. */
+  QuorumChecker recovered(SimulatedLog log, MetadataImage image) {
+    QuorumChecker next = new QuorumChecker(sim, invariants, disks, sets);
+    isReplaced = true;
+    sets.add(log.state().voters());
+    next.older = this;
+    next.first = image;
+    next.oracle.restart(log);
+    return next;
+  }
+
+  /** The watch of the generation that has written the node's log. */
+  QuorumChecker of(SimulatedNode node) {
+    return older != null && node.metadata().state().startOffset() < first.nextOffset()
+        ? older
+        : this;
+  }
+
+  /** Of wiped ones too: what they acknowledged, they had. */
+  void newDisk(UUID directory, SimulatedLog metadata) {
+    disks.put(directory, metadata);
+  }
+
+  /** The end of all that is committed. */
+  long end() {
+    return oracle.end();
+  }
+
+  void effect(SimulatedQuorumMember member, QuorumEffect effect) {
+    if (effect instanceof QuorumEffect.Fatal fatal) {
+      throw violation(member, "stopped: " + fatal.message());
+    } else if (effect instanceof QuorumEffect.SnapshotLoaded loaded) {
+      isCommitted(member, loaded.snapshot());
+    } else if (effect instanceof QuorumEffect.RecordsRead read) {
+      sim.coverage.count("metadata-read-without-disk");
+      if (read.endOffset() > oracle.end()) {
+        throw violation(
+            member, "reads up to %s, committed is %s".formatted(read.endOffset(), oracle.end()));
+      }
+    } else if (effect instanceof QuorumEffect.SnapshotRead read) {
+      sim.coverage.count("snapshot-read-without-disk");
+      if (!sim.metadata.isSnapshotOf(
+          imageAt(member, read.snapshot().endOffset()), read.snapshot())) {
+        throw violation(member, "reads other metadata than was committed: " + read.snapshot());
+      }
+    } else if (effect instanceof QuorumEffect.VotersAppended) {
+      changedByOne(member, member.core().voters());
+    } else if (effect instanceof QuorumEffect.HighWatermarkMoved moved) {
+      committed(member, moved.highWatermark());
+    } else if (effect instanceof QuorumEffect.BecameLeader led) {
+      if (isReplaced) {
+        throw new InvariantViolation(
+            "52", member.node + " leads a second quorum after a forced recovery");
+      }
+      SimulatedLog log = member.node.metadata();
+      long before = oracle.endBefore(led.epoch());
+      if (log.state().endOffset() < before) {
+        throw violation(
+            member, "leads epoch %s without all that older ones committed".formatted(led.epoch()));
+      }
+      oracle.verify(log, before, "13", member.node);
+    } else if (effect instanceof QuorumEffect.Replicate replicate
+        && replicate.effect() instanceof ReplicaEffect.Persist persist) {
+      if (persist.event() instanceof VotersRecorded recorded) {
+        knownVoters(member, recorded.voters());
+      } else if (persist.event() instanceof LogTruncated cut
+          && cut.endOffset() < member.seenHighWatermark) {
+        throw violation(member, "truncates to " + cut.endOffset() + ", below its high watermark");
+      }
+    }
+  }
+
+  void stepped(SimulatedQuorumMember member) {
+    int epoch = member.core().epoch();
+    if (epoch < member.seenEpoch) {
+      throw violation(member, "went back to epoch " + epoch);
+    }
+    if (epoch != member.seenEpoch) {
+      sim.trace.mix(epoch << 8 | member.node.id);
+    }
+    member.seenEpoch = epoch;
+    oracle.inspect(member.node.metadata(), member.node);
+    if (member.core().leaderId() == member.node.id) {
+      UUID before = leaders.putIfAbsent(epoch, member.member.directoryId());
+      if (before != null && !before.equals(member.member.directoryId())) {
+        throw violation(member, "leads epoch " + epoch + " as a second one");
+      }
+    }
+  }
+
+  /** A member learns voters that were agreed at the formation, or that a leader appended. */
+  private void knownVoters(SimulatedQuorumMember member, List<Voter> recorded) {
+    if (!sets.isEmpty() && !sets.contains(recorded)) {
+      throw violation(member, "records voters that never were: " + recorded);
+    }
+    sets.add(recorded);
+  }
+
+  /** Any two sets in a row have a majority in common when they differ in one voter. */
+  private void changedByOne(SimulatedQuorumMember member, List<Voter> next) {
+    boolean one =
+        sets.stream()
+            .anyMatch(
+                before ->
+                    Math.abs(before.size() - next.size()) == 1
+                        && (before.containsAll(next) || next.containsAll(before)));
+    if (!one) {
+      throw violation(member, "changes more than one voter, to " + next);
+    }
+    sets.add(next);
+  }
+
+  private void isCommitted(SimulatedQuorumMember member, LogSnapshot snapshot) {
+    long end = snapshot.endOffset();
+    if (end < member.seenHighWatermark || end > oracle.end()) {
+      throw violation(member, "loads a %s, committed is %s".formatted(snapshot, oracle.end()));
+    }
+    if (!sim.metadata.isSnapshotOf(imageAt(member, end), snapshot)) {
+      throw violation(member, "loads other metadata than was committed: " + snapshot);
+    }
+    member.seenHighWatermark = end;
+  }
+
+  private void committed(SimulatedQuorumMember member, long highWatermark) {
+    if (highWatermark < member.seenHighWatermark) {
+      throw violation(member, "its high watermark went back to " + highWatermark);
+    }
+    member.seenHighWatermark = highWatermark;
+    int known = oracle.committed().size();
+    if (highWatermark > oracle.end()) {
+      oracle.commit(member.node.metadata(), highWatermark);
+    }
+    for (int i = known; i < oracle.committed().size(); i++) {
+      SimulatedBatch batch = oracle.committed().get(i);
+      isFlushedByMajority(member, batch);
+      MetadataImage before = images.isEmpty() ? first : images.get(i - 1);
+      MetadataImage after = sim.metadata.apply(before, batch.batch());
+      images.add(after);
+      invariants.committed(after);
+    }
+    oracle.verify(member.node.metadata(), highWatermark, "13", member.node);
+  }
+
+  private void isFlushedByMajority(SimulatedQuorumMember member, SimulatedBatch batch) {
+    List<Voter> voters = member.core().voters();
+    long holders =
+        voters.stream().filter(voter -> disks.get(voter.directoryId()).holdsFlushed(batch)).count();
+    if (holders <= voters.size() / 2) {
+      throw violation(member, "calls %s committed, which %s voters have".formatted(batch, holders));
+    }
+  }
+
+  /** The fold of what is committed below: the same for everyone, so it is made once. */
+  MetadataImage imageAt(SimulatedQuorumMember member, long highWatermark) {
+    int low = 0;
+    int high = oracle.committed().size();
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (oracle.committed().get(middle).end() <= highWatermark) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low == 0 ? first : images.get(low - 1);
+  }
+
+  private static InvariantViolation violation(SimulatedQuorumMember member, String what) {
+    return new InvariantViolation("13", "member " + member.node.id + " " + what);
+  }
+}

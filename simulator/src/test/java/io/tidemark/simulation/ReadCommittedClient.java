@@ -1,0 +1,34 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.simulation.engine.SeededRandom;
+
+/**
+ * Reads committed records from any replica, at any offset. {@link TransactionChecker} checks the
+ * answers.
+ */
+record ReadCommittedClient(SimulatedClients clients) {
+  void read() {
+    Simulation sim = clients.sim();
+    SeededRandom random = clients.random();
+    PartitionId id = new PartitionId(clients.topicId(TransactionChecker.TOPIC), random.below(2));
+    PartitionState state = sim.invariants.image().partition(id);
+    if (state != null) {
+      long end = sim.invariants.partition(id).oracle().end();
+      long offset = random.happens(0.5) ? random.below(end) : Math.max(0, end - random.below(4));
+      FetchRequest fetch =
+          FetchRequest.reader(id, -1, offset, 100, random.happens(0.3) ? 1 : 1_024);
+      sim.askReplica(
+          0,
+          random.oneOf(state.replicas()),
+          fetch.with(IsolationLevel.READ_COMMITTED),
+          answer -> {});
+    }
+    clients.after(random.below(100 * MS), "committed reader goes on", this::read);
+  }
+}

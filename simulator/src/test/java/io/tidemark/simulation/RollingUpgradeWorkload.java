@@ -1,0 +1,203 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.engine.VirtualTimeScheduler;
+import io.tidemark.simulation.plan.SimulationFeature;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * An operator who upgrades nodes, rolls them back, raises the level and uses a new feature, all in
+ * any order. Also invariants 57 to 59.
+ */
+public final class RollingUpgradeWorkload implements Workload {
+  static final BuildVersion OLD = new BuildVersion("old", 1, 1);
+  static final BuildVersion NEW = new BuildVersion("new", 1, 2);
+  public static final List<String> COVERAGE =
+      List.of(
+          "node-upgraded",
+          "node-rolled-back",
+          "level-raised",
+          "new-record-written",
+          "old-controller-among-new-nodes",
+          "new-controller-among-old-nodes",
+          "old-node-refused",
+          "old-node-reads-level",
+          "controller-UNSUPPORTED_VERSION");
+
+  private final Simulation sim;
+  private final SeededRandom random;
+
+  /** What each node runs at its next start. */
+  private final Map<Integer, BuildVersion> installed = new HashMap<>();
+
+  /** What each process really runs, by the lower half of its incarnation. */
+  private final Map<Long, BuildVersion> processes = new HashMap<>();
+
+  /** A forced recovery may undo it, but a node's disk can still have the former metadata. */
+  private int highestLevel;
+
+  RollingUpgradeWorkload(Simulation sim, SeededRandom random) {
+    this.sim = sim;
+    this.random = random;
+  }
+
+  BuildVersion installedOn(SimulatedNode node) {
+    return !sim.mix.has(SimulationFeature.UPGRADES)
+        ? NEW
+        : installed.computeIfAbsent(node.id, id -> random.happens(0.4) ? NEW : OLD);
+  }
+
+  /** A backup needs a cluster of its own level at least. */
+  void prepareFor(MetadataImage backup) {
+    if (backup.versions().level().number() > OLD.maxLevel()) {
+      sim.nodes().forEach(it -> installed.put(it.id, NEW));
+    }
+  }
+
+  void started(SimulatedNode node) {
+    processes.put(node.broker().core().incarnation().getLeastSignificantBits(), node.build);
+  }
+
+  @Override
+  public void start(SeededRandom ofClients) {
+    sim.scheduler.add(
+        sim.now + random.below(200 * MS),
+        VirtualTimeScheduler.Kind.FAULT,
+        0,
+        "the operator acts",
+        () -> {
+          if (!sim.faults.isHealed()) {
+            act();
+            start(ofClients);
+          } else {
+            resumeMoves();
+          }
+        });
+  }
+
+  /** A request to pause them may still be on its way. */
+  private void resumeMoves() {
+    if (sim.invariants.image().settings().areMovesPaused()) {
+      sim.clients.askController(ControllerRequest.AlterSettings.pauseMoves(false), answer -> {});
+    }
+    sim.clients.after(500 * MS, "are moves paused?", this::resumeMoves);
+  }
+
+  private void act() {
+    List<SimulatedNode> old = sim.nodes().stream().filter(it -> it.build == OLD).toList();
+    SimulatedNode node = random.oneOf(old.isEmpty() || random.happens(0.3) ? sim.nodes() : old);
+    int action = random.below(10);
+    if (action < 3) {
+      sim.clients.askController(
+          ControllerRequest.AlterSettings.pauseMoves(random.happens(0.7)), answer -> {});
+    } else if (action < 5) {
+      sim.clients.askController(new ControllerRequest.RaiseLevel(), answer -> {});
+    } else if (node.isUp() && (node.build == OLD || random.happens(0.15))) {
+      deploy(node, node.build == OLD ? NEW : OLD);
+    }
+  }
+
+  private void deploy(SimulatedNode node, BuildVersion build) {
+    sim.coverage.count(build == NEW ? "node-upgraded" : "node-rolled-back");
+    installed.put(node.id, build);
+    if (random.happens(0.3)) {
+      node.quorum().give(new QuorumInput.ResignRequested());
+      node.broker().leave();
+      node.after(
+          500 * MS,
+          VirtualTimeScheduler.Kind.FAULT,
+          "it waits no longer to leave",
+          () -> sim.faults.left(node));
+    } else {
+      sim.faults.crash(node, false, random);
+      sim.faults.restartAfter(node, 5 * MS + random.below(100 * MS));
+    }
+  }
+
+  /** Returns whether the node can apply this metadata. If not, it ends. */
+  boolean mayApply(SimulatedNode node, MetadataImage image) {
+    boolean fits = image.versions().level().number() <= node.build.maxLevel();
+    if (!fits) {
+      end(node, "old-node-reads-level", Math.max(highestLevel, currentLevel()));
+    }
+    return fits;
+  }
+
+  /** The node does not fit, and the operator starts it again with the new build. */
+  void end(SimulatedNode node, String counter) {
+    end(node, counter, currentLevel());
+  }
+
+  private int currentLevel() {
+    return sim.invariants.image().versions().level().number();
+  }
+
+  private void end(SimulatedNode node, String counter, int level) {
+    if (node.build.supports(level)) {
+      throw new InvariantViolation(
+          "59", "%s is refused, but supports level %s".formatted(node, level));
+    }
+    sim.coverage.count(counter);
+    installed.put(node.id, NEW);
+    node.after(
+        1,
+        VirtualTimeScheduler.Kind.FAULT,
+        "it does not support the level",
+        () -> {
+          node.crash();
+          sim.faults.restartAfter(node, 50 * MS);
+        });
+  }
+
+  void committed(MetadataImage older, MetadataImage newer) {
+    int level = newer.versions().level().number();
+    highestLevel = Math.max(highestLevel, level);
+    if (!newer.settings().equals(older.settings())) {
+      sim.coverage.count("new-record-written");
+      if (level < NEW.maxLevel()) {
+        throw new InvariantViolation(
+            "57", "a record that the old build cannot read is committed at level " + level);
+      }
+    }
+    if (level == 0) {
+      return;
+    }
+    if (level == 2 && older.versions().level().number() == 1) {
+      sim.coverage.count("level-raised");
+    }
+    for (RegisteredBroker broker : newer.brokers().values()) {
+      BuildVersion build = processes.get(broker.incarnation().getLeastSignificantBits());
+      if (build != null && !build.supports(level)) {
+        throw new InvariantViolation(
+            "58",
+            "broker %s is registered with %s at level %s".formatted(broker.id(), build, level));
+      }
+    }
+    for (SimulatedNode node : sim.nodes()) {
+      if (node.isUp()
+          && node.quorum().isActive()
+          && newer.versions().builds().containsValue(node.build == OLD ? NEW : OLD)) {
+        sim.coverage.count(
+            node.build == OLD
+                ? "old-controller-among-new-nodes"
+                : "new-controller-among-old-nodes");
+      }
+    }
+  }
+
+  /** Null when the cluster has a level. */
+  @Override
+  public String missing() {
+    return currentLevel() == 0 ? "no feature level" : null;
+  }
+}

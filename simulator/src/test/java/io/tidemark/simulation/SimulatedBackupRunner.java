@@ -1,0 +1,175 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.BackupCore;
+import io.tidemark.internal.backup.context.BackupPort;
+import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.catalog.BackupCatalog;
+import io.tidemark.internal.catalog.BackupCatalogProvider;
+import io.tidemark.internal.controller.decision.MetadataDecision;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** The work on backups of an active controller: does what its core wants, as its actor does. */
+final class SimulatedBackupRunner implements BackupPort {
+
+  private final SimulatedQuorumMember quorum;
+  private final SimulatedNode node;
+  private final Simulation sim;
+  private BackupSettings settings;
+  private BackupCore core;
+  private boolean stopped;
+
+  SimulatedBackupRunner(SimulatedQuorumMember quorum) {
+    this.quorum = quorum;
+    this.node = quorum.node;
+    this.sim = node.sim;
+    tick();
+  }
+
+  private void tick() {
+    if (sim.faults.isHealed()) {
+      sim.backups.confirmMoveIfAsked();
+    }
+    if (!sim.backups.settings().equals(settings)) {
+      settings = sim.backups.settings();
+      core = new BackupCore(settings, this);
+    }
+    sim.backups.mayShiftClocks();
+    later(50 * MS, "backup tick", this::tick);
+  }
+
+  void stop() {
+    stopped = true;
+  }
+
+  ControllerResponse asked(ControllerRequest request) {
+    return core.asked(request);
+  }
+
+  private void later(long delay, Object what, Runnable action) {
+    node.after(delay, Kind.LOCAL, what, () -> run(action));
+  }
+
+  private void run(Runnable action) {
+    if (!stopped && quorum.isAlive()) {
+      action.run();
+      core.step();
+    }
+  }
+
+  @Override
+  public MetadataImage image() {
+    return quorum.image();
+  }
+
+  @Override
+  public int voters() {
+    return quorum.core().voters().size();
+  }
+
+  @Override
+  public long nowMs() {
+    return sim.rules.backupStopwatch(node.clock() / MS, wallClockMs());
+  }
+
+  @Override
+  public long wallClockMs() {
+    return sim.backups.wallClockMs();
+  }
+
+  @Override
+  public long process() {
+    return new SimulatedObjectStoreHost(node, image()).process();
+  }
+
+  @Override
+  public void send(int broker, long requestId, ReplicaRequest<?> request) {
+    if (request instanceof BackupRequest it && it.kind() == BackupRequest.Kind.RELEASE) {
+      sim.backups.instant();
+    } else if (request instanceof BackupRequest it
+        && it.kind() == BackupRequest.Kind.HOLD
+        && broker != node.id
+        && !sim.faults.isHealed()
+        && sim.random.happens(0.02)) {
+      replaceUnnoticed(broker);
+      later(20 * MS, "a late hold", () -> ask(broker, requestId, request));
+      return;
+    }
+    ask(broker, requestId, request);
+  }
+
+  /** The broker loses its leaderships during a hold, and learns it only afterwards. */
+  private void replaceUnnoticed(int broker) {
+    sim.network.hold(
+        it ->
+            it instanceof FetchRequest fetch
+                && fetch.replicaId() == broker
+                && fetch.partition().equals(PartitionId.METADATA));
+    sim.scheduler.add(
+        sim.now + 50 * MS, Kind.FAULT, 0, "the metadata arrives", sim.network::release);
+    node.broker().peerDied(broker, image().brokers().get(broker).incarnation());
+  }
+
+  private void ask(int broker, long requestId, ReplicaRequest<?> request) {
+    sim.askReplica(
+        node.id,
+        broker,
+        sim.rules.backupRequest(request),
+        it -> run(() -> core.answered(requestId, sim.rules.backupAnswer(request, it))));
+  }
+
+  @Override
+  public void decide(MetadataDecision decision, Consumer<ControllerResponse> answer) {
+    later(
+        1,
+        "a decision for backups",
+        () ->
+            quorum.replica.decide(
+                sim.rules.backupDecision(decision), it -> later(1, it, () -> answer.accept(it))));
+  }
+
+  @Override
+  public <T> void offload(
+      Function<BackupCatalogProvider, T> work,
+      Consumer<T> done,
+      Consumer<RuntimeException> failed) {
+    later(
+        sim.backups.storeDelay(),
+        "the store works for a backup",
+        () -> {
+          try {
+            T result =
+                work.apply(
+                    url ->
+                        new BackupCatalog(
+                            new SimulatedObjectStoreHost(node, image())
+                                .fence(sim.backups.catalog(true).store())));
+            later(sim.backups.storeDelay(), "the store has answered", () -> done.accept(result));
+          } catch (ObjectStoreException e) {
+            later(sim.backups.storeDelay(), e.getMessage(), () -> failed.accept(e));
+          }
+          sim.backups.checkNewCuts();
+        });
+  }
+
+  @Override
+  public void report(boolean warning, String message) {
+    if (sim.trace.isLive()) {
+      sim.trace.note(message);
+    }
+  }
+
+  @Override
+  public void setFailure(String work, String reason) {}
+}

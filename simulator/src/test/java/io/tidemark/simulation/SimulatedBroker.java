@@ -1,0 +1,400 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.broker.BrokerCore;
+import io.tidemark.internal.broker.BrokerEffect;
+import io.tidemark.internal.broker.BrokerInput;
+import io.tidemark.internal.metadata.BrokerFixtures;
+import io.tidemark.internal.metadata.MetadataChange;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.replica.model.PartitionView;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replica.model.ReplicaNotice;
+import io.tidemark.internal.replication.throttle.CatchUpScheduler;
+import io.tidemark.internal.replication.throttle.CleanerPermit;
+import io.tidemark.internal.replication.throttle.FetchRetryPacer;
+import io.tidemark.internal.replication.throttle.ReplicationThrottle;
+import io.tidemark.internal.replication.throttle.TokenBucket;
+import io.tidemark.internal.standby.StandbySet;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/** A process's broker: does what its core wants done, as the actor around it does. */
+public final class SimulatedBroker {
+  private static final long TICK = 100 * MS;
+
+  private final SimulatedNode node;
+  private final Simulation sim;
+  private final BrokerCore core;
+  private final ReplicationThrottle throttle;
+  private final SimulatedLogRepair repairs;
+  private final Map<PartitionId, SimulatedReplica> replicas = new LinkedHashMap<>();
+  private final Map<Long, Consumer<ControllerResponse>> pendingRequests = new HashMap<>();
+  private final Set<PartitionId> quarantining = new HashSet<>();
+
+  /** How to send a copy of what was last asked of the controller about a partition. */
+  private final Map<PartitionId, Runnable> proposed = new HashMap<>();
+
+  /** Null where nothing needs a lease. */
+  private final SimulatedLeaseHolder sessions;
+
+  public final SimulatedCoordinatorRuntime coordinators;
+
+  private final Map<PartitionId, SimulatedStandby> standbys = new LinkedHashMap<>();
+  final StandbySet standbySet;
+  private int controller = -1;
+  private long nextToken;
+  private final Deque<Runnable> viewsInFlight = new ArrayDeque<>();
+  private long viewDeliveredAt;
+  private long lastReceivedAt;
+  private long metadataOffset;
+
+  SimulatedBroker(SimulatedNode node, boolean clean, List<PartitionId> lost) {
+    this.node = node;
+    this.sim = node.sim;
+    this.standbySet = new StandbySet(node.id);
+    standbySet.host(MachineChecker.TOPIC);
+    TransferChecker.TOPICS.forEach(standbySet::host);
+    standbySet.host(TopicName.JOURNAL);
+    this.repairs = new SimulatedLogRepair(this);
+    long bytes = sim.shape.throttleBytes();
+    this.throttle =
+        new ReplicationThrottle(
+            new TokenBucket(bytes),
+            new TokenBucket(bytes),
+            new CatchUpScheduler(sim.shape.catchUps()),
+            new CatchUpScheduler(sim.shape.catchUps()),
+            new CatchUpScheduler(sim.shape.catchUps()),
+            new CleanerPermit(sim.compaction.sizes()),
+            new TokenBucket(0),
+            new FetchRetryPacer());
+    this.core =
+        sim.rules.broker(
+            new BrokerCore.Setup(
+                sim.asConfigured(
+                    BrokerFixtures.running(
+                        node.build,
+                        BrokerFixtures.registration(
+                            node.id,
+                            sim.random.uuid(),
+                            node.directory(),
+                            null,
+                            node.address,
+                            0,
+                            "rack" + node.id % 2,
+                            1 << 20,
+                            clean,
+                            lost))),
+                node.stored(),
+                node.quarantined(),
+                sim.shape.voters(),
+                sim.shape.replication().flushTimeMaxMs(),
+                sim.random::uuid));
+    this.coordinators = new SimulatedCoordinatorRuntime(this);
+    this.sessions = sim.leases.sessionOf(this);
+  }
+
+  void start() {
+    node.after(sim.random.below(10 * MS), Kind.TIMER, "broker tick", this::tick);
+    if (sessions != null) {
+      sessions.start();
+    }
+  }
+
+  private void tick() {
+    repairs.scrub();
+    give(new BrokerInput.StandbysLoaded(standbySet.loaded(node.clock())));
+    give(node.checkDisk());
+    give(new BrokerInput.ClockRead(sim.clocks.ownMs(node)));
+    give(new BrokerInput.TimePassed());
+    node.after(
+        Math.max(TICK, core.nanosToTick(node.clock())), Kind.TIMER, "broker tick", this::tick);
+  }
+
+  SimulatedLeaseHolder sessions() {
+    return sessions;
+  }
+
+  public SimulatedNode node() {
+    return node;
+  }
+
+  BrokerCore core() {
+    return core;
+  }
+
+  /** Of all replicas of this process. */
+  ReplicationThrottle throttle() {
+    return throttle;
+  }
+
+  boolean isAlive() {
+    return node.broker() == this;
+  }
+
+  /**
+   * Whether the controller has answered since the faults ended, and nothing is left to ask. Until
+   * then a heartbeat that was lost before may still cost this broker its session.
+   */
+  boolean isInTouch() {
+    return core.hasAskedAll() && lastReceivedAt > sim.faults.healedAt();
+  }
+
+  /** Null when this broker runs no such replica. */
+  public SimulatedReplica replica(PartitionId partition) {
+    return replicas.get(partition);
+  }
+
+  Iterable<SimulatedReplica> replicas() {
+    return replicas.values();
+  }
+
+  void imageChanged(MetadataChange change) {
+    MetadataImage newer = change.after();
+    if (newer.nextOffset() < metadataOffset) {
+      throw new InvariantViolation(
+          "30",
+          "the metadata of %s went back from offset %s to %s"
+              .formatted(node, metadataOffset, newer.nextOffset()));
+    }
+    metadataOffset = newer.nextOffset();
+    if (sessions != null) {
+      sessions.imageChanged(newer);
+    }
+    give(new BrokerInput.MetadataChanged(change));
+    coordinators.imageChanged(sim.rules.coordinated(newer));
+    StandbySet.Changes changes = standbySet.imageChanged(newer);
+    changes.stopped().forEach(it -> standbys.remove(it).runtime.stop());
+    for (PartitionId id : changes.told()) {
+      standbys
+          .computeIfAbsent(id, it -> new SimulatedStandby(this, it))
+          .runtime
+          .imageChanged(newer);
+    }
+  }
+
+  /** Null when this broker has none for the partition. */
+  public SimulatedStandby standby(PartitionId partition) {
+    return standbys.get(partition);
+  }
+
+  void restartStandbys(String topic) {
+    for (PartitionId id : standbySet.image().partitionsOf(topic)) {
+      if (standbys.containsKey(id)) {
+        standbys.put(id, new SimulatedStandby(this, id)).runtime.stop();
+        standbys.get(id).runtime.imageChanged(standbySet.image());
+      }
+    }
+  }
+
+  void controllerMoved(int leader, boolean reachable) {
+    controller = leader;
+    give(new BrokerInput.ControllerMoved(leader, reachable));
+  }
+
+  /** The process of that incarnation of a broker was seen to end. */
+  void peerDied(int id, UUID incarnation) {
+    give(new BrokerInput.PeerDied(id, incarnation));
+  }
+
+  public void leave() {
+    give(new BrokerInput.LeaveRequested());
+  }
+
+  void damageFound(SimulatedReplica replica) {
+    give(new ReplicaNotice.DamageFound(replica.partition, "a bit flipped"));
+  }
+
+  /** A request of this process or of a client, for the controller. */
+  void ask(ControllerRequest request, Consumer<ControllerResponse> requester) {
+    long token = nextToken++;
+    pendingRequests.put(token, requester);
+    give(new BrokerInput.Requested(token, request));
+  }
+
+  void give(BrokerInput input) {
+    if (isAlive()) {
+      core.on(input, node.clock()).forEach(this::perform);
+    }
+  }
+
+  void give(ReplicaNotice notice) {
+    if (isAlive()) {
+      core.noticed(notice, node.clock()).forEach(this::perform);
+    }
+  }
+
+  private void perform(BrokerEffect effect) {
+    if (effect instanceof BrokerEffect.AskController ask) {
+      toController(
+          ask.request(),
+          response -> {
+            if (sim.clocks.endsWith(response)) {
+              return;
+            }
+            lastReceivedAt = ask.request() instanceof Heartbeat ? sim.now : lastReceivedAt;
+            give(new BrokerInput.ControllerAnswered(ask.requestId(), response));
+          });
+    } else if (effect instanceof BrokerEffect.Answer answer) {
+      pendingRequests.remove(answer.token()).accept(answer.response());
+    } else if (effect instanceof BrokerEffect.TakeView take) {
+      tell(take.view());
+    } else if (effect instanceof BrokerEffect.Remove remove) {
+      remove(remove.partition());
+    } else if (effect instanceof BrokerEffect.EraseLog erase) {
+      erase(erase.partition());
+    } else if (effect instanceof BrokerEffect.Stop stop) {
+      replicas.get(stop.partition()).stop();
+    } else if (effect instanceof BrokerEffect.QuarantineLog quarantined) {
+      quarantineLog(quarantined.partition());
+    } else if (effect instanceof BrokerEffect.DeleteQuarantined delete) {
+      node.deleteQuarantined(delete.partition());
+      sim.coverage.count("damaged-log-replaced");
+    } else if (effect instanceof BrokerEffect.KeepQuarantined keep) {
+      node.deleteQuarantined(keep.partition());
+    } else if (effect instanceof BrokerEffect.RepairLog mend) {
+      repairs.mend(mend);
+    } else if (effect instanceof BrokerEffect.FetchRange fetch) {
+      repairs.fetch(fetch);
+    } else if (effect instanceof BrokerEffect.SupplyRange supply) {
+      repairs.supply(supply);
+    } else if (effect instanceof BrokerEffect.Left) {
+      node.after(1, Kind.LOCAL, "the broker has left", () -> sim.faults.left(node));
+    } else if (effect instanceof BrokerEffect.RegistrationRejected it
+        && it.error() == ErrorCode.UNSUPPORTED_VERSION) {
+      sim.upgrades.end(node, "old-node-refused");
+    } else if (effect instanceof BrokerEffect.Report report) {
+      if (sim.trace.isLive()) {
+        sim.trace.note(report.message());
+      }
+    } else if (!(effect instanceof BrokerEffect.RegistrationRejected
+        || effect instanceof BrokerEffect.TrimQuarantined)) {
+      throw new IllegalArgumentException("unknown effect " + effect);
+    }
+  }
+
+  private void toController(ControllerRequest request, Consumer<ControllerResponse> requester) {
+    int to = controller;
+    Runnable delivery =
+        () -> {
+          SimulatedQuorumMember asked = sim.node(to).quorum();
+          if (asked != null) {
+            asked.asked(
+                request,
+                answer ->
+                    sim.network.send(
+                        to,
+                        node.id,
+                        answer,
+                        () -> {
+                          if (isAlive()) {
+                            requester.accept((ControllerResponse) answer);
+                          }
+                        }));
+          }
+        };
+    List<ControllerRequest.AlterPartition> proposals =
+        request instanceof ControllerRequest.AlterPartitions batch ? batch.proposals() : List.of();
+    if (proposals.stream()
+        .anyMatch(it -> sim.faults.partitions().delays(sim.node(to), it, delivery))) {
+      return;
+    }
+    sim.network.send(node.id, to, request, delivery);
+    Runnable echo = () -> sim.network.echo(node.id, to, request, delivery);
+    proposals.stream()
+        .map(it -> proposed.put(it.partition(), echo))
+        .filter(Objects::nonNull)
+        .distinct()
+        .forEach(Runnable::run);
+  }
+
+  private void quarantineLog(PartitionId partition) {
+    SimulatedReplica replica = replicas.get(partition);
+    if (replica != null && !replica.isStopped()) {
+      replica.stop();
+      return;
+    }
+    if (!quarantining.add(partition)) {
+      return;
+    }
+    node.after(
+        sim.random.below(3 * MS),
+        Kind.DISK,
+        "a damaged log is quarantined",
+        () -> {
+          quarantining.remove(partition);
+          node.quarantineLog(partition);
+          give(new BrokerInput.LogQuarantined(partition));
+        });
+  }
+
+  private void remove(PartitionId partition) {
+    SimulatedReplica replica = replicas.get(partition);
+    if (replica != null) {
+      replica.give(new ReplicaInput.Removed());
+      replica.stop();
+    }
+    node.after(
+        sim.random.below(3 * MS),
+        Kind.LOCAL,
+        "removed",
+        () -> give(new ReplicaNotice.ReplicaRemoved(partition)));
+  }
+
+  private void erase(PartitionId partition) {
+    replicas.remove(partition);
+    node.erase(partition);
+    sim.coverage.count("replica-removed");
+    give(new BrokerInput.ReplicaErased(partition));
+  }
+
+  private void tell(PartitionView view) {
+    PartitionId partition = view.partition();
+    SimulatedReplica recipient = running(partition);
+    // In order, as one actor's messages to another are, even when a pause ends early.
+    viewsInFlight.add(
+        () -> {
+          if (!recipient.isStopped()) {
+            recipient.give(new ReplicaInput.ViewChanged(view));
+            give(new ReplicaNotice.ViewTaken(partition, view));
+          }
+        });
+    viewDeliveredAt = Math.max(viewDeliveredAt, sim.now + sim.random.below(3 * MS));
+    node.after(
+        viewDeliveredAt - sim.now, Kind.LOCAL, view.state(), () -> viewsInFlight.remove().run());
+  }
+
+  /** One whose log failed finds out what the disk really holds. */
+  private SimulatedReplica running(PartitionId partition) {
+    SimulatedReplica replica = replicas.get(partition);
+    if (replica != null && !replica.isStopped()) {
+      return replica;
+    }
+    if (replica != null) {
+      node.recover(replica.log);
+      sim.coverage.count("replica-restarted");
+    }
+    SimulatedReplica started = new SimulatedReplica(this, partition);
+    replicas.put(partition, started);
+    started.start();
+    return started;
+  }
+}

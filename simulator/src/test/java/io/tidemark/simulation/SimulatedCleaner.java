@@ -1,0 +1,83 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.internal.log.CompactionState;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.compaction.BatchSource;
+import io.tidemark.internal.log.compaction.LogCleaner;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
+
+/** Runs the steps of a replica's real cleaner, as the replica's actor does. */
+final class SimulatedCleaner {
+  private final SimulatedReplica replica;
+
+  /** The cleaner whose next step has not run yet. */
+  private LogCleaner next;
+
+  private boolean running;
+
+  SimulatedCleaner(SimulatedReplica replica) {
+    this.replica = replica;
+  }
+
+  void check() {
+    Simulation sim = replica.node.sim;
+    replica.node.after(
+        1,
+        Kind.LOCAL,
+        "compaction",
+        () ->
+            replica.give(
+                new ReplicaInput.CheckCompaction(
+                    sim.clocks.agreed(replica.node.broker()).reachedMs(),
+                    replica.node.space,
+                    sim.random.uuid())));
+  }
+
+  /** Most steps take no time, so that passes do not use up the steps of a simulation. */
+  void clean(LogCleaner cleaner) {
+    Simulation sim = replica.node.sim;
+    boolean slow = sim.random.happens(0.15);
+    if (running && !slow) {
+      next = cleaner;
+    } else {
+      replica.node.after(
+          slow ? sim.random.below(10 * MS) : 0, Kind.DISK, "the cleaner reads", () -> run(cleaner));
+    }
+  }
+
+  private void run(LogCleaner first) {
+    if (replica.node.cleanerHangsUntil > replica.node.sim.now) {
+      replica.node.after(50 * MS, Kind.DISK, "the cleaner hangs", () -> run(first));
+      return;
+    }
+    running = true;
+    for (next = first; next != null && !replica.isStopped(); ) {
+      LogCleaner cleaner = next;
+      next = null;
+      replica.give(step(cleaner));
+    }
+    running = false;
+  }
+
+  /** Only a pass that has ended may miss its events. */
+  private ReplicaInput step(LogCleaner cleaner) {
+    Simulation sim = replica.node.sim;
+    LogState read = cleaner.plan().log();
+    try {
+      BatchSource source = (from, limit, bytes) -> replica.log.read(read, from, limit, bytes);
+      return new ReplicaInput.Cleaned(
+          sim.rules.clean(cleaner, source, sim.now / MS), null, replica.node.space);
+    } catch (IllegalStateException e) {
+      CompactionState.Running pass = replica.log.state().cleaning().running();
+      if (pass != null && pass.began() == read.cleaning().running().began()) {
+        throw new InvariantViolation(
+            "24", "%s cannot clean %s: %s".formatted(replica.node, replica.log, e));
+      }
+      return new ReplicaInput.Cleaned(null, e.getMessage(), replica.node.space);
+    }
+  }
+}

@@ -1,0 +1,226 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateInternalTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.Retention;
+import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
+import io.tidemark.simulation.plan.SimulationFeature;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/** All who use the cluster. They run outside of it, by an exact clock. */
+public final class SimulatedClients {
+  private final Simulation sim;
+  private final SeededRandom random;
+  private final ResponseChecker receipts;
+  private final Map<String, UUID> topics = new LinkedHashMap<>();
+
+  SimulatedClients(Simulation sim, SeededRandom random) {
+    this.sim = sim;
+    this.random = random;
+    this.receipts = new ResponseChecker(sim);
+    for (ClusterTopology.TopicSpec topic : sim.shape.topics()) {
+      topics.put(topic.name(), random.uuid());
+    }
+  }
+
+  Simulation sim() {
+    return sim;
+  }
+
+  SeededRandom random() {
+    return random;
+  }
+
+  ResponseChecker receipts() {
+    return receipts;
+  }
+
+  public UUID topicId(String topic) {
+    return topics.get(topic);
+  }
+
+  void restored(String topic, UUID id) {
+    topics.put(topic, id);
+  }
+
+  public void start() {
+    sim.shape.topics().forEach(this::create);
+    if (sim.mix.has(SimulationFeature.TRANSACTIONS)) {
+      createInternal(TopicName.GROUPS);
+      createInternal(TopicName.TRANSACTIONS);
+    }
+    if (!sim.mix.has(SimulationFeature.SCRIPTED)) {
+      sim.workloads.forEach(it -> it.start(random));
+    }
+  }
+
+  void create(ClusterTopology.TopicSpec topic) {
+    UUID id = topics.computeIfAbsent(topic.name(), name -> random.uuid());
+    int initial = sim.mix.has(SimulationFeature.GROWTH) ? 1 : topic.replicas();
+    CreateTopic request =
+        new CreateTopic(id, topic.name(), topic.partitions(), initial, topic.configs())
+            .growingTo(topic.replicas());
+    if (TopicName.hasStandbys(topic.name())) {
+      declare(request);
+      return;
+    }
+    askController(request, response -> {});
+    after(
+        300 * MS,
+        "is the topic there?",
+        () -> {
+          if (!sim.invariants.image().topicsByName().containsKey(topic.name())) {
+            create(topic);
+          }
+        });
+  }
+
+  /** For each new process, because all simulated nodes run all states. */
+  private void declare(CreateTopic topic) {
+    MetadataImage image = sim.invariants.image();
+    image.brokers().values().stream()
+        .map(it -> new Hosting.Host(it.id(), it.incarnation(), Retention.NONE))
+        .filter(it -> !image.hostsOf(topic.name()).contains(it))
+        .forEach(it -> askController(new ControllerRequest.HostState(topic, it), response -> {}));
+    after(300 * MS, "are all hosts known?", () -> declare(topic));
+  }
+
+  private void createInternal(String name) {
+    if (!sim.invariants.image().topicsByName().containsKey(name)) {
+      askController(
+          new CreateInternalTopic(name, topics.computeIfAbsent(name, it -> random.uuid()), 1, 3),
+          response -> {});
+      after(100 * MS, "is the topic there?", () -> createInternal(name));
+    }
+  }
+
+  public void after(long delay, Object what, Runnable action) {
+    sim.scheduler.add(sim.now + delay, Kind.CLIENT, 0, what, action);
+  }
+
+  private SimulatedBroker anyBroker() {
+    for (int tries = 0; tries < 5; tries++) {
+      SimulatedBroker broker = random.oneOf(sim.nodes()).broker();
+      if (broker != null) {
+        return broker;
+      }
+    }
+    return null;
+  }
+
+  /** Lets go of some of what is committed, at the leader that the metadata names. */
+  void deleteRecords(PartitionId id) {
+    PartitionState state = sim.invariants.partition(id).state();
+    if (state == null || state.leader() < 0) {
+      return;
+    }
+    long offset = random.below(sim.invariants.partition(id).oracle().end() + 1);
+    DeleteRecordsRequest request = new DeleteRecordsRequest(id, state.leaderEpoch(), offset);
+    sim.network.send(
+        0,
+        state.leader(),
+        request,
+        () -> {
+          SimulatedReplica replica = sim.replicaAt(state.leader(), id);
+          if (replica != null) {
+            replica.asked(request, answer -> {});
+          }
+        });
+  }
+
+  /** The answer of that broker's replica, if it comes. */
+  void listOffsets(int broker, ListOffsetsRequest request, Consumer<ListOffsetsResponse> result) {
+    sim.network.send(
+        0,
+        broker,
+        request,
+        () -> {
+          SimulatedReplica replica = sim.replicaAt(broker, request.partition());
+          if (replica != null) {
+            ResponseChecker.Latest latest = receipts.asksLatest(replica);
+            replica.asked(
+                request,
+                answer -> {
+                  ListOffsetsResponse response = (ListOffsetsResponse) answer;
+                  receipts.listed(latest, request, response);
+                  sim.network.send(broker, 0, response, () -> result.accept(response));
+                });
+          }
+        });
+  }
+
+  /** Asks any broker, which may know of old metadata only, or of none. */
+  public void describe(String topic, Consumer<TopicDescribed> result) {
+    SimulatedBroker broker = anyBroker();
+    if (broker == null) {
+      return;
+    }
+    int id = broker.node().id;
+    sim.network.send(
+        0,
+        id,
+        topic,
+        () -> {
+          if (!broker.isAlive()) {
+            return;
+          }
+          TopicDescribed described = broker.core().describe(topic);
+          if (described.error() == ErrorCode.NONE && described.topicId() != null) {
+            sim.network.send(id, 0, "metadata", () -> result.accept(described));
+          }
+        });
+  }
+
+  /** Through any broker. */
+  public void askController(ControllerRequest request, Consumer<ControllerResponse> result) {
+    SimulatedBroker broker = anyBroker();
+    if (broker == null) {
+      return;
+    }
+    int id = broker.node().id;
+    sim.network.send(
+        0,
+        id,
+        request,
+        () -> {
+          if (broker.isAlive()) {
+            broker.ask(
+                request,
+                response -> sim.network.send(id, 0, response, () -> result.accept(response)));
+          }
+        });
+  }
+
+  /**
+   * Runs the action once all partitions of the topics have chosen their logs after a forced
+   * recovery.
+   */
+  void whenDecided(List<String> names, Runnable action) {
+    if (names.stream()
+        .flatMap(it -> sim.invariants.image().partitionsOf(it).stream())
+        .anyMatch(it -> sim.invariants.partition(it).isUndecided())) {
+      after(50 * MS, "an application waits for its topic", () -> whenDecided(names, action));
+    } else {
+      action.run();
+    }
+  }
+}

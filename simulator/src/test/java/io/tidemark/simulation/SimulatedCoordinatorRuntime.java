@@ -1,0 +1,195 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.broker.CoordinatorKinds;
+import io.tidemark.internal.coordinator.CoordinatorCore;
+import io.tidemark.internal.coordinator.CoordinatorRuntime;
+import io.tidemark.internal.coordinator.CoordinatorRuntimeEffect;
+import io.tidemark.internal.coordinator.CoordinatorSettings;
+import io.tidemark.internal.coordinator.group.GroupSettings;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.Request;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.WriteMarkerRequest;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.standby.Standby;
+import io.tidemark.internal.standby.TimeSlice;
+import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** The coordinators of a process: does what their core wants done, as the actor around it does. */
+public final class SimulatedCoordinatorRuntime {
+  /** Small enough that the logs are written again within a run. */
+  private static final GroupSettings SETTINGS =
+      new GroupSettings(
+          100, 100, 1 << 16, new CoordinatorSettings(100, 8 << 10, 12_000, 40), 3_600_000);
+
+  private final SimulatedBroker broker;
+  private final SimulatedNode node;
+  private final Simulation sim;
+  private final CoordinatorCore core;
+  private final Interceptor requests;
+  private final CoreTimer alarm;
+  private int tickMs;
+  private long ticks;
+  private boolean stopped;
+
+  /** Sees each request to a replica. */
+  @FunctionalInterface
+  interface Interceptor {
+    void ask(ReplicaRequest<?> request, Consumer<Response> answer, MutationPoints.Next next);
+  }
+
+  SimulatedCoordinatorRuntime(SimulatedBroker broker) {
+    this(
+        broker,
+        new CoordinatorRuntime(broker.node().id, CoordinatorKinds.all(SETTINGS), 0),
+        (request, answer, next) -> next.send(request, answer));
+  }
+
+  SimulatedCoordinatorRuntime(SimulatedBroker broker, CoordinatorCore core, Interceptor requests) {
+    this.broker = broker;
+    this.node = broker.node();
+    this.sim = node.sim;
+    this.core = core;
+    this.requests = requests;
+    this.alarm = new CoreTimer(node, "a round is due", this::deadlineReached);
+  }
+
+  private void deadlineReached() {
+    if (!stopped) {
+      perform(core().deadlineReached());
+    }
+  }
+
+  void stop() {
+    stopped = true;
+    core.stop();
+  }
+
+  void imageChanged(MetadataImage image) {
+    perform(core().imageChanged(image));
+  }
+
+  /** Through the actor's mailbox. */
+  public void ask(Request<?> request, Consumer<Response> answer) {
+    node.after(1, Kind.LOCAL, request, () -> sim.rules.coordinate(this, request, answer));
+  }
+
+  public void take(Request<?> request, Consumer<Response> answer) {
+    if (!stopped) {
+      perform(core().asked(request, answer));
+    }
+  }
+
+  private CoordinatorCore core() {
+    return core.at(node.clock(), sim.clocks.agreed(broker));
+  }
+
+  private void perform(List<CoordinatorRuntimeEffect> effects) {
+    for (CoordinatorRuntimeEffect effect : effects) {
+      if (effect instanceof CoordinatorRuntimeEffect.Send send) {
+        requests.ask(
+            send.request(),
+            response -> answered(send.requestId(), response),
+            (request, answer) -> send(send.broker(), request, answer));
+      } else if (effect instanceof CoordinatorRuntimeEffect.Launch launch) {
+        launch
+            .work()
+            .accept(
+                it ->
+                    node.after(
+                        1, Kind.LOCAL, "a posted task", () -> answered(launch.requestId(), it)));
+      } else if (effect instanceof CoordinatorRuntimeEffect.Yield next) {
+        // The time that the handlers have taken passes here.
+        node.after(
+            TimeSlice.NANOS,
+            Kind.LOCAL,
+            "the next turn",
+            () -> answered(next.requestId(), next.answer()));
+        sim.coverage.count("standby-yielded");
+      } else if (effect instanceof CoordinatorRuntimeEffect.Offload offload) {
+        node.after(
+            sim.random.below(30 * MS),
+            Kind.LOCAL,
+            "work on another thread",
+            () -> answered(offload.requestId(), offload.work().get()));
+      } else if (effect instanceof CoordinatorRuntimeEffect.LimitCompaction limit) {
+        SimulatedReplica replica = broker.replica(limit.partition());
+        if (replica != null) {
+          replica.give(new ReplicaInput.LimitCompaction(limit.offset(), limit.noLagBytes()));
+        }
+      } else if (effect instanceof CoordinatorRuntimeEffect.AskController ask) {
+        broker.ask(ask.request(), response -> answerLater(ask.requestId(), response));
+      } else if (effect instanceof CoordinatorRuntimeEffect.Fault fault) {
+        throw fault.cause();
+      } else if (effect instanceof CoordinatorRuntimeEffect.Report report) {
+        sim.coverage.count(core instanceof Standby ? "standby-warned" : "coordinator-restarted");
+        if (sim.trace.isLive()) {
+          sim.trace.note(report.message());
+        }
+      } else {
+        throw new IllegalArgumentException("unknown effect " + effect);
+      }
+    }
+    alarm.set(core.nextDeadline());
+    int wanted = core.tickMs();
+    if (wanted > 0 && (tickMs == 0 || wanted < tickMs)) {
+      tickMs = wanted;
+      long tick = ++ticks;
+      node.after(
+          wanted * MS,
+          Kind.TIMER,
+          "coordinators tick",
+          () -> {
+            tickMs = 0;
+            perform(core().timePassed());
+          },
+          () -> tick == ticks && !stopped);
+    }
+  }
+
+  private void send(int to, ReplicaRequest<?> request, Consumer<Response> answer) {
+    if (to != node.id) {
+      sim.askReplica(node.id, to, request, answer::accept);
+      if (request instanceof WriteMarkerRequest marker && marker.legacy()) {
+        // A late copy is rare at random, and only its number tells it from the next marker.
+        sim.network.echo(
+            node.id, to, request, () -> sim.askReplica(node.id, to, request, late -> {}));
+      }
+      return;
+    }
+    Consumer<ReplicaResponse> later =
+        response -> node.after(1, Kind.LOCAL, response, () -> answer.accept(response));
+    Runnable delivery =
+        () -> {
+          SimulatedReplica replica = broker.replica(request.partition());
+          if (replica == null || replica.isStopped()) {
+            later.accept(request.refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, "no replica"));
+          } else if (request instanceof SessionRequest) {
+            replica.asked(request, later);
+          } else {
+            replica.askedInternally(request, later);
+          }
+        };
+    if (!sim.network.holds(request, delivery)) {
+      node.after(1, Kind.LOCAL, request, delivery);
+    }
+  }
+
+  private void answerLater(long requestId, Response response) {
+    node.after(1, Kind.LOCAL, response, () -> answered(requestId, response));
+  }
+
+  private void answered(long requestId, Response response) {
+    if (broker.isAlive() && !stopped) {
+      perform(core().answered(requestId, response));
+    }
+  }
+}

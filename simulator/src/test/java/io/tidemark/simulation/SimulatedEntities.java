@@ -1,0 +1,374 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.cluster.internal.journal.JournalPartitions;
+import io.tidemark.cluster.internal.journal.JournalRecord;
+import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotRange;
+import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.StoredEvent;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.cluster.internal.journal.StreamId.Kind;
+import io.tidemark.cluster.internal.journal.store.EntityIncarnation;
+import io.tidemark.cluster.internal.journal.store.EventReplay;
+import io.tidemark.cluster.internal.journal.store.EventStore;
+import io.tidemark.cluster.internal.journal.store.SnapshotStore;
+import io.tidemark.cluster.internal.journal.store.StateStore;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.simulation.JournalHistory.Version;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.SeededRandom;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * The entities of one node, with the real stores. All nodes run the same entities at once. It
+ * checks each result against the committed log (invariants 61 and 62).
+ */
+public final class SimulatedEntities {
+  private final Simulation sim;
+  private final JournalChecker watch;
+  private final char name;
+  private final EventStore events;
+  private final SnapshotStore snapshots;
+  private final StateStore states;
+  public final SimulatedJournalClient port;
+  private final Map<String, EntityIncarnation> incarnations = new HashMap<>();
+
+  /** By entity: the numbers that its actor has used since its last stored one. */
+  private final Map<String, Long> gaps = new HashMap<>();
+
+  /** The streams of the failed writes, by their texts. */
+  private final Map<String, StreamId> inDoubt = new TreeMap<>();
+
+  /** Added to each event and state. From about 100 bytes on, they need parts. */
+  public int padding;
+
+  private int texts;
+  int open;
+
+  SimulatedEntities(Simulation sim, char name, int localBroker) {
+    this.sim = sim;
+    this.watch = sim.journal;
+    this.name = name;
+    this.port = new SimulatedJournalClient(sim, name, localBroker);
+    JournalPartitions streams = sim.rules.streams(sim, port);
+    this.events = new EventStore(streams);
+    this.snapshots = new SnapshotStore(streams);
+    this.states = new StateStore(streams);
+  }
+
+  /** Recovers a random entity, works with it, and repeats that until the world is healed. */
+  void start(SeededRandom random) {
+    if (sim.faults.isHealed() || port.stopped) {
+      return;
+    }
+    port.timeoutNanos = random.oneOf(List.of(300L, 3_000L, 10_000L)) * MS;
+    padding = random.oneOf(List.of(0, 0, 0, 200));
+    long ahead = random.happens(0.1) ? 1 + random.below(20) : 0;
+    String id = random.oneOf(JournalChecker.ENTITIES);
+    CompletionStage<?> life =
+        random.happens(0.2)
+            ? state(id).thenCompose(revision -> change(id, revision + 1, random.happens(0.3)))
+            : snapshot(id)
+                .thenCompose(loaded -> recover(id, ahead))
+                .thenCompose(highest -> work(id, highest, random));
+    life.whenComplete(
+        (done, failure) ->
+            sim.clients.after(random.below(30 * MS), "an entity starts", () -> start(random)));
+  }
+
+  private CompletionStage<?> work(String id, long highest, SeededRandom random) {
+    long some = random.between(Math.max(0, highest - 5), highest);
+    if (sim.faults.isHealed() || random.happens(0.15)) {
+      return CompletableFuture.completedFuture(null);
+    }
+    CompletionStage<?> other =
+        switch (random.below(10)) {
+          case 0, 1 -> save(id, some, random.oneOf(List.of(0, 300)));
+          case 2, 3 -> delete(id, some);
+          case 4 -> deleteSnapshots(id, random.oneOf(List.of(0L, some)), some);
+          case 5 -> random.happens(0.3) ? purge(id) : CompletableFuture.completedFuture(null);
+          default -> CompletableFuture.completedFuture(null);
+        };
+    // As in Akka, the entity goes on while its snapshot is saved or its events are deleted.
+    return (random.happens(0.1) ? reject(id, highest) : write(id, highest, 1 + random.below(3)))
+        .thenCombine(other, (written, done) -> written)
+        .thenCompose(written -> work(id, written, random));
+  }
+
+  private String newText() {
+    return "<" + name + ++texts + ">";
+  }
+
+  private static Payload payload(String text) {
+    return new Payload(1, "", UTF_8.encode(text));
+  }
+
+  private EntityIncarnation actor(String id) {
+    return incarnations.computeIfAbsent(id, EntityIncarnation::new);
+  }
+
+  /** Returns the number that the rejected write has used up. */
+  public CompletableFuture<Long> reject(String id, long highest) {
+    long next = highest + 1;
+    gaps.merge(id, 1L, Long::sum);
+    return ended("reject", actor(id).write(events, next, next, List.of()), done -> {})
+        .thenApply(done -> next);
+  }
+
+  /** One atomic write, with a request for the head behind it. Returns its last number. */
+  public CompletableFuture<Long> write(String id, long highest, int count) {
+    List<StoredEvent> all = new ArrayList<>();
+    for (int i = 1; i <= count; i++) {
+      long gap = i == 1 ? gaps.getOrDefault(id, 0L) : 0;
+      all.add(
+          new StoredEvent(
+              highest + i,
+              gap,
+              "",
+              "",
+              List.of(),
+              payload(newText() + " ".repeat(padding)),
+              Optional.empty()));
+    }
+    String text = JournalHistory.textOf(all.get(0).payload());
+    gaps.remove(id);
+    int missed = port.missedDeadlines;
+    CompletionStage<Void> written =
+        actor(id).write(events, highest + 1, highest + count, List.of(events.entryOf(id, all)));
+    if (padding == 0) {
+      // A head follows only the commands that were sent before it.
+      written.thenAcceptBoth(
+          events.head(id),
+          (done, seen) -> {
+            if (port.missedDeadlines == missed) {
+              whileRunning(() -> requireSeen(Kind.EVENTS.of(id), text, seen));
+            }
+          });
+    }
+    return stored(padding == 0 ? "write" : "large-write", id, text, written)
+        .thenApply(done -> highest + count);
+  }
+
+  private void requireSeen(StreamId id, String text, StreamHead seen) {
+    JournalHistory history = watch.history(id);
+    Long offset = history.offsetOf(text);
+    if (offset != null
+        && history.since(id, offset + 1).stream().noneMatch(it -> it.head().equals(seen))) {
+      throw new InvariantViolation(
+          "62", "%s was sent after %s, but does not include it".formatted(seen, text));
+    }
+  }
+
+  public CompletableFuture<Void> save(String id, long number, int padding) {
+    String text = newText();
+    var snapshot =
+        new SnapshotStore.Snapshot(
+            number, 0, payload(text + " ".repeat(padding)), Optional.empty());
+    return stored("save", id, text, snapshots.save(id, snapshot, actor(id).since()));
+  }
+
+  CompletableFuture<Void> change(String id, long revision, boolean deletes) {
+    String text = newText();
+    return deletes
+        ? ended("state-delete", states.delete(id, revision, 0), done -> {})
+        : stored(
+            "state-put",
+            id,
+            text,
+            states.put(id, revision, 0, "", payload(text + " ".repeat(padding))));
+  }
+
+  public CompletableFuture<Void> delete(String id, long to) {
+    StreamId stream = Kind.EVENTS.of(id);
+    Version before = watch.history(stream).last(stream);
+    return ended(
+        "delete",
+        events.delete(id, to, actor(id).since()),
+        done -> {
+          Set<String> left = new HashSet<>(watch.history(stream).last(stream).items().values());
+          if (before.items().headMap(to + 1).values().stream().anyMatch(left::contains)) {
+            throw new InvariantViolation(
+                "61", "%s still has %s after a deletion to %s".formatted(id, left, to));
+          }
+        });
+  }
+
+  CompletableFuture<Void> deleteSnapshots(String id, long from, long to) {
+    return ended("drop", snapshots.delete(id, new SnapshotRange(from, to, 0, 0)), done -> {});
+  }
+
+  public CompletableFuture<Void> purge(String id) {
+    return ended("purge", events.purge(id), done -> {});
+  }
+
+  /** Reads all events, and returns the highest number. */
+  public CompletableFuture<Long> recover(String id) {
+    return recover(id, 0);
+  }
+
+  /**
+   * @param snapshot the number of a snapshot from another store, which may be ahead of the events
+   */
+  public CompletableFuture<Long> recover(String id, long snapshot) {
+    incarnations.remove(id);
+    List<String> failed =
+        inDoubt.keySet().stream().filter(it -> inDoubt.get(it).persistenceId().equals(id)).toList();
+    StreamId stream = Kind.EVENTS.of(id);
+    long floor = watch.history(stream).end();
+    SortedMap<Long, String> found = new TreeMap<>();
+    return ended(
+            "recover",
+            actor(id)
+                .recover(events, snapshot)
+                .thenCompose(
+                    head ->
+                        readAll(events.replay(id, head, 1, Long.MAX_VALUE), found)
+                            .thenApply(done -> head.number())),
+            highest -> {
+              require(stream, floor, highest, it -> it.head().number());
+              require(stream, floor, found, it -> it.items().headMap(highest + 1));
+              failed.stream()
+                  .filter(it -> watch.history(stream).offsetOf(it) == null)
+                  .forEach(it -> watch.refused.put(it, stream));
+              failed.forEach(inDoubt::remove);
+              gaps.put(id, Math.max(0, snapshot - highest));
+            })
+        .thenApply(highest -> Math.max(highest, snapshot));
+  }
+
+  private CompletionStage<Void> readAll(EventReplay replay, SortedMap<Long, String> found) {
+    if (!replay.hasNext()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return replay
+        .next()
+        .thenCompose(
+            page -> {
+              for (StoredEvent it : page) {
+                if (!found.isEmpty()
+                    && it.sequenceNr() != found.lastKey() + 1 + JournalHistory.gapBefore(it)) {
+                  throw new InvariantViolation(
+                      "62", "event %s follows %s".formatted(it.sequenceNr(), found));
+                }
+                found.put(it.sequenceNr(), JournalHistory.textOf(it.payload()));
+              }
+              return readAll(replay, found);
+            });
+  }
+
+  /** The text of the latest snapshot; empty for none. */
+  public CompletableFuture<String> snapshot(String id) {
+    StreamId stream = Kind.SNAPSHOTS.of(id);
+    long floor = watch.history(stream).end();
+    return ended(
+        "load",
+        snapshots
+            .load(id, SnapshotRange.ALL)
+            .thenApply(it -> it.map(s -> JournalHistory.textOf(s.state())).orElse("")),
+        text -> require(stream, floor, text, SimulatedEntities::lastItem));
+  }
+
+  /** Returns the revision. */
+  CompletableFuture<Long> state(String id) {
+    StreamId stream = Kind.STATE.of(id);
+    long floor = watch.history(stream).end();
+    return ended(
+            "state-get",
+            states.recover(id),
+            it -> {
+              String text =
+                  it.flatMap(JournalRecord.State::value).map(JournalHistory::textOf).orElse("");
+              require(
+                  stream,
+                  floor,
+                  revisionOf(it) + text,
+                  version -> version.head().number() + lastItem(version));
+            })
+        .thenApply(SimulatedEntities::revisionOf);
+  }
+
+  private static long revisionOf(Optional<JournalRecord.State> state) {
+    return state.map(JournalRecord.State::revision).orElse(0L);
+  }
+
+  private static String lastItem(Version it) {
+    return it.items().isEmpty() ? "" : it.items().get(it.items().lastKey());
+  }
+
+  private void require(StreamId id, long floor, Object found, Function<Version, Object> view) {
+    List<Object> possible = watch.history(id).since(id, floor).stream().map(view).toList();
+    if (!possible.contains(found)) {
+      throw new InvariantViolation(
+          "62", "%s read %s of %s, but the log has %s".formatted(name, found, id.key(), possible));
+    }
+  }
+
+  private CompletableFuture<Void> stored(
+      String kind, String id, String text, CompletionStage<Void> call) {
+    StreamId stream = Kind.EVENTS.of(id);
+    call.whenComplete(
+        (done, failure) -> {
+          if (!port.stopped && errorOf(failure) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) {
+            watch.refused.put(text, stream);
+          } else if (failure != null) {
+            inDoubt.put(text, stream);
+          }
+        });
+    return ended(
+        kind,
+        call,
+        done -> {
+          if (watch.history(stream).offsetOf(text) == null) {
+            throw new InvariantViolation(
+                "61", "%s of %s is acknowledged, but not committed".formatted(text, id));
+          }
+        });
+  }
+
+  /** Null for a failure that is none of the journal's. */
+  public static ErrorCode errorOf(Throwable failure) {
+    return FailureCauses.cause(failure) instanceof JournalException it ? it.error() : null;
+  }
+
+  private <T> CompletableFuture<T> ended(String kind, CompletionStage<T> call, Consumer<T> check) {
+    open++;
+    return call.whenComplete(
+            (result, failure) ->
+                whileRunning(
+                    () -> {
+                      open--;
+                      ErrorCode error = errorOf(failure);
+                      sim.coverage.count("journal-" + kind + (failure == null ? "" : "-" + error));
+                      if (failure == null) {
+                        check.accept(result);
+                      } else if (error == null || error == ErrorCode.CORRUPT_MESSAGE) {
+                        throw new InvariantViolation(
+                            "62", kind + " failed: " + FailureCauses.cause(failure), failure);
+                      }
+                    }))
+        .toCompletableFuture();
+  }
+
+  private void whileRunning(Runnable check) {
+    if (!port.stopped) {
+      watch.check(check);
+    }
+  }
+}

@@ -1,0 +1,237 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.client.internal.core.session.SessionCore;
+import io.tidemark.client.internal.core.session.SessionOperation;
+import io.tidemark.cluster.internal.journal.JournalCommand;
+import io.tidemark.cluster.internal.journal.JournalPartitions;
+import io.tidemark.cluster.internal.journal.JournalTopic;
+import io.tidemark.cluster.internal.journal.Scan;
+import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.store.CommandDeadlines;
+import io.tidemark.cluster.internal.journal.store.StreamReadCore;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.replica.ReadStreamRequest;
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.stream.StreamWalk;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+
+/** A node's way to the journal, with the real cores. */
+public final class SimulatedJournalClient
+    implements JournalPartitions, SessionCore.Port, StreamReadCore.Port {
+  /** So small that snapshots have several parts. */
+  private static final int MAX_BYTES = 500;
+
+  /** So short that pages are often late. */
+  private static final long ATTEMPT_NANOS = 40 * MS;
+
+  private final Simulation sim;
+  private final char name;
+  private final SessionCore core;
+  private final ClientSessionTimer alarm = new ClientSessionTimer();
+  private final StreamReadCore reads;
+  private final Map<Integer, CommandDeadlines> leaders = new HashMap<>();
+  private boolean ticking;
+  private int open;
+
+  /** Whether its process has ended. */
+  boolean stopped;
+
+  public int missedDeadlines;
+  public long timeoutNanos = 30_000 * MS;
+
+  /** Runs before each request for a page. */
+  public Consumer<StreamWalk> beforeRead = walk -> {};
+
+  /**
+   * @param localBroker its requests for heads and pages go there; −1 for the leader
+   */
+  public SimulatedJournalClient(Simulation sim, char name, int localBroker) {
+    this.sim = sim;
+    this.name = name;
+    this.reads = new StreamReadCore(TopicName.JOURNAL, localBroker, ATTEMPT_NANOS, this);
+    this.core =
+        new SessionCore(
+                new SessionCore.Setup(
+                    TopicName.JOURNAL, localBroker, name, sim.machines.sessionNanos),
+                this)
+            .pacedBy(sim.machines.pacing);
+  }
+
+  @Override
+  public CompletionStage<JournalCommand.Result> run(int partition, JournalCommand command) {
+    return leaders
+        .computeIfAbsent(
+            partition,
+            key ->
+                new CommandDeadlines(
+                    () -> sim.now, it -> call(Kind.COMMANDS, partition, it.encode())))
+        .run(command, timeoutNanos);
+  }
+
+  @Override
+  public JournalTopic journal() {
+    return JournalTopic.DEFAULT;
+  }
+
+  @Override
+  public CompletionStage<StreamHead> head(int partition, String key) {
+    return head(Kind.READ, partition, key);
+  }
+
+  public CompletionStage<StreamHead> head(Kind kind, int partition, String key) {
+    return call(kind, partition, UTF_8.encode(key)).thenApply(JournalCommand.Result::head);
+  }
+
+  @Override
+  public CompletionStage<ScanPage> scan(Kind kind, int partition, Scan scan) {
+    return call(kind, partition, scan.encode(), kind == Kind.WATCH ? scan.from().offset() : 0)
+        .thenApply(ScanPage::decode);
+  }
+
+  private CompletionStage<JournalCommand.Result> call(Kind kind, int partition, ByteBuffer body) {
+    return call(kind, partition, body, 0)
+        .thenApply(JournalCommand.Result::decode)
+        .thenApply(
+            it -> {
+              missedDeadlines += !it.accepted() && it.position() >= 0 ? 1 : 0;
+              return it;
+            });
+  }
+
+  private CompletionStage<ByteBuffer> call(
+      Kind kind, int partition, ByteBuffer body, long position) {
+    CompletableFuture<ByteBuffer> result = new CompletableFuture<>();
+    SessionOperation.Callback callback =
+        new SessionOperation.Callback() {
+          @Override
+          public void replied(ByteBuffer reply, long position) {
+            later(() -> result.complete(reply));
+          }
+
+          @Override
+          public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+            later(() -> result.completeExceptionally(new JournalException(error, reason)));
+          }
+        };
+    open++;
+    core.submit(
+        new SessionOperation(
+            kind, count -> partition % count, body, position, timeoutNanos, callback),
+        sim.now);
+    flush();
+    return result;
+  }
+
+  /** The core's callbacks must not call it. */
+  private void later(Runnable completion) {
+    open--;
+    sim.clients.after(1, "a call to the journal ends", completion);
+  }
+
+  @Override
+  public CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk) {
+    CompletableFuture<ReadStreamResponse> result = new CompletableFuture<>();
+    int bytes =
+        walk.maxBytes() == Integer.MAX_VALUE
+            ? walk.maxBytes()
+            : Math.min(walk.maxBytes(), sim.journal.pageBytes);
+    var small =
+        new StreamWalk(
+            walk.offset(), walk.minOffset(), walk.minNumber(), bytes, walk.maxValueBytes());
+    beforeRead.accept(walk);
+    open++;
+    reads.read(
+        sim.journal.partition(partition).partition(),
+        small,
+        it -> later(() -> result.complete(it)),
+        sim.now,
+        sim.now + timeoutNanos);
+    flush();
+    return result;
+  }
+
+  @Override
+  public MetadataImage image() {
+    return sim.invariants.image();
+  }
+
+  @Override
+  public void send(int broker, long id, ReadStreamRequest request) {
+    sim.askReplica(
+        0,
+        broker,
+        request,
+        sim.rules.attempt(reads, id, it -> reads.answered(id, (ReadStreamResponse) it, sim.now)));
+  }
+
+  @Override
+  public int maxBytes() {
+    return MAX_BYTES;
+  }
+
+  @Override
+  public int node() {
+    return name;
+  }
+
+  private void flush() {
+    if (stopped) {
+      return;
+    }
+    core.flush(sim.now);
+    alarm.set(sim, core, this::flush);
+    if (!ticking) {
+      ticking = true;
+      sim.clients.after(
+          (open > 0 ? 20 : 100) * MS,
+          "a client of the journal ticks",
+          () -> {
+            ticking = false;
+            core.timePassed(sim.now);
+            reads.timePassed(sim.now);
+            flush();
+          });
+    }
+  }
+
+  @Override
+  public void send(int broker, long requestId, SessionRequest request) {
+    sim.askReplica(
+        0,
+        broker,
+        request,
+        response -> {
+          core.answered(requestId, (SessionResponse) response, sim.now);
+          flush();
+        });
+  }
+
+  @Override
+  public void describe() {
+    sim.clients.describe(
+        TopicName.JOURNAL,
+        it ->
+            core.described(
+                new SessionCore.Described(
+                    it.error(), it.topicId(), it.maxBatchBytes(), it.partitions()),
+                sim.now));
+  }
+
+  @Override
+  public void seen(int partition, int partitions, long position) {}
+}

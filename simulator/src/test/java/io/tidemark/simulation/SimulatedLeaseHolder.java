@@ -1,0 +1,158 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.entities.internal.lease.EndedSessions;
+import io.tidemark.entities.internal.lease.FailoverCore;
+import io.tidemark.entities.internal.lease.FailoverEffect;
+import io.tidemark.entities.internal.lease.KeepMajorityFallback;
+import io.tidemark.entities.internal.lease.SessionLease;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmSession;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Predicate;
+
+/**
+ * What a process does that runs entities: it holds a lease, takes over from those whose lease is
+ * over, and ends when it has lost its own. Invariant 16 is checked at every step of it.
+ */
+public final class SimulatedLeaseHolder {
+  /** The stable period of {@link KeepMajorityFallback}, shorter than on real nodes. */
+  public static final long STABLE = 3_000 * MS;
+
+  private static final long TICK = 50 * MS;
+
+  final SimulatedAkkaMember member;
+  private final SimulatedBroker broker;
+  private final SimulatedNode node;
+  private final Simulation sim;
+  private final SessionLease lease;
+  private final EndedSessions others;
+  private final FailoverCore core;
+
+  SimulatedLeaseHolder(SimulatedBroker broker) {
+    this.broker = broker;
+    this.node = broker.node();
+    this.sim = node.sim;
+    long session = sim.shape.controller().sessionTimeout().toNanos();
+    long uid = FailoverCore.uidOf(broker.core().incarnation());
+    var setup = new FailoverCore.Setup(node.id, uid, ClusterTopology.address(node.id), session);
+    this.member = new SimulatedAkkaMember(node, uid);
+    this.lease = sim.rules.lease();
+    this.others = sim.rules.endedSessions(session);
+    KeepMajorityFallback fallback = sim.rules.keepMajority(setup, sim.shape.voterAddresses());
+    this.core = sim.rules.failover(setup, lease, others, fallback);
+  }
+
+  void start() {
+    node.after(sim.random.below(TICK), Kind.TIMER, "lease tick", this::tick);
+  }
+
+  boolean runsEntities() {
+    return member.hasJoined() && node.clock() < core.leaseEndsAt();
+  }
+
+  private void tick() {
+    if (!sim.faults.isHealed()) {
+      perform(member.gossip() ? core.quarantined() : core.timePassed(member.view(), node.clock()));
+    }
+    check();
+    node.after(TICK, Kind.TIMER, "lease tick", this::tick);
+  }
+
+  void imageChanged(MetadataImage image) {
+
+    perform(core.metadataChanged(image.nextOffset(), image.brokers().values(), node.clock()));
+    check();
+  }
+
+  /** That is so: the kernel of its machine says it. */
+  void processEnded(UUID incarnation) {
+    core.processEnded(incarnation);
+  }
+
+  private void perform(List<FailoverEffect> effects) {
+    for (FailoverEffect effect : effects) {
+      if (effect instanceof FailoverEffect.Confirm confirm) {
+        confirm(confirm);
+      } else if (effect instanceof FailoverEffect.Revoke revoke) {
+        broker.ask(revoke.request(), answer -> sim.coverage.count("revoke-" + answer.error()));
+      } else if (effect instanceof FailoverEffect.Down down) {
+        sim.coverage.count("member-down");
+        member.down(down.member().uid());
+      } else if (effect instanceof FailoverEffect.ShutDownNode) {
+        end();
+      } else if (effect instanceof FailoverEffect.Report report) {
+        if (sim.trace.isLive()) {
+          sim.trace.note(report.message());
+        }
+      } else {
+        throw new IllegalArgumentException("unknown effect " + effect);
+      }
+    }
+  }
+
+  private void confirm(FailoverEffect.Confirm confirm) {
+    boolean wasRevoked = isCommitted(RegisteredBroker::revoked);
+    broker.ask(
+        new ConfirmSession(node.id, confirm.incarnation()),
+        answer -> {
+          long before = lease.endsAt();
+          core.confirmed(confirm.requestId(), answer, node.clock());
+          if (wasRevoked && lease.endsAt() > before) {
+            throw new InvariantViolation(
+                "16", "%s has renewed a lease that was revoked".formatted(node));
+          }
+          check();
+        });
+  }
+
+  /** Whether the quorum has committed this about this process, even if no node knows it yet. */
+  private boolean isCommitted(Predicate<RegisteredBroker> fact) {
+    RegisteredBroker self = sim.invariants.image().brokers().get(node.id);
+    return self != null
+        && self.incarnation().equals(broker.core().incarnation())
+        && fact.test(self);
+  }
+
+  private void end() {
+    sim.coverage.count("lease-ended");
+    if (!sim.faults.isHealed()) {
+      node.after(MS, Kind.FAULT, "it lost its lease", () -> sim.leases.lostBy(node));
+    }
+  }
+
+  private void check() {
+    for (SimulatedNode other : sim.nodes()) {
+      if (other.isUp()) {
+        checkAgainst(other.broker().sessions());
+        other.broker().sessions().checkAgainst(this);
+      }
+    }
+    if (lease.isValid(node.clock())) {
+      sim.coverage.count("lease-valid");
+      // Others may take over from such a broker at once, whether any does in this run or not.
+      if (isCommitted(RegisteredBroker::isSilent)) {
+        throw new InvariantViolation(
+            "16", "%s is fenced for silence, but its lease is valid".formatted(node));
+      }
+    }
+  }
+
+  private void checkAgainst(SimulatedLeaseHolder heir) {
+    if (lease.isValid(node.clock())
+        && heir.others.isOver(broker.core().incarnation(), heir.node.clock())) {
+      throw new InvariantViolation(
+          "16", "%s takes over from %s, whose lease is valid".formatted(heir.node, node));
+    }
+    // Without a lease, safety needs a network whose cuts are noticed in time, as in Akka.
+    if (sim.links.isJudging() && runsEntities() && heir.member.hasRemoved(member.uid)) {
+      throw new InvariantViolation(
+          "16", "%s has removed %s, whose entities run".formatted(heir.node, node));
+    }
+  }
+}

@@ -1,0 +1,93 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.client.internal.core.session.SessionCore;
+import io.tidemark.client.internal.core.session.SessionOperation;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+
+/** The real client core of one type of machines, on the simulated network. */
+class SimulatedMachineSession implements SessionCore.Port {
+  final Simulation sim;
+
+  /** The calls whose results it waits for. */
+  int open;
+
+  /** It does nothing before this time, as in a long pause of its process. */
+  public long pausedUntil;
+
+  /** Whether its process has ended. */
+  boolean stopped;
+
+  private final String topic;
+  private final SessionCore core;
+  private final ClientSessionTimer alarm = new ClientSessionTimer();
+  private boolean ticking;
+
+  SimulatedMachineSession(Simulation sim, String topic, char name, int localBroker) {
+    this.sim = sim;
+    this.topic = topic;
+    var setup = new SessionCore.Setup(topic, localBroker, name, sim.machines.sessionNanos);
+    this.core = new SessionCore(setup, this).pacedBy(sim.machines.pacing);
+  }
+
+  void submit(SessionOperation call) {
+    core.submit(call, sim.now);
+    flush();
+  }
+
+  private void flush() {
+    if (stopped) {
+      return;
+    }
+    if (sim.now >= pausedUntil) {
+      core.flush(sim.now);
+      alarm.set(sim, core, this::flush);
+    }
+    if (!ticking) {
+      ticking = true;
+      sim.clients.after(
+          (open > 0 ? 20 : 100) * MS,
+          "a caller ticks",
+          () -> {
+            ticking = false;
+            if (sim.now >= pausedUntil) {
+              core.timePassed(sim.now);
+            }
+            flush();
+          });
+    }
+  }
+
+  @Override
+  public void send(int broker, long requestId, SessionRequest request) {
+    sim.askReplica(
+        0,
+        broker,
+        request,
+        response -> {
+          if (!stopped) {
+            core.answered(requestId, (SessionResponse) response, sim.now);
+            flush();
+          }
+        });
+  }
+
+  @Override
+  public void describe() {
+    sim.clients.describe(
+        topic,
+        it -> {
+          if (sim.now >= pausedUntil) {
+            core.described(
+                new SessionCore.Described(
+                    it.error(), it.topicId(), it.maxBatchBytes(), it.partitions()),
+                sim.now);
+          }
+        });
+  }
+
+  @Override
+  public void seen(int partition, int partitions, long position) {}
+}

@@ -1,0 +1,178 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.Simulation.US;
+
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * Carries messages in order, as a connection does; but some it loses, doubles or delays past later
+ * ones, in a storm most, and it is cut now and then, in one or both directions.
+ */
+public final class SimulatedNetwork {
+  private static final double ECHO = 0.5;
+
+  private final Simulation sim;
+  private final SeededRandom random;
+  private final long[][] cutUntil;
+  private final long[][] lastArrival;
+  private final long[][] latency;
+  public long jitter = 1_500 * US;
+  private double drop;
+  private double duplicate;
+  private double late;
+  private boolean once;
+  private long stormUntil;
+  private double stormDrop;
+  private double stormDuplicate;
+  private long stormDelay;
+  private Predicate<Object> holding = what -> false;
+  public final List<Runnable> held = new ArrayList<>();
+
+  /**
+   * @param ends how many may talk: the nodes, and end 0 for all clients
+   */
+  SimulatedNetwork(Simulation sim, SeededRandom random, int ends) {
+    this.sim = sim;
+    this.random = random;
+    this.cutUntil = new long[ends][ends];
+    this.latency = new long[ends][ends];
+    this.lastArrival = new long[ends][ends];
+    this.drop = sim.mix.rates().drop();
+    this.duplicate = sim.mix.rates().duplicate();
+    this.late = sim.mix.rates().late();
+  }
+
+  void cut(int from, int to, long nanos) {
+    cutUntil[from][to] = sim.now + nanos;
+  }
+
+  /** From the other nodes, in both directions. */
+  public void isolate(int node, long nanos) {
+    for (int other = 1; other < cutUntil.length; other++) {
+      if (other != node) {
+        cut(node, other, nanos);
+        cut(other, node, nanos);
+      }
+    }
+  }
+
+  /** In both directions, and for good. */
+  public void slow(int one, int other, long nanos) {
+    latency[one][other] = nanos;
+    latency[other][one] = nanos;
+  }
+
+  void storm(double dropped, double duplicated, long delay, long nanos) {
+    stormUntil = sim.now + nanos;
+    stormDrop = dropped;
+    stormDuplicate = duplicated;
+    stormDelay = delay;
+  }
+
+  /** The messages that this sends arrive at most once, as on a connection of a Kafka client. */
+  void withoutDuplicates(Runnable sending) {
+    once = true;
+    sending.run();
+    once = false;
+  }
+
+  /** Such messages wait until {@link #release}. */
+  public void hold(Predicate<Object> which) {
+    holding = which;
+  }
+
+  boolean holds(Object what, Runnable delivery) {
+    return holding.test(what) && held.add(delivery);
+  }
+
+  public void release() {
+    holding = what -> false;
+    held.forEach(Runnable::run);
+    held.clear();
+  }
+
+  void heal() {
+    for (long[] row : cutUntil) {
+      java.util.Arrays.fill(row, 0);
+    }
+    drop = 0;
+    duplicate = 0;
+    late = 0;
+    stormUntil = 0;
+  }
+
+  boolean isCut(int from, int to) {
+    return cutUntil[from][to] > sim.now;
+  }
+
+  /**
+   * @param what shown in the trace
+   * @param delivery done at the receiver when the message arrives, if it does
+   */
+  void send(int from, int to, Object what, Runnable delivery) {
+    if (holds(what, () -> send(from, to, what, delivery))) {
+      return;
+    }
+    boolean storm = stormUntil > sim.now;
+    if (isCut(from, to)) {
+      sim.coverage.count("message-cut");
+      return;
+    }
+    if (random.happens(storm ? stormDrop + drop : drop)) {
+      sim.coverage.count("message-dropped");
+      return;
+    }
+    transmit(from, to, what, delivery, storm);
+    if (!once && random.happens(storm ? stormDuplicate + duplicate : duplicate)) {
+      sim.coverage.count("message-duplicated");
+      transmit(from, to, what, delivery, storm);
+    }
+  }
+
+  /** Delivers a copy of what was sent before, as connections that were mended may do. */
+  void echo(int from, int to, Object what, Runnable delivery) {
+    if (random.happens(drop > 0 ? ECHO : 0) && !isCut(from, to)) {
+      sim.coverage.count("message-echoed");
+      arrive(sim.now + 5 * MS + random.below(500 * MS), from, to, what, delivery);
+    }
+  }
+
+  private void transmit(int from, int to, Object what, Runnable delivery, boolean storm) {
+    long delay = latency[from][to] + 50 * US + random.below(jitter);
+    if (storm) {
+      delay += random.below(stormDelay);
+    }
+    delay += sim.slowness(from, random) + sim.slowness(to, random);
+    if (random.happens(late)) {
+      sim.coverage.count("message-late");
+      delay += random.below(random.happens(0.5) ? 300 * MS : 4_000 * MS);
+    } else if (!storm) {
+      delay = Math.max(delay, lastArrival[from][to] - sim.now);
+      lastArrival[from][to] = sim.now + delay;
+    }
+    arrive(sim.now + delay, from, to, what, delivery);
+  }
+
+  private void arrive(long at, int from, int to, Object what, Runnable delivery) {
+    sim.scheduler.add(
+        at,
+        Kind.DELIVERY,
+        to,
+        what,
+        () -> {
+          long resumes = sim.pausedUntil(to);
+          if (isCut(from, to)) {
+            sim.coverage.count("message-cut");
+          } else if (resumes > sim.now) {
+            arrive(resumes, from, to, what, delivery);
+          } else {
+            delivery.run();
+          }
+        });
+  }
+}

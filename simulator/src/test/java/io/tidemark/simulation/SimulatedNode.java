@@ -1,0 +1,447 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.Simulation.US;
+
+import io.tidemark.internal.broker.BrokerInput;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
+import io.tidemark.simulation.model.SimulatedBatch;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/** A machine: its clock, its disk, and the process that runs on it, or does not. */
+public final class SimulatedNode {
+  public final int id;
+  public final Simulation sim;
+  private final Map<PartitionId, SimulatedLog> logs = new LinkedHashMap<>();
+  private SimulatedLog metadata = new SimulatedLog(PartitionId.METADATA);
+  private UUID directory;
+  private SimulatedQuorumMember quorum;
+  private SimulatedBroker broker;
+  private int incarnation;
+  private long clockSet;
+  private long clockThen;
+  private double clockRate = 1;
+  public long pausedUntil;
+  long slowUntil;
+  long slowDiskUntil;
+  long fullUntil;
+
+  /** Whether only failed writes show that the disk is full, as with a quota. */
+  boolean showsFreeSpace;
+
+  /** The last measurement. Until the next one, writes meet a full disk unprepared. */
+  ReplicaInput.Disk space = ReplicaInput.Disk.EMPTY;
+
+  /** Whether the quorum's log still has allocated space when the disk is full. */
+  boolean metadataHasRoom;
+
+  long hangsUntil;
+
+  /** A write waits for the flush in progress, and then for its own. */
+  public long flushNanos;
+
+  /** How long a read takes that no cache serves. */
+  long readNanos;
+
+  private final Map<SimulatedLog, Long> writingSince = new IdentityHashMap<>();
+  long cleanerHangsUntil;
+  private boolean unclean;
+  private boolean lost;
+
+  /** Its process starts only after it has joined, and not after it has died for good. */
+  boolean hasJoined;
+
+  boolean isDead;
+
+  /** What its process runs. */
+  public BuildVersion build;
+
+  public long generation;
+  long refusedGeneration;
+  public String address;
+
+  /** As its directory has stored it; null for none. */
+  public UUID cluster;
+
+  /** Whether its disk went back in time, and still has the old directory ID. */
+  boolean isOldCopy;
+
+  /** Whether it was an old copy when the cluster forgot its directory. */
+  private boolean isForgotten;
+
+  /** Whether a message of a newer generation has reached it. */
+  public boolean hasHeardOfRecovery;
+
+  private final Set<PartitionId> removed = new LinkedHashSet<>();
+  private final Set<PartitionId> damaged = new LinkedHashSet<>();
+  private final Map<PartitionId, List<SimulatedLog>> quarantined = new LinkedHashMap<>();
+
+  SimulatedNode(int id, Simulation sim) {
+    this.id = id;
+    this.sim = sim;
+    this.address = ClusterTopology.address(id);
+    this.directory = sim.random.uuid();
+    this.hasJoined = !sim.faults.operations.joinsLater(id);
+    this.clockThen = sim.random.below(1_000_000 * MS);
+    this.clockRate = sim.leases.clockRate();
+    sim.invariants.newDisk(directory, metadata);
+  }
+
+  public boolean isUp() {
+    return quorum != null;
+  }
+
+  int incarnation() {
+    return incarnation;
+  }
+
+  public UUID directory() {
+    return directory;
+  }
+
+  /** Null while the process is down. */
+  public SimulatedQuorumMember quorum() {
+    return quorum;
+  }
+
+  /** Null while the process is down. */
+  public SimulatedBroker broker() {
+    return broker;
+  }
+
+  public SimulatedLog metadata() {
+    return metadata;
+  }
+
+  /** Null when this node never had the replica, or lost it with its disk. */
+  public SimulatedLog log(PartitionId partition) {
+    return logs.get(partition);
+  }
+
+  /** The replicas that are on the disk. */
+  Set<PartitionId> stored() {
+    return logs.keySet();
+  }
+
+  void erase(PartitionId partition) {
+    logs.remove(partition);
+    damaged.remove(partition);
+  }
+
+  /** A bit has flipped in that log: it is not recovered any more. */
+  void damage(PartitionId partition) {
+    damaged.add(partition);
+  }
+
+  boolean isDamaged(PartitionId partition) {
+    return damaged.contains(partition);
+  }
+
+  /** The replica goes on with an empty log. */
+  void quarantineLog(PartitionId partition) {
+    quarantined.computeIfAbsent(partition, it -> new ArrayList<>()).add(logOrNew(partition));
+    erase(partition);
+  }
+
+  void deleteQuarantined(PartitionId partition) {
+    quarantined.remove(partition);
+  }
+
+  Set<PartitionId> quarantined() {
+    return quarantined.keySet();
+  }
+
+  /** From the replica's log or a quarantined one; null when there is none. */
+  SimulatedBatch intactCopy(PartitionId partition, long offset, int epoch) {
+    List<SimulatedLog> all = new ArrayList<>(quarantined.getOrDefault(partition, List.of()));
+    all.add(logs.get(partition));
+    for (SimulatedLog log : all) {
+      SimulatedBatch batch = log == null ? null : log.at(offset);
+      if (batch != null && batch.epoch() == epoch && !log.unreadable().contains(batch)) {
+        return batch;
+      }
+    }
+    return null;
+  }
+
+  SimulatedLog logOrNew(PartitionId partition) {
+    return logs.computeIfAbsent(partition, sim.compaction::newLog);
+  }
+
+  /** Whether acknowledged records may be gone, and that has not been reported yet. */
+  boolean isUnclean() {
+    return unclean;
+  }
+
+  /** Whether acknowledged records are gone, and the controller does not know yet. */
+  boolean hasLost() {
+    return lost || isOldCopy;
+  }
+
+  /** Whose logs were removed by hand, which the controller does not know yet. */
+  Set<PartitionId> removed() {
+    return removed;
+  }
+
+  /** Of a node that is down. */
+  public void remove(PartitionId partition) {
+    erase(partition);
+    removed.add(partition);
+  }
+
+  /** The controller took this incarnation in, knowing of what is lost. */
+  void registered(UUID registeredIncarnation) {
+    if (broker != null && broker.core().incarnation().equals(registeredIncarnation)) {
+      unclean = false;
+      lost = false;
+      removed.clear();
+    }
+  }
+
+  /** By this node's clock, in nanoseconds. */
+  long clock() {
+    return clockThen + (long) ((sim.now - clockSet) * clockRate);
+  }
+
+  /** When, in virtual time, this node's clock will show that. */
+  long worldTime(long deadline) {
+    return sim.now + (long) Math.ceil(Math.max(0, deadline - clock()) / clockRate);
+  }
+
+  void setClock(long jump, double rate) {
+    sim.machines.keyAges.clockJumped(jump);
+    clockThen = Math.max(0, clock() + jump);
+    clockSet = sim.now;
+    clockRate = rate;
+  }
+
+  /** Done by this process, unless it has ended by then. */
+  public void after(long delay, Kind kind, Object what, Runnable action) {
+    after(delay, kind, what, action, () -> true);
+  }
+
+  /** Done by this process, unless it has ended, or it is not wanted any more. */
+  void after(long delay, Kind kind, Object what, Runnable action, BooleanSupplier isStillNeeded) {
+    int mine = incarnation;
+    sim.scheduler.add(
+        sim.now + delay,
+        kind,
+        id,
+        what,
+        () -> {
+          if (pausedUntil > sim.now) {
+            after(pausedUntil - sim.now, kind, what, action, isStillNeeded);
+          } else {
+            action.run();
+          }
+        },
+        () -> isUp() && incarnation == mine && isStillNeeded.getAsBoolean());
+  }
+
+  /** Writes one event; {@code failed} when the disk does not take it. */
+  void persist(SimulatedLog log, LogEvent event, Consumer<LogState> done, Runnable failed) {
+    LogEvent begun = event.at(sim.now / MS);
+    log.begin(begun);
+    if (sim.rules.acknowledgesEarly(this, log, event)) {
+      LogState state = log.complete();
+      after(US, Kind.LOCAL, event, () -> done.accept(state));
+      after(diskDelay(), Kind.DISK, event, log::flushNext);
+      return;
+    }
+    writingSince.put(log, sim.now);
+    after(
+        diskDelay(),
+        Kind.DISK,
+        event,
+        () -> {
+          writingSince.remove(log);
+          if (fullUntil > sim.now && !(log == metadata && metadataHasRoom)) {
+            sim.coverage.count("write-failed");
+            failed.run();
+          } else {
+            LogState state = log.complete();
+            if (log == metadata || sim.shape.eachCommit()) {
+              log.flush();
+            } else if (sim.random.happens(0.3)) {
+              after(sim.random.below(200 * MS), Kind.DISK, "flush", log::flush);
+            }
+            done.accept(state);
+          }
+        },
+        () -> log.isWriting(begun));
+  }
+
+  BrokerInput.DiskChecked checkDisk() {
+    writingSince.keySet().removeIf(log -> !log.isWriting());
+    long oldest = writingSince.values().stream().reduce(sim.now, Math::min);
+    boolean full = fullUntil > sim.now && !showsFreeSpace;
+    space = full ? new ReplicaInput.Disk(0, "the disk is full") : ReplicaInput.Disk.EMPTY;
+    return new BrokerInput.DiskChecked(sim.now - oldest, full, full ? 0 : 1L << 30);
+  }
+
+  private long diskDelay() {
+    long delay = 100 * US + sim.random.below(1_000 * US);
+    delay += Math.max(0, hangsUntil - sim.now) + flushNanos + sim.random.below(flushNanos);
+    return slowDiskUntil > sim.now ? delay + sim.random.below(120 * MS) : delay;
+  }
+
+  /** What is recovered is forced first: it counts again from now on. */
+  public void start() {
+    if (!hasJoined || isDead) {
+      return;
+    }
+    logs.values().forEach(SimulatedLog::flush);
+    metadata.flush();
+    build = sim.upgrades.installedOn(this);
+    incarnation++;
+    quorum = new SimulatedQuorumMember(this);
+    broker = new SimulatedBroker(this, !unclean, sim.rules.missing(this));
+    sim.upgrades.started(this);
+    quorum.start();
+    broker.start();
+  }
+
+  public void restartQuorum() {
+    quorum = new SimulatedQuorumMember(this);
+    quorum.start();
+  }
+
+  /** The process ends; what it wrote is in the machine's memory still. */
+  public void crash() {
+    end();
+    for (SimulatedLog log : logs.values()) {
+      crashed(log);
+    }
+    crashed(metadata);
+  }
+
+  private void crashed(SimulatedLog log) {
+    if (sim.rules.acknowledgesEarly(this, log, null)) {
+      log.losePower(sim.random);
+    } else {
+      log.abandon(sim.random.happens(0.5));
+    }
+  }
+
+  /** What was not flushed is gone, up to some event of each log. */
+  void losePower() {
+    end();
+    for (SimulatedLog log : logs.values()) {
+      if (log.isWriting()) {
+        sim.coverage.count("torn-tail");
+      }
+      boolean lostHere = log.losePower(sim.random);
+      if (lostHere && !sim.rules.acknowledgesEarly(this, log, null)) {
+        lost = true;
+        sim.coverage.count("unflushed-tail-lost");
+      }
+    }
+    metadata.losePower(sim.random);
+    unclean |= !sim.shape.eachCommit();
+  }
+
+  private void end() {
+    if (isUp()) {
+      incarnation++;
+      quorum = null;
+      broker = null;
+      // Also the writes to logs that were erased meanwhile, which nobody abandons.
+      writingSince.clear();
+      sim.invariants.ended(this);
+    }
+  }
+
+  /** Of a node that is down. */
+  void wipe() {
+    logs.clear();
+    damaged.clear();
+    quarantined.clear();
+    metadata = new SimulatedLog(PartitionId.METADATA);
+    directory = sim.random.uuid();
+    generation = 0;
+    refusedGeneration = 0;
+    cluster = null;
+    isOldCopy = false;
+    unclean = true;
+    lost = true;
+    sim.invariants.newDisk(directory, metadata);
+    sim.faults.voters().lostVoterSeen();
+  }
+
+  /** Whether it can still keep the promises that this directory has made. */
+  boolean hasVoteOf(UUID directoryId) {
+    return directory.equals(directoryId) && !isOldCopy;
+  }
+
+  /** Copies the disk. The result puts the copy back, while the node is down. */
+  Runnable copyDisk() {
+    SimulatedLog metadataThen = metadata.copy();
+    Map<PartitionId, SimulatedLog> logsThen = new LinkedHashMap<>();
+    logs.forEach((partition, log) -> logsThen.put(partition, log.copy()));
+    return () -> {
+      metadata = metadataThen;
+      logs.clear();
+      logs.putAll(logsThen);
+      damaged.clear();
+      quarantined.clear();
+      isOldCopy = true;
+      sim.faults.voters().lostVoterSeen();
+    };
+  }
+
+  /** The cluster relies on nothing in this directory anymore, so an old copy is as good as any. */
+  void forgotten() {
+    if (isOldCopy) {
+      isForgotten = true;
+      lost = true;
+      isOldCopy = false;
+      sim.invariants.newDisk(directory, metadata);
+    }
+  }
+
+  /** The process ends, and its directory gets a new ID. */
+  void renew(long newGeneration) {
+    if (newGeneration > generation && !sim.faults.operations.isRecovered) {
+      throw new InvariantViolation(
+          "53", this + " gives up its vote, but its cluster had no recovery");
+    }
+    if (newGeneration == generation && !isOldCopy && !isForgotten) {
+      throw new InvariantViolation("50", this + " is taken for an old copy, but is none");
+    }
+    sim.coverage.count(newGeneration == generation ? "old-copy-noticed" : "generation-learned");
+    crash();
+    lost |= isOldCopy;
+    isForgotten = false;
+    isOldCopy = false;
+    generation = newGeneration;
+    directory = sim.random.uuid();
+    sim.invariants.newDisk(directory, metadata);
+    sim.faults.restartAfter(this, 20 * MS);
+  }
+
+  /** The log failed under a process that lives on: what the disk really holds is found out. */
+  void recover(SimulatedLog log) {
+    log.abandon(sim.random.happens(0.5));
+    log.flush();
+  }
+
+  @Override
+  public String toString() {
+    return "node " + id;
+  }
+}

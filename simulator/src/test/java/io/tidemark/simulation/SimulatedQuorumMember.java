@@ -1,0 +1,335 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.ControllerCore;
+import io.tidemark.internal.controller.decision.ControllerEffect;
+import io.tidemark.internal.controller.decision.ControllerInput;
+import io.tidemark.internal.controller.member.ControllerPort;
+import io.tidemark.internal.controller.member.ControllerReplicaComponents;
+import io.tidemark.internal.controller.member.ControllerReplicaCore;
+import io.tidemark.internal.controller.member.QuorumMemberDirectory;
+import io.tidemark.internal.controller.member.QuorumMessageFilter;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.metadata.MetadataChange;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.quorum.ClusterIdentityCheck;
+import io.tidemark.internal.quorum.QuorumCore;
+import io.tidemark.internal.quorum.StaleDirectoryCheck;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.quorum.model.QuorumMember;
+import io.tidemark.internal.replica.PendingRequests;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/** A process's member of the controller quorum, and the controller while it leads. */
+public final class SimulatedQuorumMember implements ControllerPort, QuorumMemberDirectory {
+  public final SimulatedNode node;
+  final QuorumMember member;
+  private final Simulation sim;
+  private final QuorumCore core;
+  final ControllerReplicaCore replica;
+  private final ControllerCore controller;
+  private final CoreTimer alarm;
+  private final PendingRequests pending = new PendingRequests();
+  private MetadataImage image = MetadataImage.EMPTY;
+  private boolean stopped;
+
+  /** Null unless it is active. */
+  private SimulatedBackupRunner backups;
+
+  /** For messages outside of the quorum; null until the log is recovered. */
+  ClusterIdentityCheck identity;
+
+  /** What the invariants saw of it last. */
+  int seenEpoch;
+
+  long seenHighWatermark;
+
+  SimulatedQuorumMember(SimulatedNode node) {
+    this.node = node;
+    this.sim = node.sim;
+    this.member =
+        new QuorumMember(
+            node.id,
+            node.directory(),
+            node.address,
+            sim.faults.operations.listedVoters(node),
+            QuorumMember.Bootstrap.TOGETHER);
+    this.core = sim.rules.quorum(member, sim.shape.quorum());
+    StaleDirectoryCheck check =
+        sim.rules.directoryCheck(node.directory(), () -> node.generation, core::log, () -> image);
+    this.controller = new ControllerCore(sim.shape.controller(), node.build);
+    var network = new QuorumNetwork(this, node, sim);
+    this.replica =
+        new Watched(
+            new ControllerReplicaComponents(
+                member, core, controller, check, pending, this, network, this));
+    this.alarm = new CoreTimer(node, "quorum", replica::timePassed);
+  }
+
+  void start() {
+    LogState found = sim.rules.metadata(sim.rules.recovered(node.metadata().state()));
+    node.after(
+        1 + sim.random.below(3 * MS),
+        Kind.LOCAL,
+        "recovered",
+        () -> {
+          // A promise whose write failed was never made.
+          seenEpoch = 0;
+          give(new QuorumInput.LogRecovered(found));
+        });
+  }
+
+  QuorumCore core() {
+    return core;
+  }
+
+  public MetadataImage image() {
+    return image;
+  }
+
+  boolean isActive() {
+    return replica.isActive();
+  }
+
+  boolean isAlive() {
+    return node.quorum() == this && !stopped;
+  }
+
+  public QuorumMessageFilter gate() {
+    return replica.gate();
+  }
+
+  void give(QuorumInput input) {
+    replica.give(input);
+  }
+
+  /** A request to the controller, whether it is one or not. */
+  void asked(ControllerRequest request, Consumer<Object> requester) {
+    Consumer<Object> answer = requester.andThen(sim.covering::answer);
+    boolean changes =
+        request instanceof ControllerRequest.AddVoter
+            || request instanceof ControllerRequest.RemoveVoter;
+    if (changes && !sim.faults.voters().mayChangeVoters()) {
+      answer.accept(new ControllerResponse.Failed(ErrorCode.REQUEST_TIMED_OUT, "a disk was lost"));
+    } else {
+      replica.requested(sim.rules.controllerRequest(this, request), answer::accept);
+    }
+  }
+
+  @Override
+  public long now() {
+    return node.clock();
+  }
+
+  @Override
+  public long wallClockMs() {
+    return sim.now / MS;
+  }
+
+  @Override
+  public long random() {
+    return sim.random.next();
+  }
+
+  @Override
+  public void wakeAt(long deadline) {
+    alarm.set(deadline);
+  }
+
+  @Override
+  public void persist(LogEvent event) {
+    node.persist(
+        node.metadata(),
+        event,
+        state -> give(new QuorumInput.LogPersisted(sim.rules.metadata(state))),
+        () -> give(new QuorumInput.LogFailed()));
+  }
+
+  @Override
+  public void recoverLog() {
+    node.recover(node.metadata());
+    sim.rules.recoverLog(this);
+  }
+
+  @Override
+  public void answer(ReplicaEffect.ReadAndAnswer read) {
+    ByteBuffer batches = node.metadata().read(read.from(), read.limit(), read.maxBytes());
+    pending.answer(read.token(), read.answerWith(batches));
+  }
+
+  @Override
+  public ByteBuffer read(long from, long limit, int maxBytes) {
+    SimulatedLog log = node.metadata();
+    ByteBuffer batches = log.read(from, from < log.state().startOffset() ? from : limit, maxBytes);
+    if (batches.hasRemaining() && sim.random.happens(0.9)) {
+      return batches;
+    }
+    node.after(sim.random.below(2 * MS), Kind.DISK, "metadata", () -> replica.wasRead(batches));
+    return null;
+  }
+
+  @Override
+  public MetadataRecord decode(byte[] record) {
+    return sim.metadata.decode(record);
+  }
+
+  @Override
+  public void imageChanged(MetadataChange change, boolean isSnapshot) {
+    stopped = stopped || !sim.upgrades.mayApply(node, change.after());
+    if (isAlive()) {
+      image = change.after();
+      if (image.brokers().containsKey(node.id)) {
+        node.cluster = image.clusterId();
+      }
+      node.broker().imageChanged(change);
+    }
+  }
+
+  @Override
+  public void controllerMoved(int leader, String address) {
+    node.broker().controllerMoved(leader, address != null);
+  }
+
+  @Override
+  public void runBackups(boolean active) {
+    if (backups != null) {
+      backups.stop();
+    }
+    backups = active ? new SimulatedBackupRunner(this) : null;
+  }
+
+  @Override
+  public void askBackups(ControllerRequest task, Consumer<ControllerResponse> answer) {
+    answer.accept(backups.asked(task));
+  }
+
+  @Override
+  public void report(boolean warning, String message) {
+    sim.trace.note(message);
+  }
+
+  @Override
+  public void fault(RuntimeException cause) {
+    throw cause;
+  }
+
+  @Override
+  public void stop(String reason) {
+    stopped = true;
+  }
+
+  @Override
+  public UUID clusterId() {
+    return node.cluster;
+  }
+
+  @Override
+  public long generation() {
+    return node.generation;
+  }
+
+  @Override
+  public void adopt(long generation) {
+    node.generation = generation;
+  }
+
+  @Override
+  public void renew(long generation, String reason) {
+    node.renew(generation);
+  }
+
+  @Override
+  public long refusedGeneration() {
+    return node.refusedGeneration;
+  }
+
+  @Override
+  public void refuse(long generation, String reason) {
+    node.refusedGeneration = generation;
+  }
+
+  @Override
+  public void rejected(String reason) {
+    throw new InvariantViolation("53", node + " gives up, because " + reason);
+  }
+
+  @Override
+  public void idIsTaken(String reason) {
+    rejected(reason);
+  }
+
+  @Override
+  public void identityChanged(ClusterIdentityCheck check) {
+    identity = check;
+  }
+
+  /** Shows each step to the invariants, the faults and the mutants. */
+  private final class Watched extends ControllerReplicaCore {
+    private long ranAt = node.clock();
+
+    Watched(ControllerReplicaComponents parts) {
+      super(parts, MetadataImage.EMPTY);
+    }
+
+    @Override
+    public void give(QuorumInput input) {
+      if (input instanceof QuorumInput.SnapshotMade) {
+        // None comes when it fails; one that comes late meets another log.
+        if (!sim.faults.voters().snapshotFails()) {
+          node.after(
+              1 + sim.random.below(20 * MS), Kind.LOCAL, "a snapshot", () -> super.give(input));
+        }
+      } else if (isAlive()) {
+        super.give(input);
+      }
+    }
+
+    @Override
+    protected void performAll(List<QuorumEffect> effects) {
+      for (QuorumEffect effect : effects) {
+        sim.covering.quorum(effect);
+        sim.invariants.quorumEffect(SimulatedQuorumMember.this, effect);
+        perform(effect);
+      }
+      sim.invariants.quorumStepped(SimulatedQuorumMember.this);
+      sim.faults.quorumStepped(SimulatedQuorumMember.this, effects);
+    }
+
+    @Override
+    public void control(ControllerInput input) {
+      sim.rules.controllerWaited(controller, ranAt, now());
+      ranAt = now();
+
+      if (input instanceof ControllerInput.Activated it) {
+        sim.coverage.count("controller-activated");
+        MetadataImage inherited = sim.rules.inherited(it.committed());
+        super.control(new ControllerInput.Activated(it.epoch(), inherited, it.nextOffset()));
+      } else if (isAlive()) {
+        super.control(input);
+      }
+    }
+
+    @Override
+    protected void carryOut(ControllerEffect effect) {
+      if (!(effect instanceof ControllerEffect.ChangeVoters it)) {
+        super.carryOut(effect);
+      } else if (sim.faults.voters().mayChangeVoters() && sim.rules.heals(it.change())) {
+        sim.coverage.count("voter-healed");
+        super.carryOut(effect);
+      }
+    }
+  }
+}

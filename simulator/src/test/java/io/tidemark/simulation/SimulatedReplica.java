@@ -1,0 +1,380 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.catalog.BackupLogReader;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.replica.PendingRequests;
+import io.tidemark.internal.replica.ReplicaCore;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replica.model.ReplicaNotice;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
+import io.tidemark.simulation.model.SimulatedBatch;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/** One replica in a process: does what its core wants done, as the actor around it does. */
+public final class SimulatedReplica {
+  /** So many of the newest batches are read without the disk. */
+  private static final int CACHED_BATCHES = 8;
+
+  public final SimulatedNode node;
+  public final PartitionId partition;
+  public final SimulatedLog log;
+  private final Simulation sim;
+  private final SimulatedBroker broker;
+  private final ReplicaCore core;
+  private final CoreTimer alarm;
+  private final PendingRequests pendingRequests = new PendingRequests();
+  private final Map<Long, Runnable> refusals = new TreeMap<>();
+  private boolean stopped;
+  private BackupLogReader restored;
+  private final SimulatedCleaner cleaner = new SimulatedCleaner(this);
+  private final SimulatedArchiver archive;
+
+  /** What the invariants saw of it last. */
+  final Seen seen = new Seen();
+
+  /** A replica as it was after its last step. */
+  static final class Seen {
+    int leaderEpoch = -1;
+    boolean leads;
+    long highWatermark;
+    long stableAt;
+    long stable;
+    long logSequence = -1;
+
+    /** The log when invariants 21 to 23 last looked at it. */
+    LogState cleaned = LogState.EMPTY;
+  }
+
+  SimulatedReplica(SimulatedBroker broker, PartitionId partition) {
+    this.broker = broker;
+    this.node = broker.node();
+    this.sim = node.sim;
+    this.partition = partition;
+    this.log = node.logOrNew(partition);
+    this.archive = new SimulatedArchiver(this);
+    this.core =
+        sim.archive.settings() != null
+            ? new ReplicaCore(
+                node.id,
+                partition,
+                sim.shape.replication(),
+                broker.throttle(),
+                sim.archive.settings())
+            : sim.rules.replica(node.id, partition, sim.shape.replication(), broker.throttle());
+    core.watchDisk(() -> node.space);
+    this.alarm = new CoreTimer(node, partition, () -> give(new ReplicaInput.TimePassed()));
+  }
+
+  void start() {
+    node.after(sim.random.below(3 * MS), Kind.LOCAL, "recovered", this::recovered);
+    checkRetention();
+  }
+
+  private void recovered() {
+    if (node.isDamaged(partition)) {
+      sim.coverage.count("recovery-failed");
+      fail();
+    } else if (!stopped) {
+      broker.give(new ReplicaNotice.ReplicaRecovered(partition));
+      give(new ReplicaInput.LogRecovered(sim.rules.reported(log.state())));
+    }
+  }
+
+  private void checkRetention() {
+    if (!sim.shape.hasRetention() || sim.faults.isHealed()) {
+      return;
+    }
+    node.after(
+        ClusterTopology.RETENTION_CHECK_MS * MS,
+        Kind.LOCAL,
+        "retention",
+        () -> {
+          if (core.checksRetention()) {
+            retain();
+          }
+          checkRetention();
+        });
+  }
+
+  private void readBackup(ReplicaEffect.ReadBackup read) {
+    if (read.begins() != null) {
+      restored = new BackupLogReader(sim.backups.catalogs(true), read.begins(), partition);
+    }
+    ReplicaInput.BackupRead result = ReplicaInput.BackupRead.of(read, restored);
+    if (result.lost()) {
+      throw new InvariantViolation(
+          "26", "%s cannot restore %s: %s".formatted(node, log, result.failure()));
+    } else if (result.event() instanceof LogEvent.RemotePartInstalled) {
+      sim.coverage.count("restored-from-trailer");
+    } else if (read.log().isHalfCopied()) {
+      sim.coverage.count("restored-from-base");
+    }
+    node.after(sim.backups.storeDelay(), Kind.DISK, "the backup is read", () -> give(result));
+  }
+
+  private void retain() {
+    give(
+        new ReplicaInput.CheckRetention(
+            sim.clocks.agreed(broker).reachedMs(), node.space.nearlyFull()));
+  }
+
+  public ReplicaCore core() {
+    return core;
+  }
+
+  boolean isStopped() {
+    return stopped;
+  }
+
+  void stop() {
+    stopped = true;
+    core.close();
+    refusals.values().forEach(Runnable::run);
+    refusals.clear();
+  }
+
+  void give(ReplicaInput input) {
+    if (!stopped && broker.isAlive()) {
+      sim.rules.input(this, input);
+    }
+  }
+
+  /** The core takes the input, and what it wants is done. */
+  public void step(ReplicaInput input) {
+    long now = node.clock();
+    sim.archive.receives(this, input);
+    List<ReplicaEffect> effects = core.on(input, now);
+    sim.compaction.stepped(this);
+    sim.invariants.replicaStepped(this);
+    sim.transactions.stepped(this);
+    for (ReplicaEffect effect : effects) {
+      sim.covering.replica(this, input, effect);
+      sim.rules.effect(this, effect);
+    }
+    alarm.set(core.nextDeadline(now));
+  }
+
+  /** A request; its answer goes to {@code requester}. */
+  public void asked(ReplicaRequest<?> request, Consumer<ReplicaResponse> requester) {
+    if (request instanceof SessionRequest call) {
+      SimulatedStandby standby = broker.standby(call.partition());
+      if (standby == null) {
+        requester.accept(call.refused(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "no standby"));
+      } else {
+        sim.rules.session(standby, call, it -> requester.accept((ReplicaResponse) it));
+      }
+      return;
+    }
+    long token = pendingRequests.remember(requester);
+    give(new ReplicaInput.Asked(token, request, false, sim.now / MS));
+  }
+
+  /** A request of a coordinator in this process. It is answered even if the replica stops. */
+  void askedInternally(ReplicaRequest<?> request, Consumer<ReplicaResponse> requester) {
+    long token = pendingRequests.remember(requester);
+    refusals.put(
+        token,
+        () -> requester.accept(request.refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, "stopped")));
+    give(new ReplicaInput.Asked(token, request, true, sim.clocks.agreed(broker).latestMs()));
+  }
+
+  public void perform(ReplicaEffect effect) {
+    if (effect instanceof ReplicaEffect.Persist persist) {
+      persist(persist.event());
+    } else if (effect instanceof ReplicaEffect.Send send) {
+      ask(send);
+    } else if (effect instanceof ReplicaEffect.UseArchive use) {
+      archive.run(use.task());
+    } else if (effect instanceof ReplicaEffect.ReadBackup read) {
+      readBackup(read);
+    } else if (effect instanceof ReplicaEffect.ReadTrailer read) {
+      archive.run(read);
+    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read && read.isRemote()) {
+      answer(read.token(), archive.read(read));
+    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
+      // After the faults all reads succeed: the other checks must not wait for a record that is
+      // lost.
+      if (!sim.faults.isHealed()
+          && log.unreadable().stream()
+              .anyMatch(it -> it.base() <= read.from() && read.from() < it.end())) {
+        answer(read.token(), read.failed(ErrorCode.KAFKA_STORAGE_ERROR));
+        return;
+      }
+      ByteBuffer records = log.read(read.from(), read.limit(), read.maxBytes());
+      if (log.indexOf(read.from()) + CACHED_BATCHES >= log.batches().size()) {
+        answer(read.token(), read.answerWith(records));
+      } else {
+        answerFromDisk(read.token(), read.answerWith(records));
+      }
+      if (read.throttled()) {
+        int sent = records.remaining();
+        if (sent > 0) {
+          long rate = sim.shape.throttleBytes();
+          sim.throttledUntil =
+              Math.max(sim.throttledUntil, sim.now)
+                  + (rate == 0 ? 0 : sent * 1_000_000_000L / rate);
+        }
+        node.after(1, Kind.LOCAL, "sent", () -> give(new ReplicaInput.RecordsSent(sent)));
+      }
+    } else if (effect instanceof ReplicaEffect.Answer answer) {
+      answer(answer.token(), answer.response());
+    } else if (effect instanceof ReplicaEffect.FindAndAnswer find) {
+      answerFromDisk(
+          find.token(), find.log().hasRemotePart() ? archive.find(find, found(find)) : found(find));
+    } else if (effect instanceof ReplicaEffect.WalkAndAnswer walk) {
+      answerFromDisk(walk.token(), walked(walk));
+    } else if (effect instanceof ReplicaEffect.KeepFetch fetch) {
+      pendingRequests.keep(fetch);
+    } else if (effect instanceof ReplicaEffect.Push push) {
+      sim.coverage.count(
+          push.response().sizeInBytes() > 0 ? "push-of-records" : "push-of-high-watermark");
+      pendingRequests.push(push);
+    } else if (effect instanceof ReplicaEffect.ProposeIsr propose) {
+      broker.ask(
+          propose.request(), it -> give(ReplicaInput.IsrAnswered.of(propose.requestId(), it)));
+    } else if (effect instanceof ReplicaEffect.Forward forward) {
+      broker.coordinators.ask(
+          forward.request(), it -> answer(forward.token(), (ReplicaResponse) it));
+    } else if (effect instanceof ReplicaEffect.Verify verify) {
+      broker.coordinators.ask(verify.request(), it -> verified(verify, (ReplicaResponse) it));
+    } else if (effect instanceof ReplicaEffect.DiskIsSlow) {
+      broker.give(new ReplicaNotice.DiskIsSlow());
+    } else if (effect instanceof ReplicaEffect.CheckRetention) {
+      node.after(1, Kind.LOCAL, "retention", this::retain);
+    } else if (effect instanceof ReplicaEffect.CheckCompaction) {
+      cleaner.check();
+    } else if (effect instanceof ReplicaEffect.Clean clean) {
+      cleaner.clean(clean.cleaner());
+    } else if (effect instanceof ReplicaEffect.Report report) {
+      if (sim.trace.isLive()) {
+        sim.trace.note(node + " " + partition.partition() + ": " + report.message());
+      }
+    } else {
+      throw new IllegalArgumentException("unknown effect " + effect);
+    }
+  }
+
+  public void verified(ReplicaEffect.Verify verify, ReplicaResponse response) {
+    ReplicaInput answer = new ReplicaInput.Answered(verify.requestId(), response);
+    if (!sim.network.holds(answer, () -> give(answer))) {
+      node.after(1, Kind.LOCAL, response, () -> give(answer));
+    }
+  }
+
+  private ReadStreamResponse walked(ReplicaEffect.WalkAndAnswer walk) {
+    try {
+      return ReadStreamResponse.of(
+          walk.walk()
+              .read(
+                  offset ->
+                      RecordBatches.list(log.read(offset, walk.committed(), 1)).stream()
+                          .findFirst()
+                          .orElse(null)));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private ListOffsetsResponse found(ReplicaEffect.FindAndAnswer find) {
+    for (int i = log.indexOf(find.log().startOffset()); i < log.batches().size(); i++) {
+      SimulatedBatch batch = log.batches().get(i);
+      if (batch.base() >= find.limit()) {
+        break;
+      }
+      for (Record record : batch.batch().records()) {
+        if (record.timestamp() >= find.timestamp() && record.offset() >= find.log().startOffset()) {
+          return new ListOffsetsResponse(
+              ErrorCode.NONE, record.offset(), record.timestamp(), find.notFound().currentLeader());
+        }
+      }
+    }
+    return find.notFound();
+  }
+
+  private void persist(LogEvent event) {
+    sim.archive.persists(this, event);
+    if (event instanceof LogEvent.LogStartAdvanced deletion && core.isLeader()) {
+      sim.invariants.partition(partition).deletes(this, deletion.startOffset());
+    }
+    node.persist(
+        log,
+        event,
+        state -> {
+          if (!stopped) {
+            give(new ReplicaInput.LogPersisted(sim.rules.reported(state)));
+          }
+        },
+        this::fail);
+  }
+
+  void fail() {
+    if (stopped) {
+      return;
+    }
+    give(new ReplicaInput.LogFailed());
+    stop();
+    broker.give(core.failure("its disk failed", node.isDamaged(partition)));
+  }
+
+  private void ask(ReplicaEffect.Send send) {
+    if (sim.faults.partitions().isStalled(this)) {
+      return;
+    }
+    int to = send.to();
+    if (sim.second.carries(node, to, send.request())) {
+      return;
+    }
+    sim.network.send(
+        node.id,
+        to,
+        send.request(),
+        () -> {
+          SimulatedReplica asked = sim.replicaAt(to, partition);
+          if (asked != null) {
+            asked.asked(send.request(), response -> reply(to, send.requestId(), response));
+          } else if (sim.node(to).isUp()) {
+            reply(to, send.requestId(), ReplicaCore.refusedWithoutReplica(send.request()));
+          }
+        });
+  }
+
+  private void reply(int from, long requestId, ReplicaResponse response) {
+    ReplicaResponse sent = (ReplicaResponse) sim.faults.damaged(response);
+    sim.network.send(from, node.id, sent, () -> give(new ReplicaInput.Answered(requestId, sent)));
+  }
+
+  private void answerFromDisk(long token, ReplicaResponse response) {
+    if (node.readNanos == 0) {
+      answer(token, response);
+    } else {
+      node.after(
+          node.readNanos, Kind.DISK, "a slow read", () -> answer(token, response), () -> !stopped);
+    }
+  }
+
+  private void answer(long token, ReplicaResponse response) {
+    refusals.remove(token);
+    sim.covering.answer(response);
+    pendingRequests.answer(token, response);
+  }
+}

@@ -1,0 +1,59 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.internal.clock.AgreedTime;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.simulation.engine.SeededRandom;
+
+/** The nodes' wall clocks. They show the virtual time, except for one node's in each run. */
+public final class SimulatedWallClocks {
+  /** Far beyond the end of any run. */
+  public static final long DAY_MS = 86_400_000;
+
+  private final Simulation sim;
+  private SimulatedNode wrong;
+  private long errorMs;
+  private long wrongUntil;
+
+  SimulatedWallClocks(Simulation sim) {
+    this.sim = sim;
+  }
+
+  /** Sets a clock two days ahead or back. It stays so through restarts, and perhaps for good. */
+  void strike(SimulatedNode node, SeededRandom salt) {
+    long nanos = salt.happens(0.5) ? salt.below(8_000 * MS) : Long.MAX_VALUE / 2;
+    set(wrong == null ? node : wrong, (salt.happens(0.7) ? 2 : -2) * DAY_MS, nanos);
+  }
+
+  public void set(SimulatedNode node, long aheadMs, long forNanos) {
+    wrong = node;
+    errorMs = aheadMs;
+    wrongUntil = sim.now + forNanos;
+  }
+
+  long ownMs(SimulatedNode node) {
+    return sim.now / MS + (node == wrong && sim.now < wrongUntil ? errorMs : 0);
+  }
+
+  /** A scenario's jump of all clocks counts at once. */
+  AgreedTime agreed(SimulatedBroker broker) {
+    long ownMs = ownMs(broker.node());
+    AgreedTime it = sim.rules.time(broker.core().clock().at(broker.node().clock(), ownMs), ownMs);
+    long jump = sim.wallClockJumpMs;
+    return new AgreedTime(it.earliestMs() + jump, it.latestMs() + jump, it.isKnown());
+  }
+
+  /**
+   * No rule helps a cluster whose only clock is wrong. The fault ends there, and the answer with
+   * that time is lost.
+   */
+  boolean endsWith(ControllerResponse response) {
+    boolean ends =
+        response instanceof ControllerResponse.HeartbeatAnswered it
+            && it.time().clocks() == 1
+            && Math.abs(it.time().earliestMs()) > DAY_MS;
+    wrongUntil = ends ? 0 : wrongUntil;
+    return ends;
+  }
+}

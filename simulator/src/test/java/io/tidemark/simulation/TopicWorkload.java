@@ -1,0 +1,66 @@
+package io.tidemark.simulation;
+
+import io.tidemark.common.Acks;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.plan.SimulationFeature;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The producers and readers of plain topics. */
+final class TopicWorkload implements Workload {
+  private final Simulation sim;
+  private final List<ProducerClient> producers = new ArrayList<>();
+
+  TopicWorkload(Simulation sim) {
+    this.sim = sim;
+  }
+
+  @Override
+  public void start(SeededRandom random) {
+    for (ClusterTopology.TopicSpec topic : sim.shape.topics()) {
+      if (topic.name().startsWith(ClusterTopology.RECORDS)) {
+        use(topic, random);
+      }
+    }
+    producers.forEach(ProducerClient::start);
+    if (sim.mix.has(SimulationFeature.ODD)) {
+      new InvalidRequestClient(sim.clients).start();
+    }
+  }
+
+  private void use(ClusterTopology.TopicSpec topic, SeededRandom random) {
+    for (int i = random.below(2); i >= 0; i--) {
+      Acks acks = random.oneOf(List.of(Acks.ALL, Acks.ALL, Acks.ALL, Acks.LEADER, Acks.NONE));
+      producers.add(
+          new ProducerClient(
+              sim.clients, producers.size() + 1, topic, producers.isEmpty() ? Acks.ALL : acks));
+    }
+    new LatestOffsetClient(sim.clients, topic.name()).start();
+    for (int broker : List.of(-1, 1 + random.below(sim.shape.nodes()))) {
+      new ReaderClient(sim.clients, topic.name(), random.below(topic.partitions()), broker).start();
+    }
+  }
+
+  @Override
+  public String missing() {
+    for (ProducerClient producer : producers) {
+      boolean offline = sim.invariants.isAnyOffline(producer.topic());
+      if (!producer.isIdle() || (!offline && !producer.hasWrittenProbes())) {
+        return producer + " has not written all";
+      }
+    }
+    return null;
+  }
+
+  @Override
+  public void probe() {
+    producers.forEach(ProducerClient::probe);
+    sim.await("15", this::missing);
+  }
+
+  /** Each acknowledged record is there. */
+  @Override
+  public void atRest() {
+    producers.forEach(it -> it.receipts().forEach(sim.clients.receipts()::check));
+  }
+}

@@ -1,0 +1,368 @@
+package io.tidemark.simulation;
+
+import io.tidemark.client.internal.core.producer.TransactionEffect;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.producer.AbortedTransactionIndex;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Request;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.replica.AbortedTransactionFilter;
+import io.tidemark.internal.protocol.replica.CoordinatorRequest;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.TransactionRequest;
+import io.tidemark.internal.protocol.replica.TransactionResponse;
+import io.tidemark.internal.protocol.replica.WriteMarkerRequest;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.record.TransactionMarker;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.model.CompactedTopicModel;
+import io.tidemark.simulation.model.SimulatedBatch;
+import io.tidemark.simulation.plan.SimulationFeature;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * Invariants 17 to 20. It takes the truth from the markers in the committed logs. An unclean
+ * election ends the checks of its partition.
+ */
+public final class TransactionChecker implements Workload {
+  public static final String TOPIC = "topic0";
+
+  /** A transaction, and what its producer knows of it. */
+  static final class Attempt {
+    final int number;
+    final int records;
+    boolean mayCommit;
+    private boolean mustCommit;
+    private final Set<Integer> visible = new HashSet<>();
+
+    private Attempt(int number, int records) {
+      this.number = number;
+      this.records = records;
+    }
+
+    void ended(TransactionEffect result) {
+      mustCommit = result instanceof TransactionEffect.Committed;
+      // This network doubles messages, so one copy of a commit can succeed and the other be fenced.
+      mayCommit &=
+          !(result instanceof TransactionEffect.Aborted aborted)
+              || aborted.error() == ErrorCode.PRODUCER_FENCED;
+    }
+  }
+
+  final Set<ConsumeTransformProduceClient> running = new HashSet<>();
+  boolean needsCommit;
+  private final Simulation sim;
+  private final List<Attempt> attempts = new ArrayList<>();
+
+  TransactionChecker(Simulation sim) {
+    this.sim = sim;
+  }
+
+  @Override
+  public void start(SeededRandom random) {
+    new ConsumeTransformProduceClient(sim.clients, "a").start();
+    new ConsumeTransformProduceClient(sim.clients, "b").start();
+    new ReadCommittedClient(sim.clients).read();
+  }
+
+  boolean goesOn() {
+    return !sim.faults.isHealed() || needsCommit;
+  }
+
+  @Override
+  public void probe() {
+    if (!isAnyOffline()) {
+      needsCommit = true;
+      new ConsumeTransformProduceClient(sim.clients, "a").start();
+      sim.await("19", () -> needsCommit ? "no transaction commits after healing" : null);
+    }
+  }
+
+  /** Whether a forced recovery may have taken records from the coordinators' logs. */
+  boolean mayHaveLostState() {
+    return TopicName.INTERNAL.stream().map(this::first).anyMatch(this::wasUnclean);
+  }
+
+  /** The numbers of the transactions whose producers know of their commit. */
+  Set<Integer> committed() {
+    return attempts.stream()
+        .filter(it -> it.mustCommit)
+        .map(it -> it.number)
+        .collect(Collectors.toSet());
+  }
+
+  /** The transactions of the cluster whose backup this one restores. */
+  void inherit(TransactionChecker source, Set<Integer> committed) {
+    for (Attempt old : source.attempts) {
+      Attempt copy = begun(old.records);
+      copy.mayCommit = old.mayCommit;
+      copy.mustCommit = committed.contains(old.number);
+    }
+  }
+
+  Attempt begun(int records) {
+    attempts.add(new Attempt(attempts.size(), records));
+    return attempts.get(attempts.size() - 1);
+  }
+
+  void stepped(SimulatedReplica replica) {
+    LogState log = replica.core().log();
+    if (log == null) {
+      return;
+    }
+    long highWatermark = replica.core().highWatermark();
+    long stable = log.lastStableOffset(highWatermark);
+    // A log that started within a transaction learns its true start with the leader's remote part.
+    boolean learnsOfDeletedStart =
+        log.hasRemotePart()
+            && log.localStartOffset() == log.endOffset()
+            && log.transactions().firstOpenOffset() < log.startOffset();
+    check(
+        stable <= highWatermark
+            && (stable >= replica.seen.stable
+                || learnsOfDeletedStart
+                || highWatermark < replica.seen.stableAt
+                || wasUnclean(replica.partition)),
+        "18",
+        "the last stable offset of %s went from %s to %s",
+        replica.node,
+        replica.seen.stable,
+        stable);
+    replica.seen.stable = stable;
+    replica.seen.stableAt = highWatermark;
+    List<AbortedTransactionIndex.Entry> aborted = log.transactions().aborted().entries();
+    check(
+        aborted.isEmpty() || aborted.get(aborted.size() - 1).markerOffset() < log.endOffset(),
+        "18",
+        "%s knows an abort that is not in its log",
+        replica.node);
+  }
+
+  void answered(SimulatedReplica by, ReplicaRequest<?> request, ReplicaResponse response) {
+    PartitionId id = request.partition();
+    if (response.error() != ErrorCode.NONE
+        || !id.topicId().equals(sim.clients.topicId(TOPIC))
+        || wasUnclean(id)) {
+      return;
+    }
+    if (request instanceof WriteMarkerRequest && response instanceof ProduceResponse written) {
+      check(
+          written.baseOffset() < sim.invariants.partition(id).oracle().end(),
+          "19",
+          "%s confirms a marker that is not committed",
+          by.node);
+    } else if (request instanceof FetchRequest fetch
+        && fetch.readsCommitted()
+        && response instanceof FetchResponse fetched) {
+      List<RecordBatch> batches = RecordBatches.list(fetched.records());
+      List<RecordBatch> shown =
+          AbortedTransactionFilter.drop(batches, fetched.abortedTransactions());
+      for (RecordBatch batch : batches) {
+        if (sim.mix.has(SimulationFeature.COMPACTION) && !batch.isTransactional()) {
+          showsOnlyCommitted(by, batch, shown.contains(batch));
+          continue;
+        }
+        sim.coverage.count(shown.contains(batch) ? "committed-batch-read" : "batch-hidden");
+        check(
+            shown.contains(batch) == isVisible(id, batch),
+            "17",
+            "%s %s the batch at %s",
+            by.node,
+            shown.contains(batch) ? "shows" : "hides",
+            batch.baseOffset());
+      }
+    }
+  }
+
+  /** A cleaned batch no longer says to which transactions its records belonged. */
+  private void showsOnlyCommitted(SimulatedReplica by, RecordBatch cleaned, boolean shown) {
+    for (Record record : cleaned.records()) {
+      SimulatedBatch written = sim.invariants.partition(by.partition).oracle().at(record.offset());
+      check(
+          shown && written != null && isVisible(by.partition, written.batch()),
+          "17",
+          "%s hides the cleaned record at %s, or it is not committed",
+          by.node,
+          record.offset());
+    }
+  }
+
+  private boolean isVisible(PartitionId id, RecordBatch batch) {
+    if (!batch.isTransactional() || batch.isControl()) {
+      return !batch.isControl();
+    }
+    for (SimulatedBatch later : sim.invariants.partition(id).oracle().committed()) {
+      if (later.base() > batch.baseOffset()
+          && later.producerId() == batch.producerId()
+          && later.firstSequence() < 0) {
+        return TransactionMarker.of(later.batch()).commit();
+      }
+    }
+    throw new InvariantViolation(
+        "17", "the transaction at offset %s of %s has not ended".formatted(batch.baseOffset(), id));
+  }
+
+  /** Invariant 19: what has yet to end; null for nothing. */
+  @Override
+  public String missing() {
+
+    if (!running.isEmpty()) {
+      return "a copier waits for its transaction";
+    }
+    if (!sim.invariants
+        .image()
+        .topicsByName()
+        .keySet()
+        .containsAll(List.of(TOPIC, TopicName.GROUPS, TopicName.TRANSACTIONS))) {
+      return "a topic is missing";
+    }
+    if (isAnyOffline()) {
+      return null;
+    }
+    Response listed =
+        askNow(
+            TopicName.TRANSACTIONS,
+            new CoordinatorRequest(
+                first(TopicName.TRANSACTIONS), new TransactionRequest.ListTransactions(0)));
+    if (!(listed instanceof TransactionResponse.Described all)
+        || !all.transactions().stream().allMatch(it -> it.state().isIdle())) {
+      return "transactions have not ended";
+    }
+    return offsets() == null ? "the group's coordinator does not answer" : null;
+  }
+
+  @Override
+  public void atRest() {
+
+    List<PartitionId> outputs = List.of(first(TOPIC), new PartitionId(first(TOPIC).topicId(), 1));
+    if (isAnyOffline() || mayHaveLostState() || outputs.stream().anyMatch(this::wasUnclean)) {
+      return;
+    }
+    sim.coverage.count("outputs-compared");
+    Map<Integer, List<Long>> copied = new TreeMap<>();
+    outputs.forEach(id -> collect(id, copied));
+    for (Attempt each : attempts) {
+      boolean holds =
+          each.visible.isEmpty()
+              ? !each.mustCommit
+              : each.mayCommit && each.visible.size() == each.records;
+      check(
+          holds,
+          "17",
+          "transaction %s shows %s of %s records",
+          each.number,
+          each.visible.size(),
+          each.records);
+    }
+    GroupResponse.OffsetsFetched offsets = offsets();
+    check(offsets.unstable().isEmpty(), "19", "offsets wait for a transaction that has ended");
+    Map<Integer, List<Long>> consumed = new TreeMap<>();
+    offsets
+        .offsets()
+        .forEach(
+            it ->
+                consumed.put(
+                    it.partition().partition(), LongStream.range(0, it.offset()).boxed().toList()));
+    copied.remove(-1);
+    copied.values().forEach(Collections::sort);
+    copied.values().forEach(all -> all.forEach(one -> sim.coverage.count("record-copied")));
+    check(
+        consumed.equals(copied),
+        "20",
+        "the group consumed %s, and the output has %s",
+        consumed,
+        copied);
+  }
+
+  private void collect(PartitionId id, Map<Integer, List<Long>> copied) {
+    LogOracle oracle = sim.invariants.partition(id).oracle();
+    for (int broker : sim.invariants.image().partition(id).replicas()) {
+      check(
+          sim.node(broker).log(id).state().transactions().open().isEmpty(),
+          "19",
+          "a transaction hangs in %s on node %s",
+          id,
+          broker);
+    }
+    for (SimulatedBatch stored : oracle.committed()) {
+      for (Record record :
+          isVisible(id, stored.batch()) ? stored.batch().records() : List.<Record>of()) {
+        ByteBuffer value = CompactedTopicModel.valueOf(record).duplicate();
+        if (attempts.get(value.getInt()).visible.add(value.getInt())) {
+          copied.computeIfAbsent(value.getInt(), input -> new ArrayList<>()).add(value.getLong());
+        } else {
+          // A leader that never had the deleted records cannot recognise their retry.
+          check(
+              oracle.isAnyDeleted(),
+              "17",
+              "the record at %s of %s is there twice",
+              record.offset(),
+              id);
+        }
+      }
+    }
+  }
+
+  private GroupResponse.OffsetsFetched offsets() {
+    return askNow(
+                TopicName.GROUPS,
+                new GroupRequest.FetchOffsets(ConsumeTransformProduceClient.GROUP))
+            instanceof GroupResponse.OffsetsFetched fetched
+        ? fetched
+        : null;
+  }
+
+  /** Null while the coordinator waits for its log. */
+  private Response askNow(String topic, Request<?> request) {
+    Response[] answer = {null};
+    sim.node(leaderOf(topic)).broker().coordinators.take(request, response -> answer[0] = response);
+    return answer[0];
+  }
+
+  int leaderOf(String topic) {
+    PartitionState state = sim.invariants.image().partition(first(topic));
+    return state == null ? -1 : state.leader();
+  }
+
+  public PartitionId first(String topic) {
+    return new PartitionId(sim.clients.topicId(topic), 0);
+  }
+
+  private boolean isAnyOffline() {
+    return Stream.of(TOPIC, TopicName.GROUPS, TopicName.TRANSACTIONS)
+        .anyMatch(sim.invariants::isAnyOffline);
+  }
+
+  private boolean wasUnclean(PartitionId id) {
+    PartitionChecker watch = sim.invariants.partitions().get(id);
+    return watch != null && watch.wasUnclean();
+  }
+
+  private static void check(boolean holds, String invariant, String format, Object... values) {
+    if (!holds) {
+      throw new InvariantViolation(invariant, format.formatted(values));
+    }
+  }
+}

@@ -1,0 +1,299 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.machine.internal.core.MachinesStatus;
+import io.tidemark.machine.internal.core.lists.ListPage;
+import io.tidemark.machine.internal.core.messaging.SimMachines.Work;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineReply;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.engine.VirtualTimeScheduler;
+import io.tidemark.simulation.model.AccountPosting;
+import io.tidemark.simulation.model.AccountPosting.Verb;
+import io.tidemark.simulation.model.CommandRecordingMachine;
+import io.tidemark.simulation.plan.SimulationFeature;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+
+/** The accounts of a simulation, the service that they call, and invariants 45 to 49. */
+public final class TransferChecker implements Workload {
+  static final List<String> TOPICS =
+      AccountMachine.TYPES.stream().map(it -> TopicName.MACHINES + it).toList();
+  public static final String COVERAGE =
+      "posting-RECEIPT posting-CHARGED posting-ANNUL posting-CANCEL poison-CREDIT poison-RECEIPT"
+          + " poison-CHARGED poison-ANNUL message-parked message-discarded account-deleted"
+          + " attempt-failed attempt-hung foreign-delivery-INVALID_REQUEST money-counted";
+
+  private static final char FIRST_NAME = 'A';
+
+  /** The parked messages that the operator has asked to discard. */
+  final Set<Work> discards = new HashSet<>();
+
+  /** The calls to which the service has replied. */
+  final Set<AccountPosting> answered = new HashSet<>();
+
+  public boolean serviceAnswers = true;
+
+  private final Simulation sim;
+  private TransferHistory history;
+  private TransferClient client;
+  private char nextName = FIRST_NAME;
+
+  /** A forced recovery may have lost or repeated the messages of earlier clients (E5). */
+  private char firstJudged = FIRST_NAME;
+
+  private boolean wasRecovered;
+
+  /** Kept until the step ends, because the runtime catches all that a call's function throws. */
+  private InvariantViolation ofAttempt;
+
+  TransferChecker(Simulation sim) {
+    this.sim = sim;
+  }
+
+  void inherit(TransferChecker source) {
+    nextName = source.nextName;
+    firstJudged = source.firstJudged;
+    discards.addAll(source.discards);
+    answered.addAll(source.answered);
+  }
+
+  @Override
+  public void start(SeededRandom random) {
+    client().start(random);
+  }
+
+  public TransferClient client() {
+    client = client == null ? new TransferClient(sim, nextName++) : client;
+    return client;
+  }
+
+  @Override
+  public void quorumRecovered() {
+    client().stop();
+    client = null;
+    wasRecovered = true;
+    firstJudged = nextName;
+    history = null;
+    sim.clients.whenDecided(
+        TOPICS,
+        () -> {
+          sim.coverage.count("transfers-after-forced-recovery");
+          start(sim.random);
+        });
+  }
+
+  boolean isJudged(AccountPosting it) {
+    return it.tag().charAt(0) >= firstJudged;
+  }
+
+  public PartitionId partitionOf(String id) {
+    String topic = TopicName.MACHINES + AccountMachine.typeOf(id);
+    return new PartitionId(
+        sim.clients.topicId(topic),
+        MachineCall.partitionOf(id, sim.shape.topic(topic).partitions()));
+  }
+
+  public TransferHistory history() {
+    if (history == null) {
+      Stream<PartitionId> partitions =
+          AccountMachine.IDS.stream().map(this::partitionOf).distinct();
+      history = new TransferHistory(sim, partitions.map(this::newLog).toList());
+    }
+    return history.update();
+  }
+
+  private AccountLogChecker newLog(PartitionId id) {
+    LogOracle log = sim.invariants.partition(id).oracle();
+    log.onRestart = () -> history = null;
+    return new AccountLogChecker(id, log);
+  }
+
+  /** So each cut is checked that a backup could take. */
+  @Override
+  public void stepped() {
+    history();
+    if (ofAttempt != null) {
+      throw ofAttempt;
+    }
+  }
+
+  /** The outside service is slow, fails and hangs until the world is healed. */
+  void attempt(SimulatedNode node, AccountPosting call, BiConsumer<Payload, Throwable> outcome) {
+    if (isJudged(call) && !history().hasRun(call)) {
+      ofAttempt =
+          new InvariantViolation("47", "%s calls '%s' before its commit".formatted(node, call));
+    } else if (!wasRecovered && sim.invariants.image().backups().holdsWork()) {
+      // A forced recovery may lose the end of a restore, which old nodes still know.
+      ofAttempt =
+          new InvariantViolation("47", "%s calls '%s' during a restore".formatted(node, call));
+    }
+    boolean isSick = !sim.faults.isHealed();
+    if (!serviceAnswers || isSick && call.verb() == Verb.CHARGE && sim.random.happens(0.005)) {
+      sim.coverage.count("attempt-hung");
+      return;
+    }
+    node.after(
+        sim.random.below((isSick && sim.random.happens(0.4) ? 500 : 10) * MS),
+        VirtualTimeScheduler.Kind.LOCAL,
+        call,
+        () -> {
+          if (isSick && sim.random.happens(0.1)) {
+            sim.coverage.count("attempt-failed");
+            outcome.accept(null, new IllegalStateException("the service is down"));
+          } else {
+            answered.add(call);
+            outcome.accept(call.then(Verb.CHARGED).payload(), null);
+          }
+        });
+  }
+
+  private PartitionState stateOf(AccountLogChecker log) {
+    return sim.invariants.image().partition(log.partition);
+  }
+
+  /** {@link LivenessChecker} decides whether a partition may stay without one. */
+  private boolean allHaveLeaders() {
+    return history().logs.stream()
+        .map(this::stateOf)
+        .allMatch(it -> it != null && it.leader() >= 0);
+  }
+
+  private int lastVersion() {
+    return sim.mix.has(SimulationFeature.RELEASES) ? 2 : 1;
+  }
+
+  /** Invariant 49, in the logs and on each replica. */
+  @Override
+  public String missing() {
+    if (!allHaveLeaders()) {
+      return null;
+    } else if (!history.open().isEmpty() || client != null && client.open() > 0) {
+      return "commands are open, or this work: " + history.open();
+    }
+    for (AccountLogChecker log : history.logs) {
+      if (!log.hasListsOf(lastVersion())) {
+        return "the lists of %s are not filled".formatted(log.partition);
+      }
+      for (int replica : stateOf(log).replicas()) {
+        SimulatedStandby it = standbyOf(log, replica);
+        if (it == null || !it.isLoaded() || it.host.applied() < log.end() || hasWork(it)) {
+          return "node %s has not settled %s: %s"
+              .formatted(replica, log.partition, it == null ? null : it.status);
+        }
+      }
+    }
+    return null;
+  }
+
+  private SimulatedStandby standbyOf(AccountLogChecker log, int node) {
+    return sim.node(node).isUp() ? sim.node(node).broker().standby(log.partition) : null;
+  }
+
+  private static boolean hasWork(SimulatedStandby standby) {
+    MachinesStatus it = (MachinesStatus) standby.state.status();
+    return it.messages().pending() != 0
+        || it.messages().parked() != 0
+        || it.calls().pending() != 0
+        || it.timers() != 0
+        || it.parked() != 0;
+  }
+
+  /** Each lane carries a message, and each partition makes a call. */
+  @Override
+  public void probe() {
+    if (!allHaveLeaders()) {
+      return;
+    }
+    // An old client's session may have ended, which fails its next commands.
+    client().stop();
+    client = null;
+    client().timeoutNanos = sim.timeout();
+    List<String> ids = history.logs.stream().map(it -> idsIn(it).get(0)).toList();
+    List<AccountPosting> results = new ArrayList<>();
+    for (String id : ids) {
+      results.add(client.post(Verb.CHARGE, id, "probe").then(Verb.CHARGED));
+      ids.forEach(other -> results.add(client.post(Verb.PAY, id, other).then(Verb.RECEIPT)));
+    }
+    results.forEach(this::await);
+  }
+
+  public void await(AccountPosting it) {
+    String missing = "'%s' never runs".formatted(it);
+    sim.await("49", () -> history().hasRun(it) ? null : missing);
+  }
+
+  private List<String> idsIn(AccountLogChecker log) {
+    return AccountMachine.IDS.stream().filter(it -> partitionOf(it).equals(log.partition)).toList();
+  }
+
+  /** Each replica has the committed lists and balances, and no money is lost. */
+  @Override
+  public void atRest() {
+    sim.await("49", this::missing);
+    if (!allHaveLeaders()) {
+      return;
+    }
+    long money = history.discardedMoney;
+    List<BooleanSupplier> reads = new ArrayList<>();
+    for (AccountLogChecker log : history.logs) {
+      money += idsIn(log).stream().mapToLong(log::balanceOf).sum();
+      for (int replica : stateOf(log).replicas()) {
+        checkLists(log, standbyOf(log, replica));
+        idsIn(log).forEach(id -> reads.add(checkBalance(log, replica, id)));
+      }
+    }
+    reads.forEach(it -> sim.await("49", () -> it.getAsBoolean() ? null : "an account never loads"));
+    if (firstJudged == FIRST_NAME) {
+      sim.coverage.count("money-counted");
+      if (money != 0) {
+        throw new InvariantViolation(
+            "46", "the accounts and the discarded messages add up to " + money);
+      }
+    }
+  }
+
+  private void checkLists(AccountLogChecker log, SimulatedStandby standby) {
+    for (String list : AccountMachine.listsOf(lastVersion()).keySet()) {
+      standby.state.query(
+          new ListPage.Request(list, "", "", ListPage.MAX_IDS).call().encode(),
+          it ->
+              log.checkList(
+                  list,
+                  ListPage.decode(MachineReply.decode(it).value()).ids(),
+                  standby.broker.node()));
+    }
+  }
+
+  /** Returns whether the replica has answered. The controller may also move it meanwhile. */
+  private BooleanSupplier checkBalance(AccountLogChecker log, int replica, String id) {
+    SimulatedStandby standby = standbyOf(log, replica);
+    List<ByteBuffer> answers = new ArrayList<>();
+    standby.state.query(new MachineCall(id, "", Payload.NONE).encode(), answers::add);
+    return () -> {
+      for (ByteBuffer it : answers) {
+        Payload value = it == null ? null : MachineReply.decode(it).value();
+        String found = value == null ? null : CommandRecordingMachine.text(value);
+        if (!Long.toString(log.balanceOf(id)).equals(found)) {
+          throw new InvariantViolation(
+              "43",
+              "node %s has %s for %s, but %s is committed"
+                  .formatted(replica, found, id, log.balanceOf(id)));
+        }
+      }
+      return !answers.isEmpty() || standbyOf(log, replica) != standby;
+    };
+  }
+}

@@ -1,0 +1,122 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * Writes one record after the other, and measures how long each waits. Like an application on a
+ * node, it knows only that node's metadata. It looks up and retries at the pace of the real
+ * producer.
+ */
+final class WriteLatencyProbe {
+  private static final long LOOK_UP = 200 * MS;
+  private static final long RETRY = 50 * MS;
+  private static final long REQUEST_TIMEOUT = 3_000 * MS;
+
+  final PartitionId partition;
+  private final Simulation sim;
+  private final SimulatedNode home;
+  private long record;
+  private long since = -1;
+  private long sentAt;
+  private int sentInEpoch;
+  private long longest;
+
+  WriteLatencyProbe(Simulation sim, PartitionId partition, SimulatedNode home) {
+    this.sim = sim;
+    this.partition = partition;
+    this.home = home;
+    next();
+  }
+
+  /** In nanoseconds, including the write that still waits. */
+  long longestWait() {
+    return Math.max(longest, since < 0 ? 0 : sim.now - since);
+  }
+
+  boolean isWaiting() {
+    return since >= 0;
+  }
+
+  /** From now on, only further waiting counts. */
+  void resetClock() {
+    longest = 0;
+    since = since < 0 ? since : sim.now;
+  }
+
+  private void next() {
+    sim.clients.after(
+        sim.random.below(200 * MS),
+        "a timed write",
+        () -> {
+          if (!sim.faults.isHealed()) {
+            since = sim.now;
+            send(record);
+            watch(record);
+          }
+        });
+  }
+
+  private PartitionState known() {
+    return home.quorum().image().partition(partition);
+  }
+
+  private void watch(long mine) {
+    sim.clients.after(
+        LOOK_UP,
+        "a look-up",
+        () -> {
+          if (record == mine) {
+            if (known().leaderEpoch() > sentInEpoch || sim.now - sentAt > REQUEST_TIMEOUT) {
+              send(mine);
+            }
+            watch(mine);
+          }
+        });
+  }
+
+  private void send(long mine) {
+    PartitionState state = known();
+    long at = sim.now;
+    sentAt = at;
+    sentInEpoch = state.leaderEpoch();
+    if (state.leader() < 0) {
+      return;
+    }
+    sim.askReplica(
+        0,
+        state.leader(),
+        new ProduceRequest(partition, Acks.ALL, batch()),
+        response -> {
+          if (record == mine && response.error() == ErrorCode.NONE) {
+            longest = longestWait();
+            since = -1;
+            record++;
+            next();
+          } else {
+            sim.clients.after(RETRY, "a retry", () -> retry(mine, at));
+          }
+        });
+  }
+
+  private ByteBuffer batch() {
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 128);
+    builder.append(sim.now / MS, null, ByteBuffer.allocate(8).putLong(0, record), List.of());
+    return builder.build(0, -1);
+  }
+
+  private void retry(long mine, long failedAttempt) {
+    if (record == mine && sentAt == failedAttempt) {
+      send(mine);
+    }
+  }
+}

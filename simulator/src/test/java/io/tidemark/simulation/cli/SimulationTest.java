@@ -1,0 +1,252 @@
+package io.tidemark.simulation.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.jvm.JavaCommand;
+import io.tidemark.simulation.NodeLifecycleFaults;
+import io.tidemark.simulation.RollingUpgradeWorkload;
+import io.tidemark.simulation.Simulation.FaultFilter;
+import io.tidemark.simulation.cli.SimulatorOptions.Task;
+import io.tidemark.simulation.engine.CoverageCounters;
+import io.tidemark.simulation.mutant.Mutant;
+import io.tidemark.simulation.plan.SimulationProfile;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+
+@Tag("long")
+class SimulationTest {
+  private static final int HOSTILE_SEEDS = Integer.getInteger("simulation.seeds", 150);
+
+  @Test
+  void hostile_seeds_violate_nothing_and_meet_every_fault() {
+    CoverageCounters coverage = new CoverageCounters();
+    coverage.expect(ExpectedCoverage.of(SimulationProfile.HOSTILE));
+    for (long seed = 1; seed <= HOSTILE_SEEDS; seed++) {
+      isWell(run(seed, SimulationProfile.HOSTILE, Mutant.NONE, coverage));
+    }
+
+    coverage
+        .counts()
+        .forEach(
+            (name, count) ->
+                assertTrue(count > 0 || !name.startsWith("fault-"), "never came: " + name));
+  }
+
+  @Test
+  void mixed_seeds_violate_nothing_and_meet_restores_recoveries_and_endless_faults() {
+    isWellAndCovers(SimulationProfile.MIXED, ExpectedCoverage.of(SimulationProfile.MIXED));
+  }
+
+  @Test
+  void nodes_that_come_and_go_violate_nothing() {
+    isWellAndCovers(SimulationProfile.OPERATIONS, NodeLifecycleFaults.COVERAGE);
+  }
+
+  @Test
+  void nodes_of_two_levels_violate_nothing() {
+    isWellAndCovers(SimulationProfile.UPGRADES, RollingUpgradeWorkload.COVERAGE);
+  }
+
+  @Test
+  void transfers_violate_nothing_and_meet_poison_deadlines_and_deletions() {
+    isWellAndCovers(SimulationProfile.TRANSFERS, ExpectedCoverage.of(SimulationProfile.TRANSFERS));
+  }
+
+  private static void isWellAndCovers(SimulationProfile profile, List<String> counters) {
+    CoverageCounters coverage = new CoverageCounters();
+    coverage.expect(counters);
+    for (long seed = 1;
+        seed <= 15 || seed <= 500 && coverage.counts().values().stream().anyMatch(it -> it == 0);
+        seed++) {
+      isWell(run(seed, profile, Mutant.NONE, coverage));
+    }
+    counters.forEach(it -> assertTrue(coverage.counts().get(it) > 0, "never came: " + it));
+  }
+
+  @TestFactory
+  Stream<DynamicTest> milder_worlds_violate_nothing() {
+    return Stream.of(
+            SimulationProfile.CALM,
+            SimulationProfile.LOSSY,
+            SimulationProfile.CRASHY,
+            SimulationProfile.LEASES,
+            SimulationProfile.LINKS,
+            SimulationProfile.DISKS,
+            SimulationProfile.TRANSACTIONS,
+            SimulationProfile.MACHINES,
+            SimulationProfile.RELEASES,
+            SimulationProfile.TRANSFER_RELEASES,
+            SimulationProfile.JOURNAL,
+            SimulationProfile.BACKUP,
+            SimulationProfile.COMPACTION,
+            SimulationProfile.ARCHIVE,
+            SimulationProfile.ARCHIVED_TRANSACTIONS,
+            SimulationProfile.COMPACTED_TRANSACTIONS)
+        .map(
+            profile ->
+                DynamicTest.dynamicTest(
+                    CoverageCounters.title(profile),
+                    () -> {
+                      for (long seed = 1; seed <= 5; seed++) {
+                        isWell(run(seed, profile, Mutant.NONE, new CoverageCounters()));
+                      }
+                    }));
+  }
+
+  @TestFactory
+  Stream<DynamicTest> the_simulation_detects_each_injected_bug() {
+    return MutantSeeds.mutants().stream()
+        .map(it -> DynamicTest.dynamicTest(CoverageCounters.title(it), () -> firstViolation(it)));
+  }
+
+  @Test
+  void a_violation_is_reproducible_from_its_seed() {
+    SimulationResult found = firstViolation(Mutant.HW_TRUNCATION);
+
+    SimulationResult again =
+        run(found.seed(), SimulationProfile.HOSTILE, Mutant.HW_TRUNCATION, new CoverageCounters());
+
+    assertEquals(found.steps(), again.steps());
+    assertEquals(found.hash(), again.hash());
+    assertEquals(found.violation().getMessage(), again.violation().getMessage());
+    assertEquals(found.last(), again.last());
+  }
+
+  @Test
+  void a_violation_is_shrunk_to_the_faults_that_it_needs() {
+    SimulationResult found = firstViolation(Mutant.HW_TRUNCATION);
+    SimulatorOptions options = options(SimulationProfile.HOSTILE, Mutant.HW_TRUNCATION);
+
+    FaultShrinker.Shrunk shrunk = new FaultShrinker(options, found.seed()).shrink();
+
+    assertTrue(shrunk.faults().size() < found.plan().size(), shrunk.faults().toString());
+    SimulationResult replayed =
+        SimulationResult.of(found.seed(), options, new TreeSet<>(shrunk.faults())::contains, null);
+    assertEquals(found.violation().invariant(), replayed.violation().invariant());
+    assertEquals(shrunk.outcome().hash(), replayed.hash());
+  }
+
+  @Test
+  void another_process_gets_the_same_results_for_the_same_seeds()
+      throws IOException, InterruptedException {
+    Process other =
+        JavaCommand.of(List.of("-Xmx1g"), SimulatorMain.class, "--seeds", "1-12", "--json").start();
+    String theirs = new String(other.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertEquals(0, other.waitFor(), theirs);
+
+    String ours = output(0, "--seeds", "1-12", "--json");
+
+    assertEquals(withoutTimes(ours), withoutTimes(theirs));
+    assertTrue(ours.startsWith("{\"seeds\":12,\"steps\":"), ours);
+    assertTrue(ours.contains("\"violations\":0"), ours);
+  }
+
+  private static String withoutTimes(String json) {
+    return json.replaceAll("\"(seconds|seedsPerSecond)\":[0-9.]+", "");
+  }
+
+  @Test
+  void the_largest_seeds_are_accepted() {
+    String json = output(0, "--seeds", "9223372036854775807-9223372036854775808", "--json");
+
+    assertTrue(json.startsWith("{\"seeds\":2,"), json);
+  }
+
+  @Test
+  void a_violation_exits_with_1_and_prints_how_to_reproduce_it() {
+    String seed = Long.toString(firstViolation(Mutant.DUPLICATE_ACKED_BEFORE_HW).seed());
+    String range = seed + "-" + seed;
+
+    String text = output(1, "--seeds", range, "--mutant", "duplicate-acked-before-hw");
+
+    assertTrue(text.startsWith("VIOLATION of invariant 3 in seed " + seed), text);
+    assertTrue(
+        text.contains(
+            "replay: bin/tidemark simulate --replay %s --profile hostile --mutant".formatted(seed)),
+        text);
+  }
+
+  @TestFactory
+  Stream<DynamicTest> invalid_arguments_exit_with_2_and_print_one_line() {
+    return Stream.of(
+            "--seeds 5-1",
+            "--seeds 1",
+            "--seeds 1-9223372036854775809",
+            "--seeds 1-2 --replay 3",
+            "--seeds",
+            "--profile mild",
+            "--mutant none-such",
+            "--faults 1",
+            "mutants none-such",
+            "--replay 1 --faults x",
+            "--replay -1",
+            "--shrink 1 --json",
+            "seeds")
+        .map(
+            arguments ->
+                DynamicTest.dynamicTest(
+                    arguments,
+                    () -> assertEquals(1, output(2, arguments.split(" ")).lines().count())));
+  }
+
+  private static SimulationResult firstViolation(Mutant mutant) {
+    SimulationResult found = new MutantSeeds().find(mutant);
+    assertNotNull(found, "not found in " + MutantSeeds.LIMIT + " seeds: " + mutant);
+    return found;
+  }
+
+  private static SimulationResult run(
+      long seed, SimulationProfile profile, Mutant mutant, CoverageCounters coverage) {
+    return SimulationResult.of(seed, options(profile, mutant), FaultFilter.ALL, null, coverage);
+  }
+
+  private static SimulatorOptions options(SimulationProfile profile, Mutant mutant) {
+    return new SimulatorOptions(Task.RUN, 1, 1, profile, mutant, null, false);
+  }
+
+  private static void isWell(SimulationResult outcome) {
+    if (outcome.isViolation()) {
+      throw new AssertionError(
+          "seed %s, step %s, invariant %s: %s%n%s"
+              .formatted(
+                  outcome.seed(),
+                  outcome.steps(),
+                  outcome.violation().invariant(),
+                  outcome.violation().getMessage(),
+                  String.join(System.lineSeparator(), outcome.last())),
+          outcome.violation());
+    }
+  }
+
+  @Test
+  void groups_have_runs_of_their_own() {
+    String well = output(0, "groups", "--seeds", "1-20", "--json");
+    String found = output(1, "groups", "--seeds", "1-500", "--mutant", "stale-generation-commit");
+
+    assertTrue(well.startsWith("{\"seeds\":20,\"violations\":0,"), well);
+    assertTrue(found.contains("VIOLATION in seed"), found);
+    assertTrue(output(2, "groups", "--mutant", "none-such").contains("assign-before-revoke"));
+    assertTrue(output(2, "groups", "--replay", "1").contains("--replay"));
+  }
+
+  /** What the command prints, to either stream. */
+  private static String output(int exitCode, String... arguments) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    PrintStream stream = new PrintStream(bytes, true, StandardCharsets.UTF_8);
+    int ended = SimulatorMain.run(List.of(arguments), stream, stream);
+    String text = bytes.toString(StandardCharsets.UTF_8);
+    assertEquals(exitCode, ended, text);
+    return text;
+  }
+}

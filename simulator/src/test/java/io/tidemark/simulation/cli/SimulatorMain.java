@@ -1,0 +1,106 @@
+package io.tidemark.simulation.cli;
+
+import io.tidemark.simulation.Simulation.FaultFilter;
+import io.tidemark.simulation.cli.SimulatorOptions.UsageException;
+import io.tidemark.simulation.engine.CoverageCounters;
+import io.tidemark.simulation.engine.SeededRandom;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.List;
+
+/** {@code bin/tidemark simulate}: ends with 0, with 1 on a violation, with 2 on wrong arguments. */
+public final class SimulatorMain {
+  private SimulatorMain() {}
+
+  public static void main(String[] args) {
+    System.exit(run(List.of(args), System.out, System.err));
+  }
+
+  static int run(List<String> args, PrintStream out, PrintStream err) {
+    if (args.contains("--help") || args.contains("-h")) {
+      out.println(SimulatorOptions.help());
+      return 0;
+    }
+    if (!args.isEmpty() && args.get(0).equals("groups")) {
+      return GroupSimulationCommand.run(args.subList(1, args.size()), out, err);
+    }
+    SimulatorOptions options;
+    try {
+      if (!args.isEmpty() && args.get(0).equals("mutants")) {
+        return MutantSeeds.rewrite(args.subList(1, args.size()), out);
+      }
+      options = SimulatorOptions.parse(args);
+    } catch (UsageException e) {
+      err.println("tidemark simulate: " + e.getMessage());
+      return 2;
+    }
+    return switch (options.task()) {
+      case RUN -> seeds(options, out, err);
+      case REPLAY -> replay(options, out);
+      case SHRINK -> shrink(options, out);
+    };
+  }
+
+  /** Up to the first violation. */
+  private static int seeds(SimulatorOptions options, PrintStream out, PrintStream err) {
+    CoverageCounters coverage = new CoverageCounters();
+    coverage.expect(ExpectedCoverage.of(options.profile()));
+    long start = System.nanoTime();
+    long seeds = 0;
+    long steps = 0;
+    long hash = 0;
+    SimulationResult outcome = null;
+    for (long seed = options.first(); ; seed++) {
+      outcome = SimulationResult.of(seed, options, FaultFilter.ALL, null, coverage);
+      seeds++;
+      steps += outcome.steps();
+      hash = SeededRandom.mix(hash * 31 + outcome.hash());
+      if (outcome.isViolation() || seed == options.last()) {
+        break;
+      }
+    }
+    double seconds = (System.nanoTime() - start) / 1e9;
+    boolean violated = outcome.isViolation();
+    SimulationReport.Totals totals =
+        new SimulationReport.Totals(seeds, steps, violated ? 1 : 0, hash, seconds);
+    if (violated) {
+      new SimulationReport(options, options.json() ? err : out).violation(outcome, null);
+    }
+    SimulationReport report = new SimulationReport(options, out);
+    if (options.json()) {
+      report.json(totals, coverage, violated ? outcome : null);
+    } else {
+      report.text(totals, coverage);
+    }
+    return violated ? 1 : 0;
+  }
+
+  private static int replay(SimulatorOptions options, PrintStream out) {
+    FaultFilter filter = options.faults() == null ? FaultFilter.ALL : options.faults()::contains;
+    SimulationResult outcome = SimulationResult.of(options.first(), options, filter, out::println);
+    if (outcome.isViolation()) {
+      List<Integer> faults = options.faults() == null ? null : new ArrayList<>(options.faults());
+      new SimulationReport(options, out).violation(outcome, faults);
+    }
+    out.printf(
+        "seed %s, %s steps, %s violations, hash %016x%n",
+        Long.toUnsignedString(outcome.seed()),
+        outcome.steps(),
+        outcome.isViolation() ? 1 : 0,
+        outcome.hash());
+    return outcome.isViolation() ? 1 : 0;
+  }
+
+  private static int shrink(SimulatorOptions options, PrintStream out) {
+    FaultShrinker.Shrunk shrunk = new FaultShrinker(options, options.first()).shrink();
+    if (shrunk == null) {
+      out.println("seed " + Long.toUnsignedString(options.first()) + " violates nothing");
+      return 0;
+    }
+    new SimulationReport(options, out).violation(shrunk.outcome(), shrunk.faults());
+    out.printf(
+        "%s of %s faults are left after %s runs%n",
+        shrunk.faults().size(), shrunk.outcome().plan().size(), shrunk.runs());
+    return 1;
+  }
+}

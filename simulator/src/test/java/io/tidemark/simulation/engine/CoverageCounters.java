@@ -1,0 +1,35 @@
+package io.tidemark.simulation.engine;
+
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** How often each thing happened that a run of many seeds should show at least once. */
+public final class CoverageCounters {
+  private static final class Counter {
+    private long value;
+  }
+
+  private final Map<String, Counter> counters = new HashMap<>(256);
+
+  /** The name of a constant in counters and on the command line, such as "hw-truncation". */
+  public static String title(Enum<?> value) {
+    return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  public void expect(Iterable<String> names) {
+    names.forEach(name -> counters.computeIfAbsent(name, key -> new Counter()));
+  }
+
+  public void count(String name) {
+    counters.computeIfAbsent(name, key -> new Counter()).value++;
+  }
+
+  /** In the order of names. */
+  public Map<String, Long> counts() {
+    Map<String, Long> counts = new TreeMap<>();
+    counters.forEach((name, counter) -> counts.put(name, counter.value));
+    return counts;
+  }
+}

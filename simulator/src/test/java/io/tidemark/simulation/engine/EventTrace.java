@@ -1,0 +1,79 @@
+package io.tidemark.simulation.engine;
+
+import io.tidemark.simulation.engine.VirtualTimeScheduler.Event;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Consumer;
+
+/** What happened last, and the hash of all that ever happened. */
+public final class EventTrace {
+  private static final int KEPT = 40;
+  private static final int MAX_LINE = 400;
+
+  private final Event[] events = new Event[KEPT];
+  private final Consumer<String> live;
+  private long steps;
+  private long hash;
+
+  /**
+   * @param live sees each event as it comes; null for nobody
+   */
+  public EventTrace(Consumer<String> live) {
+    this.live = live;
+  }
+
+  public void add(Event event) {
+    events[(int) (steps % KEPT)] = event;
+    steps++;
+    mix(event.at());
+    mix(event.order() << 16 | (long) event.kind().ordinal() << 8 | event.node());
+    if (live != null) {
+      live.accept(line(steps, event));
+    }
+  }
+
+  /** Anything that follows from an event, so that two runs that differ in it differ in the hash. */
+  public void mix(long value) {
+    hash = SeededRandom.mix(hash * 31 + value);
+  }
+
+  public void note(String line) {
+    if (live != null) {
+      live.accept("          " + line);
+    }
+  }
+
+  public boolean isLive() {
+    return live != null;
+  }
+
+  public long steps() {
+    return steps;
+  }
+
+  public long hash() {
+    return hash;
+  }
+
+  public List<String> last() {
+    List<String> lines = new ArrayList<>();
+    for (long step = Math.max(0, steps - KEPT); step < steps; step++) {
+      lines.add(line(step + 1, events[(int) (step % KEPT)]));
+    }
+    return lines;
+  }
+
+  private static String line(long step, Event event) {
+    String text =
+        String.format(
+            Locale.ROOT,
+            "%6d %12.3f ms %-8s %s %s",
+            step,
+            event.at() / 1e6,
+            event.kind(),
+            event.node() == 0 ? "      " : "node " + event.node(),
+            event.what());
+    return text.length() <= MAX_LINE ? text : text.substring(0, MAX_LINE) + "…";
+  }
+}

@@ -1,0 +1,79 @@
+package io.tidemark.simulation.engine;
+
+import java.util.PriorityQueue;
+import java.util.function.BooleanSupplier;
+
+/** What is to happen, in the order of virtual time; at the same time, in the order of planning. */
+public final class VirtualTimeScheduler {
+
+  /** What kind of thing happens, for the trace. */
+  public enum Kind {
+    DELIVERY,
+    TIMER,
+    DISK,
+    LOCAL,
+    CLIENT,
+    FAULT
+  }
+
+  /**
+   * @param at nanoseconds of virtual time
+   * @param node where it happens, 0 for the world outside of the nodes
+   * @param what shown in the trace
+   * @param isStillNeeded whether it still is to happen when its time has come; null for always
+   */
+  public record Event(
+      long at,
+      long order,
+      Kind kind,
+      int node,
+      Object what,
+      Runnable action,
+      BooleanSupplier isStillNeeded)
+      implements Comparable<Event> {
+    @Override
+    public int compareTo(Event other) {
+      return at != other.at ? Long.compare(at, other.at) : Long.compare(order, other.order);
+    }
+  }
+
+  private final PriorityQueue<Event> events = new PriorityQueue<>(256);
+  private long order;
+
+  public void add(long at, Kind kind, int node, Object what, Runnable action) {
+    add(at, kind, node, what, action, null);
+  }
+
+  public void add(
+      long at, Kind kind, int node, Object what, Runnable action, BooleanSupplier isStillNeeded) {
+    events.add(new Event(at, order++, kind, node, what, action, isStillNeeded));
+  }
+
+  /** Whether something of that kind is still to happen. */
+  public boolean awaits(Kind kind) {
+    return events.stream()
+        .anyMatch(
+            event ->
+                event.kind() == kind
+                    && (event.isStillNeeded() == null || event.isStillNeeded().getAsBoolean()));
+  }
+
+  /** When the next event happens; never, if there is none. */
+  public long nextAt() {
+    Event next = poll();
+    if (next == null) {
+      return Long.MAX_VALUE;
+    }
+    events.add(next);
+    return next.at();
+  }
+
+  /** The next event; null when nothing will ever happen again. */
+  public Event poll() {
+    Event next = events.poll();
+    while (next != null && next.isStillNeeded() != null && !next.isStillNeeded().getAsBoolean()) {
+      next = events.poll();
+    }
+    return next;
+  }
+}

@@ -1,0 +1,88 @@
+package io.tidemark.simulation.model;
+
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.Result;
+
+/**
+ * A command of an {@code AccountMachine}, and also the event that it causes.
+ *
+ * @param tag of the client's command that has led to it; it begins with the client's name
+ * @param other the other account, or the key of a call
+ * @param deadlineMs of a charge; 0 for none
+ */
+public record AccountPosting(
+    Verb verb, String tag, String account, String other, long deadlineMs, Bug bug) {
+  public enum Verb {
+    /** Sends a gift. */
+    GIVE(-1, 1),
+    /** Sends a credit. */
+    PAY(-1, 1),
+    /** Sends a loan. */
+    LEND(-1, 1),
+    GIFT(1, 0),
+    /** Its result is a receipt. */
+    CREDIT(1, 1),
+    /** Returns as a gift, and has a receipt, too. */
+    LOAN(0, 2),
+    RECEIPT(0, 0),
+    /** Calls the outside, and starts the deadline. */
+    CHARGE(0, 0),
+    CHARGED(0, 0),
+    /** The deadline: replaces the charge by a call without a result. */
+    ANNUL(0, 0),
+    CANCEL(0, 0);
+
+    public final int amount;
+    public final int messages;
+
+    Verb(int amount, int messages) {
+      this.amount = amount;
+      this.messages = messages;
+    }
+
+    public boolean isMessage() {
+      return carriesMoney() || this == RECEIPT;
+    }
+
+    public boolean carriesMoney() {
+      return this == GIFT || this == CREDIT || this == LOAN;
+    }
+  }
+
+  /** The handler of this verb throws until that time. Code below the version cannot read it. */
+  public record Bug(Verb verb, long untilMs, int version) {
+    public static final Bug NONE = new Bug(Verb.GIFT, 0, 1);
+  }
+
+  /** The reply in a result says what follows at the sender. */
+  public static AccountPosting of(Payload payload) {
+    String[] it =
+        CommandRecordingMachine.text(Result.isOne(payload) ? Result.of(payload).reply() : payload)
+            .split(" ");
+    Bug bug = new Bug(Verb.valueOf(it[5]), Long.parseLong(it[6]), Integer.parseInt(it[7]));
+    return new AccountPosting(Verb.valueOf(it[0]), it[1], it[2], it[3], Long.parseLong(it[4]), bug);
+  }
+
+  public Payload payload() {
+    String all = this + " " + deadlineMs + " " + bug.verb + " " + bug.untilMs + " " + bug.version;
+    return new Payload(verb.name(), CommandRecordingMachine.payload(all).bytes());
+  }
+
+  public AccountPosting then(Verb next) {
+    return new AccountPosting(next, tag, account, other, deadlineMs, bug);
+  }
+
+  public AccountPosting atOther(Verb next) {
+    return new AccountPosting(next, tag, other, account, deadlineMs, bug);
+  }
+
+  /** Its two machines, or its machine and the key of its call. */
+  public String pair() {
+    return account + " " + other;
+  }
+
+  @Override
+  public String toString() {
+    return verb + " " + tag + " " + pair();
+  }
+}

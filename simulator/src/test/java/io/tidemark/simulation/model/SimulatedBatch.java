@@ -1,0 +1,62 @@
+package io.tidemark.simulation.model;
+
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.simulation.engine.SeededRandom;
+import java.nio.ByteBuffer;
+
+/**
+ * A batch as it lies in a log.
+ *
+ * @param chain tells the batch and all that lies before it; 0 when that is not known
+ */
+public record SimulatedBatch(
+    long base,
+    long end,
+    int epoch,
+    int crc,
+    long producerId,
+    short producerEpoch,
+    int firstSequence,
+    int lastSequence,
+    long chain,
+    ByteBuffer bytes) {
+
+  /** What a log that begins at offset 0 is chained to. */
+  public static final long ROOT = 1;
+
+  public static SimulatedBatch of(RecordBatch batch, long chainBefore) {
+    long chain =
+        chainBefore == 0
+            ? 0
+            : SeededRandom.mix(
+                    SeededRandom.mix(chainBefore * 31 + batch.baseOffset())
+                        + ((long) batch.crc() << 32)
+                        + batch.leaderEpoch())
+                | 1;
+    boolean identified = batch.hasProducerId();
+    return new SimulatedBatch(
+        batch.baseOffset(),
+        batch.nextOffset(),
+        batch.leaderEpoch(),
+        batch.crc(),
+        batch.producerId(),
+        batch.producerEpoch(),
+        batch.baseSequence(),
+        identified ? batch.lastSequence() : -1,
+        chain,
+        batch.buffer());
+  }
+
+  public RecordBatch batch() {
+    return RecordBatch.at(bytes, bytes.position());
+  }
+
+  public boolean isSame(SimulatedBatch other) {
+    return base == other.base && end == other.end && epoch == other.epoch && crc == other.crc;
+  }
+
+  @Override
+  public String toString() {
+    return "[%s, %s) of epoch %s (crc %08x)".formatted(base, end, epoch, crc);
+  }
+}

@@ -1,0 +1,52 @@
+package io.tidemark.simulation.model;
+
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.record.RecordBatch;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** All batches of one compacted partition as their leaders wrote them, before any cleaning. */
+public final class UncompactedBatches {
+  /** By leader epoch and base offset. One epoch has only one batch at an offset. */
+  private final Map<Integer, TreeMap<Long, RecordBatch>> epochs = new HashMap<>();
+
+  public UncompactedBatches copy() {
+    UncompactedBatches copy = new UncompactedBatches();
+    epochs.forEach((epoch, known) -> copy.epochs.put(epoch, new TreeMap<>(known)));
+    return copy;
+  }
+
+  /** The first log that writes an offset in an epoch is its leader's. */
+  public void note(RecordBatch batch) {
+    TreeMap<Long, RecordBatch> known =
+        epochs.computeIfAbsent(batch.leaderEpoch(), it -> new TreeMap<>());
+    if (known.isEmpty() || known.lastEntry().getValue().nextOffset() <= batch.baseOffset()) {
+      known.put(batch.baseOffset(), batch);
+    }
+  }
+
+  /** The written batches that a log has, according to its epochs. */
+  public List<RecordBatch> of(LogState log) {
+    return log.epochs().entries().stream()
+        .flatMap(
+            epoch ->
+                epochs
+                    .get(epoch.epoch())
+                    .headMap(log.endOffsetFor(epoch.epoch()).endOffset())
+                    .values()
+                    .stream()
+                    .filter(it -> it.nextOffset() > epoch.startOffset()))
+        .toList();
+  }
+
+  /** The written batches that a batch stands for, from an offset on. */
+  public List<RecordBatch> of(RecordBatch batch, long from) {
+    TreeMap<Long, RecordBatch> known = epochs.get(batch.leaderEpoch());
+    Long first = known.floorKey(batch.baseOffset());
+    return known.subMap(first == null ? 0 : first, batch.nextOffset()).values().stream()
+        .filter(it -> it.nextOffset() > from)
+        .toList();
+  }
+}

@@ -1,0 +1,109 @@
+package io.tidemark.simulation.mutant;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.decision.MetadataDecision;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import io.tidemark.internal.protocol.metadata.StoreWriter;
+import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.simulation.MutationPoints;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Mistakes in cuts and restores. */
+final class BackupMutants {
+
+  private BackupMutants() {}
+
+  /** The controller believes that no high watermark has moved since the hold began. */
+  static class ExpiredPauseCounts extends MutationPoints {
+    private final Map<PartitionId, Long> held = new HashMap<>();
+
+    @Override
+    public ReplicaResponse backupAnswer(ReplicaRequest<?> request, ReplicaResponse response) {
+      if (!(request instanceof BackupRequest asked && response instanceof BackupResponse it)) {
+        return response;
+      }
+      if (asked.kind() == BackupRequest.Kind.HOLD) {
+        held.put(asked.partition(), it.highWatermark());
+      }
+      long end = held.getOrDefault(asked.partition(), 0L);
+      return asked.kind() == BackupRequest.Kind.RELEASE && it.startOffset() <= end
+          ? new BackupResponse(
+              it.error(),
+              it.message(),
+              it.startOffset(),
+              Math.min(end, it.stableOffset()),
+              end,
+              it.endOffset(),
+              it.sealed(),
+              it.epochs())
+          : it;
+    }
+  }
+
+  /** The controller takes each high watermark as it comes. */
+  static final class BackupWithoutPause extends ExpiredPauseCounts {
+    @Override
+    public ReplicaRequest<?> backupRequest(ReplicaRequest<?> request) {
+      return request instanceof BackupRequest it && it.kind() == BackupRequest.Kind.HOLD
+          ? new BackupRequest(it.partition(), it.leaderEpoch(), BackupRequest.Kind.DESCRIBE, 0)
+          : request;
+    }
+  }
+
+  /** A cut counts although a leader has changed since the controller asked. */
+  static final class LeaderChangeIgnored extends MutationPoints {
+    @Override
+    public MetadataDecision backupDecision(MetadataDecision decision) {
+      return changes -> {
+        ControllerResponse answer = decision.decide(changes);
+        return changes.image().backups().restore().running()
+            ? answer
+            : new ControllerResponse.Done(ErrorCode.NONE);
+      };
+    }
+  }
+
+  /** A replica counts as restored as soon as it answers. */
+  static final class OpenedEarly extends MutationPoints {
+    @Override
+    public ReplicaResponse backupAnswer(ReplicaRequest<?> request, ReplicaResponse response) {
+      return request instanceof BackupRequest it && it.kind() == BackupRequest.Kind.RESTORED
+          ? BackupResponse.of(ErrorCode.NONE, "", 0)
+          : response;
+    }
+  }
+
+  /** Coordinators do not know of the restore, so open transactions go on. */
+  static final class OngoingNotAborted extends MutationPoints {
+    @Override
+    public MetadataImage coordinated(MetadataImage image) {
+      RestoreState restore = image.backups().restore();
+      return image.apply(
+          image.nextOffset(), new MetadataRecord.RestoreChanged(restore.in(restore.phase(), 0)));
+    }
+  }
+
+  /** Only the wall clock says how old a backup is. */
+  static final class AgeByWallClock extends MutationPoints {
+    @Override
+    public long backupStopwatch(long monotonicMs, long wallClockMs) {
+      return wallClockMs;
+    }
+  }
+
+  /** A new process inherits the right to write from the metadata in its directory. */
+  static final class WriterByDirectory extends MutationPoints {
+    @Override
+    public long storeProcess(long own, StoreWriter writer) {
+      return writer.processes().stream().findFirst().orElse(own);
+    }
+  }
+}

@@ -1,0 +1,85 @@
+package io.tidemark.simulation.mutant;
+
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.log.LogEvent.QuorumVote;
+import io.tidemark.internal.log.LogEvent.VoteRecorded;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.producer.ProducerStates;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.simulation.MutationPoints;
+import io.tidemark.simulation.SimulatedLog;
+import io.tidemark.simulation.SimulatedNode;
+import io.tidemark.simulation.SimulatedReplica;
+import java.util.List;
+
+/** What is called done before it is, and what is forgotten. */
+final class DiskMutants {
+  private DiskMutants() {}
+
+  /** A replica's log end counts when the write is begun. */
+  static final class EndBeforePersist extends MutationPoints {
+    @Override
+    public boolean acknowledgesEarly(SimulatedNode node, SimulatedLog log, LogEvent event) {
+      return log != node.metadata();
+    }
+  }
+
+  /**
+   * A follower fetches on while its disk writes, and its leader takes the position of its fetch for
+   * what its disk holds.
+   */
+  static final class FetchPositionCountsAsAck extends MutationPoints {
+    @Override
+    public boolean acknowledgesEarly(SimulatedNode node, SimulatedLog log, LogEvent event) {
+      return log != node.metadata() && (event == null || !leads(node, log.partition()));
+    }
+
+    private static boolean leads(SimulatedNode node, PartitionId partition) {
+      SimulatedReplica replica = node.broker().replica(partition);
+      return replica != null && replica.core().leaderId() == node.id;
+    }
+  }
+
+  /** The quorum counts records that a loss of power takes away. */
+  static final class CommitUnflushed extends MutationPoints {
+    @Override
+    public boolean acknowledgesEarly(SimulatedNode node, SimulatedLog log, LogEvent event) {
+      return log == node.metadata() && (event == null || event instanceof BatchesAppended);
+    }
+  }
+
+  /** A log that was removed is taken for one that never was. */
+  static final class RemovedLogTreatedAsNew extends MutationPoints {
+    @Override
+    public List<PartitionId> missing(SimulatedNode node) {
+      return List.of();
+    }
+  }
+
+  /** A voter forgets its epoch and its vote when its process ends. */
+  static final class VoteNotPersisted extends MutationPoints {
+    @Override
+    public LogState recovered(LogState metadataLog) {
+      return metadataLog.apply(new VoteRecorded(QuorumVote.NONE));
+    }
+  }
+
+  /** A follower does not learn of producers from what it fetches, nor from its disk. */
+  static final class NoProducerState extends MutationPoints {
+    @Override
+    public LogState reported(LogState log) {
+      return new LogState(
+          log.sequenceNr(),
+          log.startOffset(),
+          log.endOffset(),
+          log.highWatermark(),
+          log.bytes(),
+          log.epochs(),
+          ProducerStates.EMPTY,
+          log.quorum(),
+          log.layout(),
+          log.cleaning());
+    }
+  }
+}

@@ -1,0 +1,296 @@
+package io.tidemark.simulation.mutant;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.cluster.internal.journal.JournalCommand;
+import io.tidemark.cluster.internal.journal.JournalCommand.Append;
+import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
+import io.tidemark.cluster.internal.journal.JournalPartitions;
+import io.tidemark.cluster.internal.journal.JournalRecord;
+import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotPart;
+import io.tidemark.cluster.internal.journal.JournalTopic;
+import io.tidemark.cluster.internal.journal.Scan;
+import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.common.Compression;
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.standby.ReplicatedState;
+import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamWalk;
+import io.tidemark.simulation.JournalHistory;
+import io.tidemark.simulation.MutationPoints;
+import io.tidemark.simulation.SimulatedJournalClient;
+import io.tidemark.simulation.Simulation;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Mistakes of the replicated journal. Each is built in at the borders of the shipped code. */
+final class JournalMutants {
+  private JournalMutants() {}
+
+  /** Passes everything on; a mutant overrides one method. */
+  private static class Passing implements JournalPartitions {
+    final SimulatedJournalClient port;
+
+    Passing(SimulatedJournalClient port) {
+      this.port = port;
+    }
+
+    Append changed(Append append) {
+      return append;
+    }
+
+    @Override
+    public CompletionStage<ScanPage> scan(SessionRequest.Kind kind, int partition, Scan scan) {
+      return port.scan(kind, partition, scan);
+    }
+
+    @Override
+    public CompletionStage<JournalCommand.Result> run(int partition, JournalCommand command) {
+      return port.run(partition, command instanceof Append it ? changed(it) : command);
+    }
+
+    @Override
+    public CompletionStage<StreamHead> head(int partition, String key) {
+      return port.head(partition, key);
+    }
+
+    @Override
+    public CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk) {
+      return port.read(partition, walk);
+    }
+
+    @Override
+    public JournalTopic journal() {
+      return port.journal();
+    }
+
+    @Override
+    public int maxBytes() {
+      return port.maxBytes();
+    }
+
+    @Override
+    public int node() {
+      return port.node();
+    }
+  }
+
+  /** Sees each call of the runtime to the state. */
+  private abstract static class Intercepting extends MutationPoints {
+    abstract Object call(
+        ReplicatedState state, String method, Object[] arguments, Supplier<Object> next);
+
+    @Override
+    public ReplicatedState state(ReplicatedState state) {
+      return (ReplicatedState)
+          java.lang.reflect.Proxy.newProxyInstance(
+              getClass().getClassLoader(),
+              new Class<?>[] {ReplicatedState.class},
+              (proxy, method, arguments) ->
+                  call(
+                      state,
+                      method.getName(),
+                      arguments,
+                      () -> {
+                        try {
+                          return method.invoke(state, arguments);
+                        } catch (ReflectiveOperationException e) {
+                          throw e.getCause() instanceof RuntimeException it
+                              ? it
+                              : new IllegalStateException(e);
+                        }
+                      }));
+    }
+  }
+
+  /** The leader does not check the number. */
+  static final class StaleWriterAccepted extends MutationPoints {
+    @Override
+    public JournalPartitions streams(Simulation sim, SimulatedJournalClient port) {
+      return new Passing(port) {
+        @Override
+        Append changed(Append it) {
+          return new Append(it.key(), JournalCommand.ANY, it.offset(), it.since(), it.entries());
+        }
+      };
+    }
+  }
+
+  /** The leader checks the number only against committed records. */
+  static final class InFlightNotCounted extends Intercepting {
+    private final Map<ReplicatedState, ReplicatedStateLog> logs = new HashMap<>();
+
+    @Override
+    Object call(ReplicatedState state, String method, Object[] arguments, Supplier<Object> next) {
+      if (method.equals("lead")) {
+        logs.put(state, (ReplicatedStateLog) arguments[0]);
+      } else if (method.equals("command")) {
+        state.stepDown();
+        state.lead(logs.get(state));
+      }
+      return next.get();
+    }
+  }
+
+  /** A replica answers with its head without asking the leader. */
+  static final class HeadUnconfirmed extends MutationPoints {
+    @Override
+    public JournalPartitions streams(Simulation sim, SimulatedJournalClient port) {
+      return new Passing(port) {
+        @Override
+        public CompletionStage<StreamHead> head(int partition, String key) {
+          // Not for events, whose heads would show the next mutant instead.
+          return key.startsWith("events/")
+              ? port.head(partition, key)
+              : port.head(SessionRequest.Kind.READ_LOCAL, partition, key);
+        }
+      };
+    }
+  }
+
+  /** A request for the head overtakes the node's writes. */
+  static final class HeadBeforeOwnWrites extends MutationPoints {
+    @Override
+    public JournalPartitions streams(Simulation sim, SimulatedJournalClient port) {
+      SimulatedJournalClient other = new SimulatedJournalClient(sim, 'o', -1);
+      return new Passing(port) {
+        @Override
+        public CompletionStage<StreamHead> head(int partition, String key) {
+          return other.head(partition, key);
+        }
+      };
+    }
+  }
+
+  /** A deletion does not give the index the highest number, so that is lost with the events. */
+  static final class HighestCleaned extends Intercepting {
+    @Override
+    Object call(ReplicatedState state, String method, Object[] arguments, Supplier<Object> next) {
+      if (method.equals("apply")
+          && arguments[0] instanceof Record it
+          && it.value() != null
+          && StreamId.parse(it.key()) != null
+          && JournalRecord.decode(it.value()) instanceof JournalRecord.EventsDeleted) {
+        List<StreamHead> known = new ArrayList<>();
+        state.query(it.key(), answer -> known.add(JournalCommand.Result.decode(answer).head()));
+        return known.contains(StreamHead.NONE) && StreamLink.in(it.headers()).number() > 0
+            ? null
+            : next.get();
+      }
+      return next.get();
+    }
+  }
+
+  /** A deletion frees the atomic write in which it ends. */
+  static final class KeepFromInsideWrite extends MutationPoints {
+    @Override
+    public JournalPartitions streams(Simulation sim, SimulatedJournalClient port) {
+      return new Passing(port) {
+        @Override
+        Append changed(Append it) {
+          Entry entry = it.entries().get(0);
+          StreamId id = StreamId.parse(UTF_8.encode(it.key()));
+          JournalHistory history = sim.journal.history(id);
+          if (JournalRecord.decode(entry.value()) instanceof JournalRecord.EventsDeleted deleted) {
+            Long offset = history.offsetOf(history.last(id).items().get(deleted.toSequenceNr()));
+            if (offset != null && offset == entry.keepFrom()) {
+              return new Append(
+                  it.key(),
+                  it.number(),
+                  it.offset(),
+                  it.since(),
+                  List.of(new Entry(0, offset + 1, entry.value())));
+            }
+          }
+          return it;
+        }
+      };
+    }
+  }
+
+  /** The newest part of a snapshot counts as its last. */
+  static final class HalfSnapshotLoaded extends MutationPoints {
+    @Override
+    public JournalPartitions streams(Simulation sim, SimulatedJournalClient port) {
+      return new Passing(port) {
+        @Override
+        public CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk) {
+          return port.read(partition, walk)
+              .thenApply(it -> isHead(sim, it.page().records()) ? withLastPart(it) : it);
+        }
+      };
+    }
+
+    private static boolean isHead(Simulation sim, List<Record> records) {
+      StreamId id = records.isEmpty() ? null : StreamId.parse(records.get(0).key());
+      return id != null
+          && id.kind() == StreamId.Kind.SNAPSHOTS
+          && sim.journal.history(id).last(id).head().offset() == records.get(0).offset();
+    }
+
+    private static ReadStreamResponse withLastPart(ReadStreamResponse response) {
+      RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
+      for (Record it : response.page().records()) {
+        ByteBuffer value = it.value();
+        if (batch.count() == 0 && JournalRecord.decode(value) instanceof SnapshotPart part) {
+          value =
+              new SnapshotPart(part.sequenceNr(), 0, part.index(), part.index() + 1, part.bytes())
+                  .encode();
+        }
+        batch.append(it.timestamp(), it.key(), value, it.headers());
+      }
+      return response.withBatch(batch.build(0, -1));
+    }
+  }
+
+  /** A recovery only reads the committed head. So commands have no deadline, either. */
+  static final class RecoveryOnlyReads extends MutationPoints {
+    @Override
+    public JournalPartitions streams(Simulation sim, SimulatedJournalClient port) {
+      return new Passing(port) {
+        @Override
+        public CompletionStage<JournalCommand.Result> run(int partition, JournalCommand command) {
+          return command instanceof JournalCommand.Recover it
+              ? head(partition, it.key())
+                  .thenApply(head -> new JournalCommand.Result(true, head, JournalCommand.ANY, 0))
+              : super.run(partition, command);
+        }
+      };
+    }
+  }
+
+  /** The cleaner ignores holds. */
+  static final class CleanerPassesOutbox extends Intercepting {
+    @Override
+    Object call(ReplicatedState state, String method, Object[] arguments, Supplier<Object> next) {
+      return method.equals("compactionLimit") ? arguments[0] : next.get();
+    }
+  }
+
+  static final class NewIdForEachAttempt extends MutationPoints {
+    private final Map<List<?>, Object> latest = new HashMap<>();
+
+    @Override
+    public <A> Consumer<A> attempt(Object sender, long requestId, Consumer<A> answer) {
+      List<?> question = List.of(sender, requestId);
+      latest.put(question, answer);
+      return it -> {
+        if (latest.get(question) == answer) {
+          answer.accept(it);
+        }
+      };
+    }
+  }
+}

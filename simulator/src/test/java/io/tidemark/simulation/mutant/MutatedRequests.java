@@ -1,0 +1,48 @@
+package io.tidemark.simulation.mutant;
+
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+
+/** Copies of requests in which one thing is different. */
+final class MutatedRequests {
+  private MutatedRequests() {}
+
+  static FetchRequest withoutLastEpoch(FetchRequest request) {
+    return copy(request, request.partition(), -1);
+  }
+
+  static ReplicaRequest<?> to(PartitionId partition, ReplicaRequest<?> request) {
+    if (request instanceof FetchRequest r) {
+      return copy(r, partition, r.lastFetchedEpoch());
+    } else if (request instanceof ProduceRequest r) {
+      return new ProduceRequest(partition, r.leaderEpoch(), r.acks(), r.batches());
+    } else if (request instanceof OffsetsForLeaderEpochRequest r) {
+      return new OffsetsForLeaderEpochRequest(partition, r.leaderEpoch(), r.epoch());
+    } else if (request instanceof ListOffsetsRequest r) {
+      return new ListOffsetsRequest(partition, r.leaderEpoch(), r.position(), r.timestamp());
+    }
+    return request;
+  }
+
+  private static FetchRequest copy(FetchRequest r, PartitionId partition, int lastFetchedEpoch) {
+    return new FetchRequest(
+        r.replicaId(),
+        r.brokerEpoch(),
+        r.directoryId(),
+        r.maxWaitMs(),
+        r.minBytes(),
+        partition,
+        r.leaderEpoch(),
+        r.fetchOffset(),
+        r.ackOffset(),
+        lastFetchedEpoch,
+        r.logStartOffset(),
+        r.maxBytes(),
+        r.highWatermark(),
+        r.rack());
+  }
+}

@@ -1,0 +1,257 @@
+package io.tidemark.simulation.mutant;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.standby.ReplicatedState;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.machine.internal.core.lists.ListRecord;
+import io.tidemark.machine.internal.core.messaging.Delivery;
+import io.tidemark.machine.internal.core.messaging.ParkedMessages;
+import io.tidemark.machine.internal.core.messaging.SimMachines;
+import io.tidemark.machine.internal.core.model.MessageEnvelope;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.simulation.MutationPoints;
+import io.tidemark.simulation.SimulatedNode;
+import io.tidemark.simulation.SimulatedStandby;
+import io.tidemark.simulation.model.AccountPosting;
+import io.tidemark.simulation.mutant.MachineMutants.Wrapped;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+
+/** Mistakes in messages, calls and lists. Each is built in at the borders of the shipped cores. */
+final class TransferMutants {
+  private TransferMutants() {}
+
+  private static MutationPoints wrapping(UnaryOperator<ReplicatedState> wrapper) {
+    return new MutationPoints() {
+      @Override
+      public ReplicatedState state(ReplicatedState right) {
+        return wrapper.apply(right);
+      }
+    };
+  }
+
+  static MutationPoints sendBeforeCommit() {
+    return wrapping(it -> new ActsEarly(it, SimMachines::isMessage));
+  }
+
+  static MutationPoints callBeforeCommit() {
+    return wrapping(it -> new ActsEarly(it, record -> SimMachines.workOf(record) != null));
+  }
+
+  /** Takes some of a command's records for committed at once. */
+  private static final class ActsEarly extends Wrapped {
+    private final Predicate<Record> which;
+    private final Set<Long> applied = new HashSet<>();
+
+    ActsEarly(ReplicatedState state, Predicate<Record> which) {
+      super(state);
+      this.which = which;
+    }
+
+    @Override
+    public void afterApply() {
+      uncommitted.stream()
+          .map(Appended::record)
+          .filter(it -> which.test(it) && applied.add(it.offset()))
+          .forEach(it -> state.apply(it, null));
+      super.afterApply();
+    }
+
+    @Override
+    public void apply(Record record, Object attachment) {
+      if (applied.remove(record.offset()) && which.test(record)) {
+        uncommitted.poll();
+      } else {
+        super.apply(record, attachment);
+      }
+    }
+  }
+
+  static final class UncommittedMarkAcknowledged extends MutationPoints {
+    private final Map<ByteBuffer, Consumer<Response>> senders = new HashMap<>();
+
+    @Override
+    public void session(
+        SimulatedStandby standby, SessionRequest request, Consumer<Response> answer) {
+      if (request.kind() == SessionRequest.Kind.DELIVER) {
+        senders.put(LengthPrefixedList.split(request.calls()).get(0), answer);
+      }
+      super.session(standby, request, answer);
+    }
+
+    @Override
+    public ReplicatedState state(ReplicatedState right) {
+      return new Wrapped(right) {
+        @Override
+        public void delivered(ByteBuffer delivery, Consumer<SessionResponse> answer) {
+          super.delivered(delivery, answer.andThen(senders.get(delivery)));
+        }
+      };
+    }
+  }
+
+  static MutationPoints uncommittedMarkKept() {
+    return wrapping(
+        right ->
+            new Wrapped(right) {
+              @Override
+              public void stepDown() {
+                uncommitted.stream()
+                    .filter(it -> SimMachines.isMark(it.record().key()))
+                    .forEach(it -> state.apply(it.record(), null));
+                super.stepDown();
+              }
+            });
+  }
+
+  static MutationPoints markInNextGroup() {
+    return new MachineMutants.LastInNextBatch(it -> SimMachines.isMark(it.key()));
+  }
+
+  /** Changes the records of a batch that deletes a machine. */
+  private static MutationPoints afterDeletion(Predicate<Record> which, ByteBuffer value) {
+    return new MachineMutants.Rewriting() {
+      private boolean deletes;
+
+      @Override
+      public void standbyAsks(
+          SimulatedStandby standby,
+          ReplicaRequest<?> request,
+          Consumer<Response> answer,
+          Next next) {
+        deletes =
+            request instanceof ProduceRequest it
+                && MachineMutants.recordsOf(it).stream().anyMatch(SimMachines::isDeletion);
+        super.standbyAsks(standby, request, answer, next);
+      }
+
+      @Override
+      Record changed(Record it) {
+        return deletes && which.test(it)
+            ? new Record(it.offset(), it.timestamp(), it.key(), value, it.headers())
+            : it;
+      }
+    };
+  }
+
+  static MutationPoints markDeletedWithMachine() {
+    return afterDeletion(it -> SimMachines.isMark(it.key()), null);
+  }
+
+  static MutationPoints deletedMachineListed() {
+    return afterDeletion(
+        it -> it.value() == null && ListRecord.of(it) != null, LengthPrefixedList.NONE);
+  }
+
+  /** Changes each delivery at its receiver. Messages that it removes count as accepted. */
+  private abstract static class Receiving extends MutationPoints {
+    List<ByteBuffer> messagesOf(Delivery delivery) {
+      return delivery.messages();
+    }
+
+    UUID clusterOf(Delivery delivery, SimulatedStandby receiver) {
+      return delivery.cluster();
+    }
+
+    @Override
+    public void session(
+        SimulatedStandby standby, SessionRequest request, Consumer<Response> answer) {
+      if (request.kind() != SessionRequest.Kind.DELIVER) {
+        super.session(standby, request, answer);
+        return;
+      }
+      Delivery right = Delivery.decode(LengthPrefixedList.split(request.calls()).get(0));
+      Delivery wrong =
+          new Delivery(clusterOf(right, standby), right.from(), right.type(), messagesOf(right));
+      int removed = right.messages().size() - wrong.messages().size();
+      super.session(
+          standby,
+          new SessionRequest(
+              request.partition(),
+              request.kind(),
+              0,
+              0,
+              0,
+              0,
+              LengthPrefixedList.join(List.of(wrong.encode()))),
+          it ->
+              answer.accept(
+                  it.error() == ErrorCode.NONE
+                      ? SessionResponse.of(((SessionResponse) it).position() + removed, List.of())
+                      : it));
+    }
+  }
+
+  static final class PredecessorIgnored extends Receiving {
+    @Override
+    List<ByteBuffer> messagesOf(Delivery it) {
+      return it.messages().stream().skip(it.messages().size() > 2 ? 1 : 0).toList();
+    }
+  }
+
+  /** Each message without a result seems to have a sender of its own. */
+  static final class ParkedMessageOvertaken extends Receiving {
+    @Override
+    List<ByteBuffer> messagesOf(Delivery delivery) {
+      return delivery.messages().stream().map(MessageEnvelope::read).map(this::renamed).toList();
+    }
+
+    private ByteBuffer renamed(MessageEnvelope it) {
+      String from = it.role() == MessageEnvelope.Role.REQUEST ? it.from() : it.from() + it.offset();
+      return new MessageEnvelope(it.epoch(), it.offset(), from, it.to(), it.role(), it.payload())
+          .value();
+    }
+  }
+
+  static final class ClusterIdIgnored extends Receiving {
+    @Override
+    UUID clusterOf(Delivery delivery, SimulatedStandby receiver) {
+      return receiver.host.image().clusterId();
+    }
+  }
+
+  static MutationPoints poisonDropped() {
+    return new MachineMutants.ParkedDeleted(ParkedMessages::isKey);
+  }
+
+  static final class ResultMatchedByKey extends MutationPoints {
+    private final Map<String, BiConsumer<Payload, Throwable>> newest = new HashMap<>();
+
+    @Override
+    public BiConsumer<Payload, Throwable> outcomeOf(
+        SimulatedNode node, AccountPosting call, BiConsumer<Payload, Throwable> right) {
+      String key = node + " " + call.pair();
+      newest.put(key, right);
+      return right.andThen((reply, thrown) -> newest.get(key).accept(reply, thrown));
+    }
+  }
+
+  static final class CallDuringRestore extends MutationPoints {
+    @Override
+    public ReplicatedStateContext host(ReplicatedStateContext right) {
+      return (ReplicatedStateContext)
+          Proxy.newProxyInstance(
+              ReplicatedStateContext.class.getClassLoader(),
+              new Class<?>[] {ReplicatedStateContext.class},
+              (proxy, method, it) ->
+                  method.getName().startsWith("holds") ? Boolean.FALSE : method.invoke(right, it));
+    }
+  }
+}

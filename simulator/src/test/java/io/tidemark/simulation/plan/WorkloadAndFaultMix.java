@@ -1,0 +1,111 @@
+package io.tidemark.simulation.plan;
+
+import io.tidemark.simulation.engine.SeededRandom;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The workloads and faults of one run.
+ *
+ * @param steps so many happen before the world is healed
+ * @param faults how many faults are planned for them at most
+ */
+public record WorkloadAndFaultMix(
+    int steps, int faults, Rates rates, Set<SimulationFeature> traits) {
+  private static final List<SimulationFeature> CLIENTS =
+      List.of(
+          SimulationFeature.RECORDS,
+          SimulationFeature.TRANSACTIONS,
+          SimulationFeature.MACHINES,
+          SimulationFeature.TRANSFERS,
+          SimulationFeature.JOURNAL);
+
+  /**
+   * @param drop how likely a message is lost
+   * @param duplicate how likely it arrives twice
+   * @param late how likely it takes up to seconds
+   * @param disks how many of ten faults hit a process or its disk
+   */
+  public record Rates(double drop, double duplicate, double late, int disks) {
+    static final Rates NONE = new Rates(0, 0, 0, 0);
+    static final Rates USUAL = new Rates(0.005, 0.02, 0.005, 5);
+    static final Rates HIGH = new Rates(0.01, 0.02, 0.01, 5);
+    static final Rates LOSSY = new Rates(0.02, 0.03, 0.01, 0);
+    static final Rates CRASHY = new Rates(0, 0, 0.002, 8);
+    static final Rates LATE = new Rates(0.02, 0.02, 0.04, 0);
+  }
+
+  /** Most runs have few traits, so that a seed stays cheap. Each pair of them is still frequent. */
+  static WorkloadAndFaultMix draw(SeededRandom random) {
+    if (random.happens(0.09)) {
+      // These judge their faults under conditions that other traits would break.
+      return random
+          .oneOf(
+              List.of(SimulationProfile.LINKS, SimulationProfile.DISKS, SimulationProfile.LEASES))
+          .mix(random);
+    }
+    Set<SimulationFeature> traits = EnumSet.of(random.oneOf(CLIENTS));
+    // Transfers need two topics, which costs too much for a further workload.
+    CLIENTS.forEach(
+        it -> add(traits, random.happens(0.15) && it != SimulationFeature.TRANSFERS, it));
+    add(traits, random.happens(0.2), SimulationFeature.LEASES);
+    add(traits, random.happens(0.15), SimulationFeature.UPGRADES);
+    add(traits, hasMachines(traits) && random.happens(0.4), SimulationFeature.RELEASES);
+    // Operations have their own node that stays dead, and need short time-outs to replace it.
+    add(
+        traits,
+        random.happens(0.4),
+        random.happens(0.6) ? SimulationFeature.OPERATIONS : SimulationFeature.ENDLESS);
+    int steps = 1_500 + 1_200 * traits.size();
+    add(traits, random.happens(0.4), SimulationFeature.COMPACTION);
+    add(traits, random.happens(0.15), SimulationFeature.ARCHIVE);
+    add(traits, random.happens(0.2), SimulationFeature.ARCHIVE, SimulationFeature.BACKUP);
+    add(traits, random.happens(0.8), SimulationFeature.ODD);
+    add(traits, random.happens(0.1), SimulationFeature.UNCLEAN);
+    add(traits, random.happens(0.1), SimulationFeature.AIMED);
+    Rates rates =
+        random.oneOf(List.of(Rates.USUAL, Rates.USUAL, Rates.HIGH, Rates.LOSSY, Rates.CRASHY));
+    add(traits, random.happens(0.15), SimulationFeature.SECOND_CLUSTER);
+    add(
+        traits,
+        traits.contains(SimulationFeature.OPERATIONS) && random.happens(0.3),
+        SimulationFeature.GROWTH);
+    return new WorkloadAndFaultMix(steps, 20, rates, traits);
+  }
+
+  private static void add(
+      Set<SimulationFeature> traits, boolean isDrawn, SimulationFeature... more) {
+    if (isDrawn) {
+      traits.addAll(List.of(more));
+    }
+  }
+
+  private static boolean hasMachines(Set<SimulationFeature> traits) {
+    return traits.contains(SimulationFeature.MACHINES)
+        || traits.contains(SimulationFeature.TRANSFERS);
+  }
+
+  boolean hasMachines() {
+    return hasMachines(traits);
+  }
+
+  public boolean has(SimulationFeature trait) {
+    return traits.contains(trait);
+  }
+
+  /** Whether a log can serve other batches than were written to it, or serve them from a store. */
+  public boolean rewritesLogs() {
+    return has(SimulationFeature.COMPACTION)
+        || has(SimulationFeature.ARCHIVE)
+        || hasMachines()
+        || has(SimulationFeature.JOURNAL);
+  }
+
+  /**
+   * Tiny limits make short logs take all paths. On a disk that stays slow, they would take hours.
+   */
+  public boolean hasTinyLimits() {
+    return !has(SimulationFeature.ENDLESS);
+  }
+}

@@ -1,0 +1,237 @@
+package io.tidemark.simulation.scenario;
+
+import static io.tidemark.simulation.scenario.TransactionScenario.GROUP;
+import static io.tidemark.simulation.scenario.TransactionScenario.TIMEOUT_MS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupRequest.CommitInTransaction;
+import io.tidemark.internal.protocol.replica.CoordinatorRequest;
+import io.tidemark.internal.protocol.replica.TransactionRequest.EndTransaction;
+import io.tidemark.internal.protocol.replica.TransactionRequest.InitProducer;
+import io.tidemark.internal.protocol.replica.TransactionResponse;
+import io.tidemark.simulation.SimulatedCoordinatorRuntime;
+import io.tidemark.simulation.SimulatedNode;
+import io.tidemark.simulation.mutant.Mutant;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The scenarios of docs/internals/protocol.md for the coordinators' part in transactions. */
+class CoordinatedTransactionsTest {
+
+  private TransactionScenario s;
+  private TransactionalProducer a;
+
+  @BeforeEach
+  void aHasAnOpenTransactionInPartitionZero() {
+    s = new TransactionScenario(Mutant.NONE);
+    a = s.init("a");
+    s.write(a, 0, "a1");
+  }
+
+  @Test
+  void t01_a_commit_shows_the_records_of_three_partitions() {
+    s.write(a, 1, "a2");
+    s.write(a, 2, "a3");
+    assertEquals("", s.read(0) + s.read(1) + s.read(2));
+
+    s.commit(a);
+
+    assertEquals("a1a2a3", s.read(0) + s.read(1) + s.read(2));
+  }
+
+  @Test
+  void t02_an_abort_hides_records_and_offsets() {
+    s.write(a, 1, "a2");
+    s.ask(s.plain(-1, "plain"));
+    s.ask(new CommitInTransaction(s.offset(GROUP, "", 0, 7), a));
+
+    s.abort(a);
+
+    assertEquals("plain", s.read(0) + s.read(1));
+    assertEquals(List.of(), s.committedOffsets());
+  }
+
+  @Test
+  void t08_the_next_coordinator_completes_a_prepared_commit_however_late() {
+    s.write(a, 1, "a2");
+    s.holdMarkers();
+    s.commit(a);
+    s.sim.wallClockJumpMs = 2 * TIMEOUT_MS;
+    s.settle();
+
+    s.failOver(s.coordinator(TopicName.TRANSACTIONS));
+
+    assertEquals("a1a2", s.read(0) + s.read(1));
+  }
+
+  @Test
+  void t09_a_second_instance_fences_the_first_and_the_error_identifies_it() {
+    TransactionalProducer second = s.init("a");
+    s.write(second, 0, "second");
+    s.commit(second);
+
+    var fenced = (TransactionResponse.Failed) s.ask(new EndTransaction(a, true));
+
+    assertEquals(ErrorCode.PRODUCER_FENCED, fenced.error());
+    assertTrue(
+        fenced.message().startsWith("the test took over the transactional id 'a' at 1970-"),
+        fenced.message());
+    assertEquals(
+        ErrorCode.PRODUCER_FENCED,
+        s.ask(new InitProducer(a, 1_000, new UUID(1, 1), "first")).error());
+    assertEquals("second", s.read(0));
+  }
+
+  @Test
+  void t11_a_transaction_times_out_and_its_producer_continues() {
+    s.ask(s.plain(-1, "plain"));
+    s.failOver(s.coordinator(TopicName.TRANSACTIONS));
+
+    s.sim.wallClockJumpMs = TIMEOUT_MS;
+
+    assertEquals("plain", s.read(0));
+    assertEquals(ErrorCode.TRANSACTION_ABORTABLE, s.ask(new EndTransaction(a, true)).error());
+    s.write(s.abort(a), 0, "a2");
+  }
+
+  @Test
+  void t12_a_new_member_gets_a_partition_when_its_pending_offset_is_decided() {
+    long version = s.join("first").version();
+    assertEquals(
+        ErrorCode.NONE,
+        s.ask(new CommitInTransaction(s.offset(GROUP, "first", version, 7), a)).error());
+    s.ask(new GroupRequest.Leave(GROUP, "first"));
+
+    assertEquals(2, s.join("second").partitions().size());
+    assertEquals(
+        ErrorCode.UNKNOWN_MEMBER_ID,
+        s.ask(new CommitInTransaction(s.offset(GROUP, "first", version, 9), a)).error());
+    s.commit(a);
+    s.settle();
+    assertEquals(7, s.join("second").partitions().get(0).offset());
+  }
+
+  @Test
+  void t18_a_repeated_end_gets_the_same_answer_from_the_next_coordinator() {
+    TransactionalProducer next = s.commit(a);
+
+    s.failOver(s.coordinator(TopicName.TRANSACTIONS));
+
+    assertEquals(next, s.commit(a));
+    assertEquals(ErrorCode.INVALID_TXN_STATE, s.ask(new EndTransaction(a, false)).error());
+  }
+
+  @Test
+  void t19_the_last_epoch_ends_with_a_new_producer_id() {
+    a = s.init("a");
+    SimulatedCoordinatorRuntime coordinator =
+        s.coordinator(TopicName.TRANSACTIONS).broker().coordinators;
+    for (int epoch = a.epoch(); epoch < 32_765; epoch++) {
+      var bump =
+          new InitProducer(
+              new TransactionalProducer("a", a.producerId(), (short) epoch, false),
+              1_000,
+              new UUID(1, 1),
+              "");
+      coordinator.take(new CoordinatorRequest(null, bump), answer -> {});
+      if (epoch % 40 == 0) {
+        s.stateOf("a");
+      }
+    }
+    a = s.init("a");
+    assertEquals(32_766, a.epoch());
+    s.write(a, 0, "last");
+
+    TransactionalProducer next = s.commit(a);
+
+    assertEquals(0, next.epoch());
+    assertNotEquals(a.producerId(), next.producerId());
+    s.failOver(s.coordinator(TopicName.TRANSACTIONS));
+    assertEquals(next, s.commit(a));
+    s.write(next, 0, "first");
+    s.commit(next);
+    assertEquals("last first", s.read(0));
+  }
+
+  @Test
+  void t20_a_copier_that_is_killed_after_each_step_copies_each_record_once() {
+    for (int steps : List.of(1, 2, 3, 2, 1, 3, 3)) {
+      a = s.init("a");
+      long next = s.committedOffsets().stream().findFirst().orElse(0L);
+      s.write(a, 1, "copy" + next);
+      if (steps >= 2) {
+        s.ask(new CommitInTransaction(s.offset(GROUP, "", 0, next + 1), a));
+      }
+      if (steps >= 3) {
+        s.commit(a);
+      }
+    }
+
+    assertEquals("copy0 copy1 copy2", s.read(1));
+  }
+
+  @Test
+  void t25_a_late_end_does_not_end_the_next_transaction() {
+    s.write(s.commit(a), 0, "a2");
+
+    assertEquals(ErrorCode.PRODUCER_FENCED, s.ask(new EndTransaction(a, true)).error());
+    assertEquals("a1", s.read(0));
+  }
+
+  @Test
+  void t26_pending_offsets_survive_a_rewrite_and_a_failover() {
+    s.ask(new CommitInTransaction(s.offset(GROUP, "", 0, 7), a));
+    for (int i = 0; i < 100; i++) {
+      s.ask(s.offset("other", "", 0, i));
+    }
+    SimulatedNode coordinator = s.coordinator(TopicName.GROUPS);
+    assertTrue(
+        coordinator.log(s.sim.transactions.first(TopicName.GROUPS)).state().startOffset() > 10);
+
+    s.failOver(coordinator);
+
+    assertEquals(List.of(), s.committedOffsets());
+    s.commit(a);
+    assertEquals(List.of(7L), s.committedOffsets());
+  }
+
+  @Test
+  void a_later_commit_outside_of_the_transaction_wins() {
+    s.ask(new CommitInTransaction(s.offset(GROUP, "", 0, 7), a));
+    s.ask(s.offset(GROUP, "", 0, 3));
+    s.failOver(s.coordinator(TopicName.GROUPS));
+
+    s.commit(a);
+
+    assertEquals(List.of(3L), s.committedOffsets());
+  }
+
+  @Test
+  void an_id_is_forgotten_after_seven_days() {
+    a = s.commit(a);
+    s.settle();
+
+    s.sim.wallClockJumpMs = Duration.ofDays(7).toMillis();
+    s.settle();
+
+    assertEquals(
+        ErrorCode.INVALID_PRODUCER_ID_MAPPING, s.ask(new EndTransaction(a, false)).error());
+    assertNotEquals(a.producerId(), s.init("a").producerId());
+  }
+
+  @Test
+  void a_timeout_above_fifteen_minutes_is_refused() {
+    assertEquals(
+        ErrorCode.INVALID_TRANSACTION_TIMEOUT,
+        s.ask(new InitProducer(a, 900_001, new UUID(1, 1), "")).error());
+  }
+}

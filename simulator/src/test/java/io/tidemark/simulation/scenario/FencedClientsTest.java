@@ -1,0 +1,119 @@
+package io.tidemark.simulation.scenario;
+
+import static io.tidemark.simulation.scenario.TransactionScenario.GROUP;
+import static io.tidemark.simulation.scenario.TransactionScenario.TIMEOUT_MS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.NodeTag;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.group.GroupRequest.CommitInTransaction;
+import io.tidemark.internal.protocol.replica.TransactionRequest.EndTransaction;
+import io.tidemark.internal.protocol.replica.TransactionRequest.InitProducer;
+import io.tidemark.internal.protocol.replica.TransactionResponse.Accepted;
+import io.tidemark.simulation.mutant.Mutant;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Sessions and transactions last a minute here, so no time-out helps. */
+class FencedClientsTest {
+  private final TransactionScenario s = new TransactionScenario(Mutant.NONE);
+
+  private RegisteredBroker broker(int node) {
+    return s.sim.invariants.image().brokers().get(node);
+  }
+
+  private UUID instanceOn(int node) {
+    return NodeTag.of(broker(node).address()).mark(s.sim.random.uuid());
+  }
+
+  private TransactionalProducer producerOn(int node) {
+    var unknown = new TransactionalProducer("on-" + node, -1, (short) -1, false);
+    var given = (Accepted) s.ask(new InitProducer(unknown, TIMEOUT_MS, instanceOn(node), "test"));
+    return new TransactionalProducer(
+        "on-" + node, given.producerId(), given.producerEpoch(), false);
+  }
+
+  private ErrorCode commit(TransactionalProducer producer, String member, long version) {
+    return s.ask(new CommitInTransaction(s.offset(GROUP, member, version, 7), producer)).error();
+  }
+
+  private void fence(int node) {
+    s.sim.node(node).crash();
+    s.until(() -> broker(node).fenced());
+    s.pass(500);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3})
+  void the_member_and_the_transaction_of_a_fenced_node_block_nobody(int node) {
+    String member = instanceOn(node).toString();
+    TransactionalProducer dead = producerOn(node);
+    TransactionalProducer living = producerOn(node % 3 + 1);
+    s.write(dead, 0, "dead");
+    s.write(living, 0, "living");
+    assertEquals(ErrorCode.NONE, commit(dead, member, s.join(member).version()));
+
+    fence(node);
+
+    assertEquals(3, s.join("other").partitions().size());
+    s.commit(living);
+    assertEquals("living", s.read(0));
+    assertEquals(List.of(), s.committedOffsets());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3})
+  void clients_that_outlive_the_fencing_commit_nothing_old_and_then_work_undisturbed(int node) {
+    String member = instanceOn(node).toString();
+    TransactionalProducer producer = producerOn(node);
+    long before = s.join(member).version();
+    s.write(producer, 0, "old");
+
+    fence(node);
+
+    assertEquals(
+        ErrorCode.TRANSACTION_ABORTABLE, s.ask(new EndTransaction(producer, true)).error());
+    producer = s.abort(producer);
+    long after = s.join(member).version();
+    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, commit(producer, member, before));
+    s.write(producer, 0, "new");
+    s.settle();
+    assertEquals(ErrorCode.NONE, commit(producer, member, after));
+    s.commit(producer);
+    assertEquals("new", s.read(0));
+  }
+
+  @Test
+  void a_late_write_of_a_fenced_node_leaves_no_open_transaction() {
+    TransactionalProducer dead = producerOn(1);
+    fence(1);
+
+    s.ask(s.request(dead, 0, 0, "late"));
+    s.ask(s.plain(-1, "plain"));
+
+    assertEquals("plain", s.read(0));
+  }
+
+  @Test
+  void a_decided_commit_and_the_members_of_other_nodes_stay() {
+    int node = s.coordinator(TopicName.GROUPS).id;
+    s.join(instanceOn(node % 3 + 1).toString());
+    TransactionalProducer producer = producerOn(node);
+    s.write(producer, 0, "decided");
+    s.holdMarkers();
+    s.commit(producer);
+
+    fence(node);
+    s.release();
+
+    assertEquals("decided", s.read(0));
+    assertTrue(s.join("other").partitions().isEmpty());
+  }
+}

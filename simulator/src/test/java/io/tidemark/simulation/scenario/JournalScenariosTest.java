@@ -1,0 +1,486 @@
+package io.tidemark.simulation.scenario;
+
+import static io.tidemark.simulation.Simulation.MS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.CompactRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.simulation.JournalTailReader;
+import io.tidemark.simulation.SimulatedEntities;
+import io.tidemark.simulation.SimulatedNode;
+import io.tidemark.simulation.Simulation;
+import io.tidemark.simulation.engine.CoverageCounters;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.mutant.Mutant;
+import io.tidemark.simulation.plan.SimulationProfile;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The scenarios of docs/internals/protocol.md for the journal, on three simulated nodes with the
+ * real cleaner. The users check each result against the committed log.
+ */
+class JournalScenariosTest {
+  private static final String ID = "a";
+  private static final StreamId EVENTS = StreamId.Kind.EVENTS.of(ID);
+
+  private Simulation sim;
+  private SimulatedEntities user;
+  private SimulatedEntities other;
+  private PartitionId partition;
+
+  /** The entity has the events 1 to 3, in one atomic write. */
+  private void start(Mutant mutant) {
+    sim =
+        new Simulation(
+            new Simulation.Setup(
+                1, SimulationProfile.SCRIPTED_JOURNAL, mutant, Simulation.FaultFilter.ALL, null),
+            new CoverageCounters());
+    sim.nodes().forEach(SimulatedNode::start);
+    sim.clients.start();
+    partition = sim.journal.partition(0);
+    user = sim.journal.newUser('a', -1);
+    other = sim.journal.newUser('b', -1);
+    await(user.write(ID, 0, 3));
+    await(other.write("b", 0, 1));
+    pass(2_000);
+  }
+
+  private void run(Runnable scenario) {
+    start(Mutant.NONE);
+    scenario.run();
+    comeToRest();
+  }
+
+  /** The scenario passes, but not with the mutant. */
+  private void run(Mutant mutant, Runnable scenario) {
+    run(scenario);
+    assertThrows(
+        InvariantViolation.class,
+        () -> {
+          start(mutant);
+          scenario.run();
+          comeToRest();
+        });
+  }
+
+  private void comeToRest() {
+    dropHeld();
+    sim.nodes().stream().filter(it -> !it.isUp()).forEach(SimulatedNode::start);
+    pass(5_000);
+    sim.journal.atRest();
+    sim.journal.probe();
+  }
+
+  private <T> T await(CompletableFuture<T> call) {
+    return sim.journal.succeed(call);
+  }
+
+  private ErrorCode errorOf(CompletableFuture<?> call) {
+    CompletableFuture<ErrorCode> error =
+        call.handle((done, failure) -> SimulatedEntities.errorOf(failure));
+    return await(error);
+  }
+
+  private void pass(long millis) {
+    long end = sim.now + millis * MS;
+    sim.journal.until(() -> sim.now >= end);
+  }
+
+  private SimulatedNode leader() {
+    return sim.node(sim.invariants.image().partition(partition).leader());
+  }
+
+  private SimulatedNode follower() {
+    return sim.node(leader().id % 3 + 1);
+  }
+
+  private long committed() {
+    return sim.journal.history(EVENTS).last(EVENTS).head().number();
+  }
+
+  private void dropHeld() {
+    sim.network.held.clear();
+    sim.network.release();
+  }
+
+  private void clean(SimulatedNode node) {
+    pass(1_200);
+    List<ReplicaResponse> done = new ArrayList<>();
+    sim.askReplica(0, node.id, new CompactRequest(partition, -1), done::add);
+    sim.journal.until(() -> !done.isEmpty());
+    assertEquals(ErrorCode.NONE, done.get(0).error());
+  }
+
+  private void restart(SimulatedNode node) {
+    node.crash();
+    node.start();
+    pass(3_000);
+  }
+
+  private void writeUpTo(long last) {
+    for (long highest = committed(); highest < last; highest++) {
+      await(user.write(ID, highest, 1));
+    }
+  }
+
+  private void twoIncarnationsWriteTheSameNumber() {
+    CompletableFuture<Long> one = user.write(ID, 3, 1);
+    CompletableFuture<Long> two = other.write(ID, 3, 1);
+
+    List<ErrorCode> errors = Arrays.asList(errorOf(one), errorOf(two));
+
+    assertEquals(4, committed());
+    assertEquals(1, Collections.frequency(errors, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER));
+  }
+
+  @Test
+  void j01_only_one_of_two_incarnations_writes_a_number() {
+    run(Mutant.STALE_WRITER_ACCEPTED, this::twoIncarnationsWriteTheSameNumber);
+  }
+
+  private void holdCommandsOfUser() {
+    sim.network.hold(
+        it ->
+            it instanceof SessionRequest call
+                && call.kind() == SessionRequest.Kind.COMMANDS
+                && call.secret() == 'a');
+  }
+
+  @Test
+  void j02_a_write_that_has_timed_out_in_the_network_does_not_land_after_a_recovery_elsewhere() {
+    run(
+        Mutant.RECOVERY_ONLY_READS,
+        () -> {
+          await(user.recover(ID));
+          holdCommandsOfUser();
+          user.port.timeoutNanos = 300 * MS;
+          assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.write(ID, 3, 1)));
+          assertEquals(3, await(other.recover(ID)));
+
+          sim.network.release();
+          pass(500);
+
+          await(other.write(ID, 3, 1));
+        });
+  }
+
+  @Test
+  void j02_a_recovery_waits_for_a_write_that_has_timed_out_in_the_leaders_log() {
+    run(
+        () -> {
+          await(user.recover(ID));
+          sim.network.hold(FetchResponse.class::isInstance);
+          user.port.timeoutNanos = 100 * MS;
+          assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.write(ID, 3, 1)));
+          CompletableFuture<Long> recovery = other.recover(ID);
+          pass(50);
+
+          sim.network.release();
+
+          assertEquals(4, await(recovery));
+        });
+  }
+
+  @Test
+  void a_write_that_misses_its_deadline_is_sent_again_while_its_caller_waits() {
+    run(
+        () -> {
+          await(user.recover(ID));
+          holdCommandsOfUser();
+          user.port.timeoutNanos = 1_200 * MS;
+          CompletableFuture<Long> write = user.write(ID, 3, 1);
+          pass(1_050);
+
+          sim.network.release();
+
+          assertEquals(4, await(write));
+          assertEquals(1, user.port.missedDeadlines);
+        });
+  }
+
+  private void assertRefused(CompletableFuture<?> call) {
+    assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, errorOf(call));
+  }
+
+  @Test
+  void a_gap_is_accepted_unless_another_writer_has_written_into_it() {
+    run(
+        () -> {
+          await(user.reject(ID, 3));
+          await(user.write(ID, 4, 1));
+          await(user.reject(ID, 5));
+          await(other.write(ID, 5, 1));
+          assertRefused(user.write(ID, 6, 1));
+
+          await(user.recover(ID, 10));
+          await(other.recover(ID, 20));
+          await(user.write(ID, 10, 1));
+          assertRefused(other.write(ID, 20, 1));
+        });
+  }
+
+  @Test
+  void an_entity_that_outlives_its_purge_stores_nothing_even_when_its_numbers_fit_again() {
+    run(
+        () -> {
+          await(other.purge(ID));
+          assertRefused(other.save(ID, 3, 300));
+          await(other.recover(ID, 3));
+          assertRefused(other.write(ID, 3, 1));
+          await(other.write(ID, 0, 3));
+          restart(leader());
+
+          assertRefused(user.write(ID, 3, 1));
+          assertRefused(user.save(ID, 3, 0));
+          assertRefused(user.delete(ID, 3));
+          await(other.save(ID, 3, 0));
+        });
+  }
+
+  @Test
+  void a_large_write_counts_only_as_a_whole_and_outlasts_a_deletion_between_its_parts() {
+    run(
+        () -> {
+          long before = sim.journal.history(EVENTS).last(EVENTS).from();
+          user.padding = 500;
+          CompletableFuture<Long> write = user.write(ID, 3, 2);
+          sim.journal.until(() -> sim.journal.history(EVENTS).last(EVENTS).from() > before);
+          holdCommandsOfUser();
+          assertEquals(3, await(other.recover(ID)));
+          await(other.delete(ID, 3));
+          leader().crash();
+          dropHeld();
+
+          await(write);
+          await(other.delete(ID, 4));
+          clean(leader());
+
+          assertEquals(5, await(other.recover(ID)));
+        });
+  }
+
+  @Test
+  void j03_a_write_succeeds_once_when_its_reply_is_lost_and_the_leader_dies() {
+    run(
+        () -> {
+          sim.network.hold(SessionResponse.class::isInstance);
+          CompletableFuture<Long> write = user.write(ID, 3, 2);
+          sim.journal.until(() -> committed() == 5);
+
+          leader().crash();
+          dropHeld();
+
+          assertEquals(5, await(write));
+          assertEquals(5, await(other.recover(ID)));
+        });
+  }
+
+  @Test
+  void j04_wiped_replicas_know_the_highest_number_of_an_entity_without_events() {
+    run(
+        Mutant.HIGHEST_CLEANED,
+        () -> {
+          await(user.delete(ID, 3));
+          sim.nodes().forEach(this::clean);
+          for (SimulatedNode node : sim.nodes()) {
+            node.crash();
+            node.remove(partition);
+            node.start();
+            pass(5_000);
+          }
+
+          assertEquals(3, await(other.recover(ID)));
+        });
+  }
+
+  @Test
+  void j05_a_deletion_that_ends_inside_an_atomic_write_keeps_its_rest() {
+    run(
+        Mutant.KEEP_FROM_INSIDE_WRITE,
+        () -> {
+          await(user.delete(ID, 2));
+          sim.nodes().forEach(this::clean);
+
+          assertEquals(3, await(other.recover(ID)));
+        });
+  }
+
+  @Test
+  void j07_a_walk_starts_again_when_the_cleaner_has_removed_its_next_record() {
+    run(
+        () -> {
+          sim.journal.pageBytes = 0;
+          writeUpTo(8);
+          AtomicInteger pages = new AtomicInteger();
+          other.port.beforeRead =
+              walk -> {
+                if (pages.incrementAndGet() == 2) {
+                  await(user.delete(ID, 7));
+                  sim.nodes().forEach(this::clean);
+                }
+              };
+
+          assertEquals(8, await(other.recover(ID)));
+
+          assertTrue(pages.get() >= 4, "it has not started again");
+        });
+  }
+
+  @Test
+  void a_replay_does_not_continue_in_the_history_after_a_purge() {
+    run(
+        () -> {
+          sim.journal.pageBytes = 0;
+          writeUpTo(8);
+          other.port.beforeRead =
+              walk -> {
+                boolean readsForwards = walk.maxBytes() == Integer.MAX_VALUE;
+                if (readsForwards) {
+                  other.port.beforeRead = later -> {};
+                  await(user.purge(ID));
+                  writeUpTo(8);
+                  sim.nodes().forEach(this::clean);
+                }
+              };
+
+          assertEquals(ErrorCode.INVALID_REQUEST, errorOf(other.recover(ID)));
+        });
+  }
+
+  @Test
+  void an_entity_recovers_although_each_page_comes_after_its_request_was_repeated() {
+    run(
+        Mutant.NEW_ID_FOR_EACH_ATTEMPT,
+        () -> {
+          other.port.timeoutNanos = 3_000 * MS;
+          var recovery = other.recover(ID);
+          while (!recovery.isDone()) {
+            List<Runnable> late = List.copyOf(sim.network.held);
+            sim.network.held.clear();
+            sim.network.hold(ReadStreamResponse.class::isInstance);
+            pass(300);
+            sim.network.hold(it -> false);
+            late.forEach(Runnable::run);
+          }
+
+          assertEquals(3, await(recovery));
+        });
+  }
+
+  @Test
+  void j08_a_snapshot_counts_only_with_its_last_part_also_across_a_fail_over() {
+    StreamId snapshots = StreamId.Kind.SNAPSHOTS.of(ID);
+    run(
+        Mutant.HALF_SNAPSHOT_LOADED,
+        () -> {
+          CompletableFuture<Void> saved = user.save(ID, 3, 1_000);
+          sim.journal.until(() -> sim.journal.history(snapshots).last(snapshots).from() >= 0);
+          sim.network.hold(it -> it instanceof SessionRequest call && call.secret() == 'a');
+          leader().crash();
+
+          assertEquals("", await(other.snapshot(ID)));
+          dropHeld();
+          await(saved);
+          assertEquals("<a4>", await(other.snapshot(ID)));
+        });
+  }
+
+  @Test
+  void a_snapshot_that_lands_late_does_not_hide_a_newer_one() {
+    run(
+        () -> {
+          await(user.save(ID, 3, 0));
+          await(other.save(ID, 1, 300));
+
+          assertEquals("<a4>", await(other.snapshot(ID)));
+        });
+  }
+
+  @Test
+  void j10_the_cleaner_keeps_deleted_events_for_a_stopped_outbox_also_after_restarts() {
+    run(
+        Mutant.CLEANER_PASSES_OUTBOX,
+        () -> {
+          JournalTailReader outbox = new JournalTailReader(sim);
+          await(outbox.hold());
+          writeUpTo(6);
+          await(user.delete(ID, 6));
+          sim.nodes().forEach(this::clean);
+          sim.nodes().forEach(this::restart);
+          sim.nodes().forEach(this::clean);
+
+          outbox.read();
+          sim.journal.until(outbox::hasReadAll);
+        });
+  }
+
+  @Test
+  void a_full_disk_refuses_writes_with_the_entitys_name_but_not_recoveries_or_deletions() {
+    run(
+        () -> {
+          sim.journal.diskFull = "Disk full: 0 bytes free";
+          CompletableFuture<Long> write = user.write(ID, 3, 1);
+
+          assertEquals(ErrorCode.DISK_FULL, errorOf(write));
+          assertEquals(
+              "Entity a: nothing was written. Disk full: 0 bytes free",
+              write.handle((done, failure) -> failure.getCause().getMessage()).join());
+          assertEquals(3, await(user.recover(ID)));
+          await(user.delete(ID, 3));
+          await(user.purge("b"));
+          sim.journal.diskFull = null;
+        });
+  }
+
+  private byte[] awaitCheckpoint(SimulatedNode node) {
+    writeUpTo(40);
+    pass(1_000);
+    return Objects.requireNonNull(sim.journal.checkpoints.get(node.log(partition)));
+  }
+
+  @Test
+  void j11_a_replica_with_a_damaged_checkpoint_reads_its_log() {
+    run(
+        () -> {
+          SimulatedNode node = follower();
+          awaitCheckpoint(node)[50] ^= 1;
+
+          restart(node);
+        });
+  }
+
+  @Test
+  void j11_a_checkpoint_that_is_older_than_a_removed_tombstone_is_not_used() {
+    run(
+        Mutant.OLD_CHECKPOINT_BELIEVED,
+        () -> {
+          SimulatedNode node = follower();
+          byte[] old = awaitCheckpoint(node);
+          await(user.purge(ID));
+          for (int i = 0; i < 3; i++) {
+            clean(node);
+          }
+          assertTrue(node.log(partition).state().cleaning().range().tombstonesRemovedBelow() > 0);
+
+          node.crash();
+          sim.journal.checkpoints.put(node.log(partition), old);
+          node.start();
+        });
+  }
+}

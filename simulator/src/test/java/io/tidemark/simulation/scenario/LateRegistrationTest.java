@@ -1,0 +1,47 @@
+package io.tidemark.simulation.scenario;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.tidemark.simulation.LinkFaults.Episode;
+import io.tidemark.simulation.SimulatedNode;
+import io.tidemark.simulation.Simulation;
+import io.tidemark.simulation.engine.CoverageCounters;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.mutant.Mutant;
+import io.tidemark.simulation.plan.SimulationProfile;
+import org.junit.jupiter.api.Test;
+
+/**
+ * A dead process's late registration once replaced its successor. The others took over from the
+ * successor, which registered again and got a lease.
+ */
+class LateRegistrationTest {
+  /** Its cluster has several nodes. */
+  private static final long SEED = 1;
+
+  private static void registerLate(Mutant mutant) {
+    var setup =
+        new Simulation.Setup(
+            SEED, SimulationProfile.LINKS, mutant, Simulation.FaultFilter.ALL, null);
+    Simulation sim = new Simulation(setup, new CoverageCounters());
+    sim.nodes().forEach(SimulatedNode::start);
+    sim.links.strike(Episode.LATE_REGISTRATION, new SeededRandom(1));
+  }
+
+  @Test
+  void the_successor_keeps_its_lease() {
+    assertDoesNotThrow(() -> registerLate(Mutant.NONE));
+  }
+
+  @Test
+  void the_successor_loses_its_lease_if_the_controller_accepts_the_request() {
+    InvariantViolation found =
+        assertThrows(
+            InvariantViolation.class, () -> registerLate(Mutant.LATE_REGISTRATION_ACCEPTED));
+
+    assertEquals("16b", found.invariant());
+  }
+}

@@ -1,0 +1,871 @@
+package io.tidemark.simulation.scenario;
+
+import static io.tidemark.simulation.Simulation.MS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.replica.CompactRequest;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ReadStreamRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.machine.internal.core.MachinesStatus;
+import io.tidemark.machine.internal.core.model.MachineSettings;
+import io.tidemark.simulation.CheckedMachineClient;
+import io.tidemark.simulation.CheckedMachineClient.Call;
+import io.tidemark.simulation.MachineChecker;
+import io.tidemark.simulation.SimulatedNode;
+import io.tidemark.simulation.SimulatedStandby;
+import io.tidemark.simulation.SimulatedWallClocks;
+import io.tidemark.simulation.Simulation;
+import io.tidemark.simulation.engine.CoverageCounters;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.model.CommandRecordingMachine;
+import io.tidemark.simulation.mutant.MachineMutants;
+import io.tidemark.simulation.mutant.Mutant;
+import io.tidemark.simulation.plan.SimulationProfile;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * The scenarios of docs/internals/protocol.md for machines, on three simulated nodes with the real
+ * cleaner. The callers check each result against the committed log.
+ */
+class MachineScenariosTest {
+  private static final String ID = "m0";
+
+  private Simulation sim;
+  private CheckedMachineClient caller;
+  private PartitionId partition;
+
+  private void start(Mutant mutant, Consumer<MachineChecker> settings) {
+    sim =
+        new Simulation(
+            new Simulation.Setup(
+                1, SimulationProfile.SCRIPTED_MACHINES, mutant, Simulation.FaultFilter.ALL, null),
+            new CoverageCounters());
+    settings.accept(sim.machines);
+    sim.nodes().forEach(SimulatedNode::start);
+    sim.clients.start();
+    partition = sim.machines.partition(0);
+    caller = sim.machines.newCaller('a', -1);
+    await(caller.command(ID, "add", ""));
+    pass(2_000);
+  }
+
+  private void start() {
+    start(Mutant.NONE, machines -> {});
+  }
+
+  private Call await(Call call) {
+    sim.machines.until(call::hasEnded);
+    return call;
+  }
+
+  private void pass(long millis) {
+    long end = sim.now + millis * MS;
+    sim.machines.until(() -> sim.now >= end);
+  }
+
+  private PartitionState state() {
+    return sim.invariants.image().partition(partition);
+  }
+
+  private SimulatedNode leader() {
+    return sim.node(state().leader());
+  }
+
+  private SimulatedNode follower() {
+    return sim.node(
+        state().replicas().stream().filter(it -> it != state().leader()).findFirst().orElseThrow());
+  }
+
+  private String committed() {
+    return sim.machines.history(ID).stateOf(ID);
+  }
+
+  private MachinesStatus statusOn(SimulatedNode node) {
+    return (MachinesStatus) node.broker().standby(partition).status.state();
+  }
+
+  private void addMany(CheckedMachineClient by, int count) {
+    for (int i = 0; i < count; i++) {
+      await(by.command(ID, "add", ""));
+    }
+  }
+
+  /** The replicas go on, but their standbys get no more than the answer to their last fetch. */
+  private void holdStandbysBack() {
+    sim.network.hold(it -> it instanceof FetchRequest fetch && !fetch.isFromReplica());
+  }
+
+  private void loseReplies() {
+    sim.network.hold(SessionResponse.class::isInstance);
+  }
+
+  /** Waits for replies that are on their way, so that they are lost, too. */
+  private void dropHeld() {
+    pass(20);
+    sim.network.held.clear();
+    sim.network.release();
+  }
+
+  private void clean(SimulatedNode node) {
+    pass(1_200);
+    List<ReplicaResponse> done = new ArrayList<>();
+    sim.askReplica(0, node.id, new CompactRequest(partition, -1), done::add);
+    sim.machines.until(() -> !done.isEmpty());
+    assertEquals(ErrorCode.NONE, done.get(0).error());
+  }
+
+  private void restart(SimulatedNode node) {
+    node.crash();
+    node.start();
+    pass(3_000);
+  }
+
+  /** Each node loads its machines again from a cleaned log, and each one loses the leadership. */
+  private void cleanAndRestartAll() {
+    sim.nodes().forEach(this::clean);
+    sim.nodes().forEach(this::restart);
+  }
+
+  private void assertCaught(Mutant mutant, Consumer<Mutant> scenario) {
+    scenario.accept(Mutant.NONE);
+    sim.machines.atRest();
+    sim.machines.probe();
+    assertThrows(
+        InvariantViolation.class,
+        () -> {
+          scenario.accept(mutant);
+          sim.machines.atRest();
+          sim.machines.probe();
+        });
+    sim = null;
+  }
+
+  @AfterEach
+  void allReplicasAgree() {
+    if (sim != null) {
+      dropHeld();
+      sim.nodes().stream().filter(it -> !it.isUp()).forEach(SimulatedNode::start);
+      pass(5_000);
+      sim.machines.atRest();
+      sim.machines.probe();
+    }
+  }
+
+  @Test
+  void a_position_and_a_session_from_a_lost_future_hold_nothing_up() {
+    start();
+    for (Kind kind : List.of(Kind.READ, Kind.READ_LOCAL, Kind.WATCH)) {
+      assertEquals(committed(), await(caller.readAt(kind, ID, 1_000)).reply, kind.name());
+    }
+
+    List<ReplicaResponse> answers = new ArrayList<>();
+    SessionRequest lost =
+        new SessionRequest(partition, Kind.COMMANDS, 1_000, 1, 0, 0, LengthPrefixedList.NONE);
+    sim.askReplica(0, leader().id, lost, answers::add);
+    sim.machines.until(() -> !answers.isEmpty());
+    assertEquals(ErrorCode.SESSION_ENDED, answers.get(0).error());
+  }
+
+  @Test
+  void m01_a_command_runs_once_when_its_reply_is_lost_and_the_leader_dies() {
+    start();
+    loseReplies();
+    Call call = caller.command(ID, "add", "");
+    sim.machines.until(() -> committed().equals("a1,a2,"));
+
+    leader().crash();
+    dropHeld();
+
+    assertEquals("a1,a2,", await(call).reply);
+    assertEquals("a1,a2,a3,", await(caller.command(ID, "add", "")).reply);
+  }
+
+  @Test
+  void m02_lost_replies_outlast_a_snapshot_a_cleaning_and_a_restart_of_each_node() {
+    assertCaught(
+        Mutant.REPLIES_COMPACTED,
+        mutant -> {
+          start(mutant, machines -> {});
+          loseReplies();
+          Call first = caller.command(ID, "add", "");
+          Call second = caller.command(ID, "add", "");
+          sim.machines.until(() -> committed().equals("a1,a2,a3,"));
+          caller.pausedUntil = Long.MAX_VALUE;
+          dropHeld();
+          addMany(sim.machines.newCaller('b', -1), 10);
+          assertTrue(statusOn(leader()).snapshots() > 0);
+
+          cleanAndRestartAll();
+          caller.pausedUntil = 0;
+
+          assertEquals("a1,a2,", await(first).reply);
+          assertEquals("a1,a2,a3,", await(second).reply);
+        });
+  }
+
+  @Test
+  void an_append_is_not_written_before_an_earlier_one_that_was_refused() {
+    assertCaught(
+        Mutant.APPEND_AT_ANY_OFFSET,
+        mutant -> {
+          start(
+              mutant,
+              machines -> {
+                machines.settings = MachineSettings.DEFAULT;
+                sim.network.slow(1, 2, 10 * MS);
+                sim.network.slow(1, 3, 10 * MS);
+              });
+          sim.network.hold(ProduceRequest.class::isInstance);
+          List<Call> calls = new ArrayList<>();
+          while (calls.size() < 3) {
+            calls.add(caller.command(ID, "add", ""));
+            sim.machines.until(() -> sim.network.held.size() == calls.size());
+          }
+          // The followers miss the first append, so the second one finds too few in sync.
+          sim.network.hold(
+              it ->
+                  it instanceof ProduceRequest
+                      || it instanceof FetchRequest fetch && fetch.partition().equals(partition));
+          sim.network.held.remove(0).run();
+          sim.machines.until(() -> state().isr().size() == 1);
+          pass(200);
+          sim.network.held.remove(0).run();
+          sim.network.hold(ProduceRequest.class::isInstance);
+          sim.machines.until(() -> state().isr().size() == 3);
+          pass(200);
+          sim.network.release();
+
+          assertEquals("a1,a2,a3,a4,", await(calls.get(2)).reply);
+        });
+  }
+
+  private void leaderWakesUp(Mutant mutant) {
+    start(mutant, machines -> {});
+    SimulatedNode old = leader();
+    CheckedMachineClient reader = sim.machines.newCaller('r', old.id);
+    await(reader.read(Kind.READ, ID));
+    await(caller.command(ID, "throw", ""));
+    old.pausedUntil = sim.now + 3_000 * MS;
+    sim.network.isolate(old.id, 5_000 * MS);
+    caller.pausedUntil = old.pausedUntil - MS;
+    reader.pausedUntil = caller.pausedUntil;
+    sim.machines.until(() -> leader() != old);
+    await(sim.machines.newCaller('b', -1).command(ID, "add", ""));
+    sim.machines.until(() -> sim.now >= caller.pausedUntil);
+
+    // The old leader's state would reject this command, and the true one does not.
+    Call command = caller.command(ID, "try", "");
+    Call read = reader.read(Kind.READ, ID);
+
+    assertEquals("a1,b1,a3,", await(command).reply);
+    assertTrue(await(read).reply.startsWith("a1,b1,"));
+    pass(6_000);
+  }
+
+  @Test
+  void m03_a_suspended_leader_wakes_up_and_gives_no_rejection() {
+    assertCaught(Mutant.REJECTION_NOT_LOGGED, this::leaderWakesUp);
+  }
+
+  @Test
+  void m03_a_suspended_leader_wakes_up_and_answers_no_read() {
+    assertCaught(Mutant.READ_UNCONFIRMED, this::leaderWakesUp);
+  }
+
+  private void followerIsBehind(Mutant mutant) {
+    start(mutant, machines -> {});
+    CheckedMachineClient reader = sim.machines.newCaller('r', follower().id);
+    await(reader.read(Kind.READ, ID));
+    holdStandbysBack();
+    addMany(caller, 3);
+
+    Call read = reader.read(Kind.READ, ID);
+    pass(100);
+    sim.network.release();
+
+    assertEquals("a1,a2,a3,a4,", await(read).reply);
+  }
+
+  @Test
+  void a_read_on_a_follower_waits_until_that_has_applied_the_latest_offset() {
+    assertCaught(Mutant.READ_BEFORE_APPLY, this::followerIsBehind);
+    assertCaught(Mutant.READ_JOINS_OLD_ROUND, this::followerIsBehind);
+  }
+
+  @Test
+  void a_new_leader_serves_only_after_it_has_applied_all_records_before_its_marker() {
+    assertCaught(
+        Mutant.LEADS_BEFORE_MARKER,
+        mutant -> {
+          start(mutant, machines -> {});
+          holdStandbysBack();
+          addMany(caller, 3);
+          SimulatedNode old = leader();
+
+          old.crash();
+          Call call = sim.machines.newCaller('b', -1).command(ID, "add", "");
+          Call retried = caller.command(ID, "add", "");
+          pass(3_000);
+          sim.network.release();
+          old.start();
+
+          await(call);
+          await(retried);
+          pass(3_000);
+        });
+  }
+
+  @Test
+  void a_query_that_waits_for_its_machine_to_load_never_sees_half_of_a_command() {
+    start(Mutant.NONE, machines -> machines.settings = machines.settings.withMaxInMemory(1));
+    await(caller.command("m1", "add", ""));
+    await(caller.command(ID, "add", ""));
+    CheckedMachineClient reader = sim.machines.newCaller('r', -1);
+    await(reader.read(Kind.READ_LOCAL, ID));
+    sim.network.hold(it -> it instanceof ProduceRequest || it instanceof ReadStreamRequest);
+    // The first command makes the machine leave the heap while the second one is uncommitted.
+    caller.command("m2", "add", "");
+    pass(20);
+    Call both = caller.command(ID, "two", "");
+    pass(20);
+    sim.network.held.remove(0).run();
+    pass(20);
+
+    Call read = reader.read(Kind.READ_LOCAL, ID);
+    pass(20);
+    sim.network.held.remove(0).run();
+
+    assertEquals(await(both).reply, await(read).reply);
+    sim.network.release();
+  }
+
+  @Test
+  void m04_a_rejected_command_stays_rejected_when_it_is_retried_after_its_successor() {
+    start();
+    loseReplies();
+    Call rejected = caller.command(ID, "try", "");
+    Call next = caller.command(ID, "add", "");
+    sim.machines.until(() -> committed().equals("a1,a3,"));
+
+    leader().crash();
+    dropHeld();
+
+    assertEquals(CommandRecordingMachine.REJECTED + "a1,", await(rejected).reply);
+    assertEquals("a1,a3,", await(next).reply);
+  }
+
+  @Test
+  void m05_a_session_that_ends_during_a_retry_gives_an_unknown_outcome() {
+    assertCaught(
+        Mutant.ENDED_SESSION_REOPENED,
+        mutant -> {
+          start(mutant, machines -> machines.sessionNanos = 2_000 * MS);
+          loseReplies();
+          Call call = caller.command(ID, "add", "");
+          sim.machines.until(() -> committed().equals("a1,a2,"));
+          caller.pausedUntil = sim.now + 3_000 * MS;
+          dropHeld();
+
+          assertEquals(ErrorCode.SESSION_ENDED, await(call).error);
+          assertTrue(call.outcomeUnknown);
+          assertEquals("a1,a2,a3,", await(caller.command(ID, "add", "")).reply);
+        });
+  }
+
+  @Test
+  void a_command_after_a_long_pause_opens_a_new_session_and_runs() {
+    start(Mutant.NONE, machines -> machines.sessionNanos = 2_000 * MS);
+    caller.pausedUntil = sim.now + 3_000 * MS;
+    pass(3_000);
+    assertEquals(0, leader().broker().standby(partition).status.sessions());
+
+    assertEquals("a1,a2,", await(caller.command(ID, "add", "")).reply);
+  }
+
+  private static boolean hasChunk(Object message) {
+    return message instanceof ProduceRequest it
+        && RecordBatch.at(it.batches(), 0).records().stream()
+            .flatMap(record -> record.headers().stream())
+            .anyMatch(header -> header.key().endsWith("snapshot") && header.value().get(0) == 'e');
+  }
+
+  @Test
+  void m06_no_event_is_lost_when_the_leader_dies_between_two_chunks() {
+    assertCaught(
+        Mutant.FIRST_CHUNK_REPLACES,
+        mutant -> {
+          start(mutant, machines -> machines.settings = machines.settings.withSnapshots(400, 6));
+          sim.network.hold(MachineScenariosTest::hasChunk);
+          while (sim.network.held.isEmpty()) {
+            caller.command(ID, "add", "");
+            pass(100);
+          }
+          SimulatedNode old = leader();
+
+          old.crash();
+          dropHeld();
+          old.start();
+          pass(3_000);
+          cleanAndRestartAll();
+
+          assertEquals(0, sim.nodes().stream().mapToLong(it -> statusOn(it).snapshots()).sum());
+        });
+  }
+
+  @Test
+  void m07_an_empty_replica_shows_only_whole_states_while_it_loads_and_the_cleaner_runs() {
+    start(Mutant.NONE, MachineChecker::fetchOneBatchAtATime);
+    addMany(caller, 30);
+    sim.nodes().forEach(this::clean);
+    SimulatedNode empty = follower();
+    CheckedMachineClient reader = sim.machines.newCaller('r', empty.id);
+
+    empty.crash();
+    empty.remove(partition);
+    empty.start();
+    for (int i = 0; i < 100; i++) {
+      caller.command(ID, "two", "");
+      reader.read(Kind.READ_LOCAL, ID);
+      sim.nodes()
+          .forEach(it -> sim.askReplica(0, it.id, new CompactRequest(partition, -1), any -> {}));
+      pass(30);
+    }
+
+    assertTrue(empty.log(partition).state().cleaning().highWatermark() > 0);
+  }
+
+  @Test
+  void a_replica_that_was_away_loads_again_after_a_deletion_has_expired() {
+    assertCaught(
+        Mutant.READ_WITHIN_CLEANED_LOG,
+        mutant -> {
+          start(mutant, machines -> {});
+          SimulatedNode away = follower();
+          sim.network.isolate(away.id, 15_000 * MS);
+          await(caller.command(ID, "clear", ""));
+          for (int i = 0; i < 3; i++) {
+            clean(leader());
+          }
+          assertTrue(
+              leader().log(partition).state().cleaning().range().tombstonesRemovedBelow() > 0);
+
+          pass(20_000);
+        });
+  }
+
+  @Test
+  void m08_a_timer_that_is_due_during_a_fail_over_fires_once_and_never_early() {
+    start();
+    long started = sim.now;
+    await(caller.command(ID, "start", " t 500"));
+    pass(450);
+
+    leader().crash();
+    sim.machines.until(() -> committed().endsWith("fa2,"));
+
+    assertTrue(sim.now - started >= 500 * MS);
+    sim.nodes().stream().filter(it -> !it.isUp()).forEach(SimulatedNode::start);
+    cleanAndRestartAll();
+    assertEquals("a1,a2,fa2,", committed());
+  }
+
+  @Test
+  void a_timer_creates_its_machine_although_the_memory_is_full() {
+    start();
+    await(caller.command(ID, "start", " t 500"));
+    await(caller.command(ID, "clear", ""));
+    var others = leader().broker().standby(partition).host.memory(MemoryCategory.TIMERS);
+    others.set(1L << 50);
+
+    pass(1_000);
+
+    assertEquals("fa2,", committed());
+    others.close();
+  }
+
+  @Test
+  void timers_and_their_machines_are_read_from_a_cleaned_log() {
+    start(Mutant.NONE, machines -> machines.settings = machines.settings.withMaxInMemory(1));
+    for (int i = 0; i < 40; i++) {
+      await(caller.command("m" + i % 2, "at", " t%s 30000".formatted(i % 30)));
+    }
+    cleanAndRestartAll();
+    sim.machines.until(() -> statusOn(leader()).timers() == 30);
+
+    pass(30_000);
+
+    assertEquals(0, statusOn(leader()).timers());
+    assertEquals(15, committed().chars().filter(it -> it == 'f').count());
+  }
+
+  private boolean hasFired() {
+    return committed().contains("fa2,");
+  }
+
+  private void restartAll() {
+    sim.nodes().forEach(SimulatedNode::crash);
+    sim.nodes().forEach(SimulatedNode::start);
+    pass(4_000);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_delay_continues_across_leaders_and_restarts_and_never_ends_early(boolean allRestart) {
+    start();
+    long started = sim.now;
+    await(caller.command(ID, "start", " t 12000"));
+    while (!hasFired()) {
+      assertTrue(sim.now - started < (allRestart ? 36_000 : 16_000) * MS, "the delay starts again");
+      if (allRestart) {
+        restartAll();
+      } else {
+        restart(leader());
+      }
+    }
+    assertTrue(sim.now - started >= 12_000 * MS);
+  }
+
+  @Test
+  void a_failing_timer_is_retried_less_and_less_often_and_by_each_new_leader() {
+    assertCaught(
+        Mutant.FAILED_TIMER_DELETED,
+        mutant -> {
+          start(mutant, machines -> {});
+          await(caller.command(ID, "faulty", " t 25000"));
+          pass(10_000);
+          sim.machines.until(() -> statusOn(leader()).parked() == 1);
+          assertEquals(4, statusOn(leader()).oldestParked().attempts());
+          cleanAndRestartAll();
+          sim.machines.until(this::hasFired);
+          pass(1_000);
+          assertEquals(0, statusOn(leader()).parked());
+        });
+  }
+
+  @Test
+  void a_parked_timer_ends_when_its_machine_replaces_it() {
+    start();
+    await(caller.command(ID, "faulty", " t 2000"));
+    sim.machines.until(() -> statusOn(leader()).parked() == 1);
+    await(caller.command(ID, "start", " t 5000"));
+    pass(4_000);
+    assertEquals(0, statusOn(leader()).parked());
+    assertEquals("a1,a2,a3,", committed());
+  }
+
+  /** Each node in turn has the wrong clock: so the leader has it, and the controller. */
+  private void oneClockIsWrong(Mutant mutant, long days) {
+    start(mutant, machines -> {});
+    await(caller.command(ID, "at", " far 3600000"));
+    String paid = await(caller.command(ID, "once", " k 0")).reply;
+    for (SimulatedNode node : sim.nodes()) {
+      sim.clocks.set(node, days * SimulatedWallClocks.DAY_MS, 14_000 * MS);
+      pass(6_000);
+      restartAll();
+      String soon = await(caller.command("m1", "at", " soon 1000")).reply;
+      pass(1_500);
+      assertNotEquals(soon, sim.machines.history("m1").stateOf("m1"));
+      pass(4_000);
+    }
+    assertEquals(paid, await(caller.command(ID, "once", " k 0")).reply);
+    assertEquals(paid, committed());
+  }
+
+  @Test
+  void one_clock_that_is_ahead_fires_no_timer_and_expires_no_key() {
+    assertCaught(Mutant.OWN_CLOCK_BELIEVED, mutant -> oneClockIsWrong(mutant, 2));
+  }
+
+  @Test
+  void one_clock_that_is_behind_holds_up_no_timer() {
+    oneClockIsWrong(Mutant.NONE, -2);
+  }
+
+  @Test
+  void a_key_belongs_to_its_first_command_before_its_commit_and_after_restarts() {
+    assertCaught(
+        Mutant.KEY_FITS_ANY_COMMAND,
+        mutant -> {
+          start(mutant, machines -> {});
+          Call first = caller.command(ID, "once", " k 0");
+          assertEquals(
+              ErrorCode.IDEMPOTENCY_KEY_REUSED, await(caller.command(ID, "once", " k 1")).error);
+          cleanAndRestartAll();
+          assertEquals(
+              ErrorCode.IDEMPOTENCY_KEY_REUSED, await(caller.command(ID, "once", " k 1")).error);
+          assertEquals(first.reply, await(caller.command(ID, "once", " k 0")).reply);
+        });
+  }
+
+  @Test
+  void keys_with_one_hash_keep_their_replies_in_a_cleaned_log() {
+    assertCaught(
+        Mutant.KEY_HASH_TRUSTED,
+        mutant -> {
+          start(mutant, machines -> machines.settings = machines.settings.withKeyHashBits(0));
+          String first = await(caller.command(ID, "once", " k 0")).reply;
+          String second = await(caller.command(ID, "once", " l 0")).reply;
+          cleanAndRestartAll();
+          assertEquals(first, await(caller.command(ID, "once", " k 0")).reply);
+          assertEquals(second, await(caller.command(ID, "once", " l 0")).reply);
+        });
+  }
+
+  @Test
+  void expired_keys_leave_the_log_and_younger_ones_stay() {
+    assertCaught(
+        Mutant.YOUNG_KEYS_REMOVED,
+        mutant -> {
+          start(mutant, MachineChecker::expireKeysSoon);
+          await(caller.command(ID, "once", " k 0"));
+          pass(1_800);
+          String young = await(caller.command(ID, "once", " l 0")).reply;
+          assertEquals(2, keysInLog());
+          pass(700);
+          assertEquals(young, await(caller.command(ID, "once", " l 0")).reply);
+          assertEquals(null, await(caller.command(ID, "once", " k 1")).error);
+          pass(4_000);
+          clean(leader());
+          assertEquals(0, keysInLog());
+        });
+  }
+
+  private long keysInLog() {
+    long keys = 0;
+    for (long next = 0; next < sim.machines.history(ID).end(); ) {
+      List<ReplicaResponse> got = new ArrayList<>();
+      sim.askReplica(
+          0, leader().id, FetchRequest.reader(partition, -1, next, 0, 1 << 20), got::add);
+      sim.machines.until(() -> !got.isEmpty());
+      for (RecordBatch batch : RecordBatches.list(((FetchResponse) got.get(0)).records())) {
+        keys +=
+            batch.records().stream()
+                .filter(it -> MachineMutants.isKey(it) && it.value() != null)
+                .count();
+        next = batch.nextOffset();
+      }
+    }
+    return keys;
+  }
+
+  private void upgrade(SimulatedNode node) {
+    sim.machines.versions.put(node.id, 2);
+    restart(node);
+  }
+
+  @Test
+  void m09_an_old_follower_that_meets_a_new_event_serves_only_its_other_machines() {
+    start(Mutant.NONE, machines -> machines.settings = MachineSettings.DEFAULT);
+    SimulatedNode old = sim.node(state().replicas().get(1));
+    List<SimulatedNode> others = sim.nodes().stream().filter(it -> it != old).toList();
+    others.forEach(this::upgrade);
+    sim.machines.until(() -> leader() != old);
+    await(caller.command(ID, "new", ""));
+    pass(1_000);
+    assertTrue(statusOn(old).problems().get(ID).contains("only version 2"));
+    assertEquals(
+        "a1,a2!,", await(sim.machines.newCaller('r', old.id).read(Kind.READ_LOCAL, ID)).reply);
+
+    // The controller prefers the other follower, and has no choice when that hands over, too.
+    SimulatedNode first = leader();
+    first.broker().leave();
+    sim.machines.until(() -> leader() != first);
+    assertNotEquals(old, leader());
+    sim.machines.until(() -> !first.isUp() || state().isr().size() == 2);
+    pass(5_000);
+    sim.clients.askController(
+        new ControllerRequest.AlterPartitionReassignment(MachineChecker.TOPIC, 0, List.of(old.id)),
+        any -> {});
+    sim.machines.until(() -> state().leader() == old.id);
+    pass(1_000);
+
+    Call failed = await(caller.command(ID, "add", ""));
+    assertEquals(ErrorCode.MACHINE_UNAVAILABLE, failed.error);
+    assertEquals("a4,", await(caller.command("m1", "add", "")).reply);
+    upgrade(old);
+    assertEquals("a1,a2!,a5,", await(caller.command(ID, "add", "")).reply);
+  }
+
+  private SimulatedNode replica(int index) {
+    return sim.node(state().replicas().get(index));
+  }
+
+  private void rollBack(SimulatedNode node) {
+    sim.machines.versions.put(node.id, 1);
+    restart(node);
+  }
+
+  private void assertLeaderStays() {
+    int epoch = state().leaderEpoch();
+    pass(15_000);
+    assertEquals(epoch, state().leaderEpoch());
+  }
+
+  @Test
+  void a_command_that_the_leader_cannot_read_moves_the_lead_once_to_the_replica_that_can() {
+    start();
+    upgrade(replica(2));
+    int epoch = state().leaderEpoch();
+
+    Call newer = caller.command(ID, "new", "");
+    caller.command(ID, "clear", "");
+
+    assertEquals("a1,a2!,", await(newer).reply);
+    assertEquals(replica(2), leader());
+    assertEquals(epoch + 1, state().leaderEpoch());
+    assertLeaderStays();
+  }
+
+  @Test
+  void a_command_that_no_replica_can_read_fails_at_once_and_a_dead_replica_delays_only_the_first() {
+    start();
+    int epoch = state().leaderEpoch();
+    long began = sim.now;
+    assertEquals(ErrorCode.HANDLER_FAILED, await(caller.command(ID, "new", "")).error);
+    assertTrue(sim.now - began < 200 * MS);
+
+    follower().crash();
+    await(caller.command(ID, "new", ""));
+    began = sim.now;
+
+    assertEquals(ErrorCode.HANDLER_FAILED, await(caller.command(ID, "new", "")).error);
+    assertTrue(sim.now - began < 200 * MS);
+    assertEquals(epoch, state().leaderEpoch());
+  }
+
+  @Test
+  void an_old_leader_that_loads_an_unreadable_machine_hands_over_while_the_calls_wait() {
+    start(Mutant.NONE, machines -> machines.settings = MachineSettings.DEFAULT.withMaxInMemory(1));
+    await(caller.command("m1", "add", ""));
+    upgrade(replica(1));
+    upgrade(replica(2));
+    await(caller.command(ID, "new", ""));
+    // Until the old node has stored the commit. Otherwise the event is news after its restart.
+    pass(6_000);
+    // The machine leaves the heap before the new event, so the restarted node does not see that.
+    restart(replica(0));
+    sim.machines.until(() -> leader() == replica(0));
+    assertEquals(0, statusOn(replica(0)).unavailable());
+
+    Call read = sim.machines.newCaller('r', -1).read(Kind.READ, ID);
+
+    assertEquals("a1,a3!,a4,", await(caller.command(ID, "add", "")).reply);
+    assertTrue(await(read).reply.startsWith("a1,a3!,"));
+    await(caller.command("m1", "add", ""));
+    assertLeaderStays();
+    assertEquals(1, statusOn(replica(0)).unavailable());
+    sim.nodes().forEach(this::upgrade);
+  }
+
+  @Test
+  void a_node_that_is_rolled_back_leads_only_when_all_are_and_then_only_the_new_machine_fails() {
+    start();
+    sim.nodes().forEach(this::upgrade);
+    rollBack(replica(0));
+    assertNotEquals(replica(0), leader());
+    assertLeaderStays();
+    await(caller.command(ID, "guarded", ""));
+
+    rollBack(replica(1));
+    rollBack(replica(2));
+    sim.machines.until(() -> leader() == replica(0));
+
+    assertEquals(ErrorCode.MACHINE_UNAVAILABLE, await(caller.command(ID, "clear", "")).error);
+    assertEquals(
+        CommandRecordingMachine.REJECTED, await(caller.command("m1", "guarded", "")).reply);
+    assertEquals("a5,", await(caller.command("m1", "add", "")).reply);
+    assertLeaderStays();
+    upgrade(replica(2));
+    assertEquals("a1,a2!,a6,", await(caller.command(ID, "add", "")).reply);
+    sim.nodes().forEach(this::upgrade);
+  }
+
+  @Test
+  void the_version_rises_when_all_replicas_have_it_and_never_falls() {
+    start();
+    sim.nodes().subList(0, 2).forEach(this::upgrade);
+    assertTrue(
+        await(caller.command(ID, "guarded", ""))
+            .reply
+            .startsWith(CommandRecordingMachine.REJECTED));
+
+    upgrade(sim.node(3));
+    assertEquals("a1,a3!,", await(caller.command(ID, "guarded", "")).reply);
+
+    sim.nodes().forEach(this::clean);
+    follower().crash();
+    leader().crash();
+    sim.nodes().stream().filter(it -> !it.isUp()).forEach(SimulatedNode::start);
+    assertEquals("a1,a3!,a4!,", await(caller.command(ID, "guarded", "")).reply);
+  }
+
+  @Test
+  void m11_the_leadership_returns_to_its_preferred_node_only_when_that_has_loaded() {
+    start();
+    SimulatedNode preferred = sim.node(state().replicas().get(0));
+    preferred.crash();
+    sim.machines.until(() -> state().leader() >= 0 && leader() != preferred);
+    await(caller.command(ID, "add", ""));
+
+    holdStandbysBack();
+    preferred.start();
+    sim.machines.until(() -> state().isr().size() == 3);
+    pass(5_000);
+    assertNotEquals(preferred, leader());
+
+    sim.network.release();
+    sim.machines.until(() -> leader() == preferred);
+  }
+
+  @Test
+  void idle_standbys_tick_once_a_second_and_a_distant_timer_is_still_on_time() {
+    start();
+    await(caller.command(ID, "at", " t 10300"));
+    long due = sim.now + 10_300 * MS;
+    pass(2_000);
+    List<SimulatedStandby> all =
+        sim.nodes().stream().map(it -> it.broker().standby(partition)).toList();
+    all.forEach(it -> it.ticks = 0);
+
+    pass(5_000);
+    all.forEach(it -> assertTrue(it.ticks <= 6, it.ticks + " ticks"));
+
+    sim.machines.until(() -> committed().endsWith("fa2,"));
+    assertTrue(sim.now - due < 100 * MS);
+  }
+
+  @Test
+  void a_lone_command_takes_one_append_and_a_read_none() {
+    start(Mutant.NONE, machines -> machines.settings = MachineSettings.DEFAULT);
+    int before = leader().log(partition).batches().size();
+
+    await(caller.command(ID, "start", " t 1"));
+    assertEquals(before + 1, leader().log(partition).batches().size());
+    pass(1_000);
+    await(caller.read(Kind.READ, ID));
+    assertEquals(before + 2, leader().log(partition).batches().size());
+  }
+}

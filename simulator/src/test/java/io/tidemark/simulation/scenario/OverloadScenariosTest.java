@@ -1,0 +1,179 @@
+package io.tidemark.simulation.scenario;
+
+import static io.tidemark.simulation.Simulation.MS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.simulation.CheckedMachineClient;
+import io.tidemark.simulation.CheckedMachineClient.Call;
+import io.tidemark.simulation.SimulatedNode;
+import io.tidemark.simulation.Simulation;
+import io.tidemark.simulation.engine.CoverageCounters;
+import io.tidemark.simulation.mutant.Mutant;
+import io.tidemark.simulation.plan.SimulationProfile;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** M22 to M24 in virtual time. The callers check order, and that no refused command has run. */
+@Tag("long")
+class OverloadScenariosTest {
+  private static final String ID = "m0";
+
+  /** Calls a second. */
+  private static final int CAPACITY = 50;
+
+  private final Simulation sim =
+      new Simulation(
+          new Simulation.Setup(
+              1,
+              SimulationProfile.SCRIPTED_MACHINES,
+              Mutant.NONE,
+              Simulation.FaultFilter.ALL,
+              null),
+          new CoverageCounters());
+  private CheckedMachineClient caller;
+
+  @BeforeEach
+  void start() {
+    sim.nodes().forEach(SimulatedNode::start);
+    sim.clients.start();
+    caller = sim.machines.newCaller('a', -1);
+    await(burst(1));
+    pass(2_000);
+    sim.machines.handlerNanos = 1_000 * MS / CAPACITY;
+  }
+
+  @AfterEach
+  void allReplicasAgree() {
+    sim.machines.handlerNanos = 0;
+    sim.nodes().stream().filter(it -> !it.isUp()).forEach(SimulatedNode::start);
+    pass(5_000);
+    sim.machines.atRest();
+    sim.machines.probe();
+  }
+
+  private void pass(long millis) {
+    long end = sim.now + millis * MS;
+    sim.machines.until(() -> sim.now >= end);
+  }
+
+  private Call call(Kind kind) {
+    return kind == Kind.COMMANDS ? caller.command(ID, "clear", "") : caller.read(kind, ID);
+  }
+
+  private List<Call> burst(int count) {
+    return Stream.generate(() -> call(Kind.COMMANDS)).limit(count).toList();
+  }
+
+  private List<Call> offer(Kind kind, int perSecond, int seconds) {
+    List<Call> calls = new ArrayList<>();
+    for (int i = 0; i < perSecond * seconds; i++) {
+      sim.clients.after(i * 1_000 * MS / perSecond, "a call", () -> calls.add(call(kind)));
+    }
+    pass(seconds * 1_000L);
+    return calls;
+  }
+
+  private List<Call> await(List<Call> calls) {
+    calls.forEach(it -> sim.machines.until(it::hasEnded));
+    return calls;
+  }
+
+  private long count(List<Call> calls, Predicate<Call> which) {
+    return await(calls).stream().filter(which).count();
+  }
+
+  private void assertAtLeast(long least, List<Call> calls, Predicate<Call> which) {
+    long found = count(calls, which);
+    assertTrue(found >= least, "%s of %s; expected %s".formatted(found, calls.size(), least));
+  }
+
+  private SimulatedNode leader() {
+    return sim.node(sim.invariants.image().partition(sim.machines.partition(0)).leader());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "COMMANDS, 2, 2",
+    "COMMANDS, 10, 2",
+    "COMMANDS, 2, 30",
+    "COMMANDS, 10, 30",
+    "READ, 10, 2"
+  })
+  void the_capacity_is_answered_and_the_excess_fails_at_once(Kind kind, int factor, int timeout) {
+    caller.timeoutNanos = timeout * 1_000 * MS;
+    List<Call> first = offer(kind, factor * CAPACITY, 6);
+    List<Call> later = offer(kind, factor * CAPACITY, 3);
+    pass(1_500);
+
+    assertEquals(1, count(List.of(call(kind)), it -> it.reply != null && it.tookNanos < 100 * MS));
+    assertEquals(0, count(first, it -> it.outcomeUnknown));
+    assertAtLeast(6 * CAPACITY * 8 / 10, first, it -> it.reply != null);
+    assertAtLeast(3 * CAPACITY * 8 / 10, later, it -> it.reply != null);
+    assertAtLeast(
+        later.size(),
+        later,
+        it -> it.reply != null || it.error == ErrorCode.OVERLOADED && it.tookNanos == 0);
+  }
+
+  @Test
+  void a_burst_that_fits_into_its_time_is_not_refused_and_holds_up_nobody_else() {
+    caller.timeoutNanos = 10_000 * MS;
+    List<Call> burst = burst(8 * CAPACITY);
+    pass(500);
+    CheckedMachineClient other = sim.machines.newCaller('b', -1);
+    List<Call> others = List.of(other.read(Kind.READ, ID), other.command(ID, "add", ""));
+
+    assertEquals(2, count(others, it -> it.reply != null && it.tookNanos < 300 * MS));
+    assertEquals(0, count(burst, it -> it.reply == null));
+  }
+
+  @Test
+  void a_command_is_not_started_after_its_time_out_but_the_next_one_is() {
+    burst(CAPACITY);
+    caller.timeoutNanos = 300 * MS;
+    Call late = caller.command(ID, "add", "");
+    caller.timeoutNanos = 30_000 * MS;
+    Call next = await(List.of(caller.command(ID, "add", ""))).get(0);
+
+    assertNotNull(late.error);
+    assertEquals("a%s,".formatted(CAPACITY + 3), next.reply);
+  }
+
+  @Test
+  void a_pause_and_a_fail_over_are_no_overload() {
+    sim.network.hold(SessionResponse.class::isInstance);
+    List<Call> calls = offer(Kind.COMMANDS, CAPACITY / 2, 5);
+    sim.network.release();
+    leader().crash();
+    calls.addAll(offer(Kind.COMMANDS, CAPACITY / 2, 8));
+
+    assertEquals(0, count(calls, it -> it.reply == null));
+  }
+
+  @Test
+  void refusals_stay_true_when_their_replies_are_lost_and_the_leader_dies() {
+    List<Call> calls = offer(Kind.COMMANDS, 4 * CAPACITY, 4);
+    sim.network.hold(SessionResponse.class::isInstance);
+    pass(600);
+    leader().crash();
+    sim.network.held.clear();
+    sim.network.release();
+
+    assertAtLeast(1, calls, it -> it.error == ErrorCode.OVERLOADED && it.tookNanos > 0);
+    assertFalse(calls.stream().anyMatch(it -> it.outcomeUnknown));
+  }
+}

@@ -1,0 +1,338 @@
+package io.tidemark.simulation.scenario;
+
+import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.scenario.TransactionScenario.valuesOf;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.internal.log.producer.AbortedTransactionIndex;
+import io.tidemark.internal.log.producer.ProducerStates;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.TransactionState;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.TransactionRequest.AddPartitions;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.simulation.SimulatedNode;
+import io.tidemark.simulation.mutant.Mutant;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The scenarios of docs/internals/protocol.md for a partition's part in transactions. */
+class PartitionTransactionsTest {
+  private Mutant mutant = Mutant.NONE;
+  private TransactionScenario s;
+  private TransactionalProducer a;
+
+  @BeforeEach
+  void aHasAnOpenTransactionInPartitionZero() {
+    s = new TransactionScenario(mutant);
+    a = s.init("a");
+    s.write(a, 0, "a1");
+  }
+
+  @Test
+  void t03_a_reader_waits_for_the_marker() {
+    s.ask(s.plain(-1, "later"));
+    var waiting = s.send(s.leader(), s.fetch(0, 0, 20_000));
+    s.holdMarkers();
+    s.commit(a);
+
+    assertEquals("", s.read(0));
+    assertEquals("", valuesOf(s.ask(s.fetch(0, 1, 0))));
+    assertEquals(
+        0,
+        s.ask(
+                new ListOffsetsRequest(
+                    s.partition(0), -1, Position.LATEST, -1, IsolationLevel.READ_COMMITTED))
+            .offset());
+    assertEquals(
+        -1,
+        s.ask(
+                new ListOffsetsRequest(
+                    s.partition(0), -1, Position.AT_TIME, 0, IsolationLevel.READ_COMMITTED))
+            .offset());
+    assertFalse(waiting.isDone());
+    s.release();
+    assertEquals("a1 later", valuesOf(waiting.getNow(null)));
+  }
+
+  @Test
+  void t04_interleaved_transactions_end_separately() {
+    TransactionalProducer b = s.init("b");
+    s.write(b, 0, "b1");
+    s.ask(s.request(a, 0, 1, "a2"));
+    s.commit(b);
+    assertEquals("", s.read(0));
+
+    a = s.abort(a);
+    s.write(a, 0, "a3");
+    s.commit(a);
+
+    assertEquals("b1 a3", s.read(0));
+  }
+
+  @Test
+  void t05_the_leader_dies_before_the_marker() {
+    s.holdMarkers();
+    s.commit(a);
+
+    s.failOver(s.leader());
+
+    assertEquals("a1", s.read(0));
+  }
+
+  @Test
+  void t06_the_leader_dies_after_the_marker_and_before_its_answer() {
+    s.commit(a);
+    s.until(() -> s.sim.nodes().stream().allMatch(it -> s.log(it).endOffset() == 2));
+
+    s.failOver(s.leader());
+
+    assertEquals("a1", s.read(0));
+    assertEquals(2, s.log(s.leader()).endOffset());
+    assertEquals(TransactionState.COMPLETE_COMMIT, s.stateOf("a"));
+  }
+
+  @Test
+  void t07_a_truncation_removes_the_marker() {
+    SimulatedNode old = s.leader();
+    s.sim.network.isolate(old.id, 2_500 * MS);
+    s.send(old, s.marker(a, false, 0));
+    s.until(() -> s.log(old).endOffset() == 2);
+    assertEquals(0, s.await(s.send(old, s.fetch(0, 0, 0))).lastStableOffset());
+
+    s.until(() -> s.log(old).endOffset() == 1);
+
+    assertTrue(s.log(old).transactions().isOpen(a.producerId()));
+    s.settle();
+    s.commit(a);
+    s.settle();
+    assertEquals("a1", valuesOf(s.await(s.send(old, s.fetch(0, 0, 0)))));
+  }
+
+  @Test
+  void t10_a_batch_after_the_abort_is_refused_in_every_partition() {
+    s.abort(a);
+    s.settle();
+
+    assertEquals(ErrorCode.INVALID_PRODUCER_EPOCH, s.ask(s.request(a, 0, 1, "late")).error());
+    assertEquals(ErrorCode.INVALID_PRODUCER_EPOCH, s.ask(s.request(a, 1, 0, "late")).error());
+  }
+
+  @Test
+  void t13_the_marker_of_an_old_coordinator_is_refused() {
+    s.failOver(s.coordinator(TopicName.TRANSACTIONS));
+    a = s.commit(a);
+    s.write(a, 0, "a2");
+
+    assertEquals(ErrorCode.TRANSACTION_COORDINATOR_FENCED, s.ask(s.marker(a, true, 0)).error());
+    assertEquals("a1", s.read(0));
+  }
+
+  @Test
+  void t14_a_new_leader_restores_aborted_and_open_transactions() {
+    a = s.abort(a);
+    s.write(a, 0, "a2");
+    s.write(s.commit(a), 0, "a3");
+    s.sim.nodes().forEach(SimulatedNode::crash);
+    s.sim.nodes().forEach(SimulatedNode::start);
+    s.settle();
+
+    s.failOver(s.leader());
+
+    assertEquals("a2", s.read(0));
+  }
+
+  @Test
+  void t15_a_follower_serves_committed_records() {
+    var waiting = s.send(s.follower(), s.fetch(0, 0, 20_000));
+    s.settle();
+    assertFalse(waiting.isDone());
+
+    s.commit(a);
+    s.settle();
+
+    assertEquals("a1", valuesOf(waiting.getNow(null)));
+  }
+
+  @Test
+  void t16_the_log_start_passes_an_open_transaction() {
+    s.ask(s.request(a, 0, 1, "a2"));
+    var waiting = s.send(s.leader(), s.fetch(0, 0, 20_000));
+
+    s.ask(new DeleteRecordsRequest(s.partition(0), -1, 1));
+
+    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, s.await(waiting).error());
+    assertEquals(1, s.ask(s.fetch(0, 1, 0)).lastStableOffset());
+    s.abort(a);
+    s.settle();
+    assertEquals("", valuesOf(s.ask(s.fetch(0, 1, 0))));
+    s.ask(new DeleteRecordsRequest(s.partition(0), -1, 3));
+    assertEquals(AbortedTransactionIndex.EMPTY, s.log(s.leader()).transactions().aborted());
+  }
+
+  @Test
+  @Tag("long")
+  void t17_an_open_transaction_is_not_forgotten_among_too_many_producers() {
+    for (int i = 1; i <= 10_100; i++) {
+      var sent = s.send(s.leader(), s.plain(1_000_000 + i, "x"));
+      if (i % 20 == 0) {
+        s.await(sent);
+      }
+    }
+
+    assertEquals("", s.read(0));
+    assertEquals(0, s.ask(s.request(a, 0, 0, "a1")).baseOffset());
+    assertEquals(10_001, s.log(s.leader()).producers().asMap().size());
+  }
+
+  @Test
+  @Tag("long")
+  void t21_the_next_transaction_waits_for_the_marker() {
+    s.holdMarkers();
+    a = s.commit(a);
+
+    var early = s.send(s.leader(), s.request(a, 0, 0, "a2"));
+    s.pass(50);
+
+    assertFalse(early.isDone());
+    s.release();
+    assertEquals(2, s.await(early).baseOffset());
+    s.abort(a);
+    assertEquals("a1", s.read(0));
+  }
+
+  @Test
+  void t22_a_marker_during_the_verification_makes_the_leader_ask_again() {
+    TransactionalProducer old = s.init(new TransactionalProducer("old", -1, (short) -1, true));
+    s.ask(new AddPartitions(old, List.of(s.partition(0)), false));
+    s.sim.network.hold(ReplicaInput.Answered.class::isInstance);
+    var late = s.send(s.leader(), s.request(old, 0, 0, "late"));
+    s.until(() -> !s.sim.network.held.isEmpty());
+
+    s.abort(old);
+    s.until(() -> s.log(s.leader()).endOffset() == 2);
+    s.release();
+
+    assertEquals(ErrorCode.INVALID_TXN_STATE, s.await(late).error());
+  }
+
+  @Test
+  void t23_a_marker_waits_for_enough_in_sync_replicas() {
+    s.sim.network.hold(
+        it ->
+            it instanceof FetchRequest fetch
+                && fetch.isFromReplica()
+                && fetch.partition().equals(s.partition(0)));
+    s.send(s.leader(), s.plain(-1, "later"));
+    s.settle();
+
+    s.commit(a);
+    s.settle();
+
+    assertEquals(TransactionState.PREPARE_COMMIT, s.stateOf("a"));
+    assertEquals(2, s.log(s.leader()).endOffset());
+    s.release();
+    assertEquals("a1 later", s.read(0));
+  }
+
+  @Test
+  void t24_a_log_that_restarts_behind_the_marker_has_no_open_transaction() {
+    SimulatedNode away = s.follower();
+    s.failOver(away);
+    s.commit(a);
+    s.settle();
+    s.ask(s.plain(-1, "later"));
+    s.ask(new DeleteRecordsRequest(s.partition(0), -1, 2));
+
+    away.start();
+    s.settle();
+
+    assertEquals("later", valuesOf(s.await(s.send(away, s.fetch(0, 2, 0)))));
+  }
+
+  @Test
+  void batches_that_break_the_rules_are_refused() {
+    ProduceRequest good = s.request(a, 0, 1, "a2");
+
+    assertEquals(ErrorCode.INVALID_TXN_STATE, s.ask(s.plain(a.producerId(), "plain")).error());
+    assertEquals(
+        ErrorCode.INVALID_REQUEST,
+        s.ask(new ProduceRequest(good.partition(), Acks.ALL, good.batches())).error());
+    assertEquals(
+        ErrorCode.INVALID_REQUEST,
+        s.ask(new ProduceRequest(good.partition(), -1, Acks.LEADER, good.batches(), a)).error());
+    assertEquals(
+        ErrorCode.INVALID_RECORD,
+        s.ask(good.withBatches(s.marker(a, true, 0).marker().batch(0).buffer())).error());
+    assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, s.ask(s.request(a, 1, 5, "gap")).error());
+  }
+
+  @Test
+  void an_answer_names_a_bounded_number_of_aborted_transactions() {
+    for (int i = 0; i < 70; i++) {
+      a = s.abort(a);
+      s.write(a, 0, "a" + i);
+    }
+    s.commit(a);
+
+    assertEquals("", s.read(0));
+    assertEquals("a69", valuesOf(s.ask(s.fetch(0, 2 * 64, 0))));
+  }
+
+  /**
+   * Random runs cannot find it: the producer's epoch already fences the old markers of native
+   * producers.
+   */
+  @Test
+  void the_test_detects_a_leader_that_trusts_an_old_coordinator() {
+    mutant = Mutant.OLD_COORDINATOR_ACCEPTED;
+    aHasAnOpenTransactionInPartitionZero();
+
+    assertThrows(AssertionError.class, this::t13_the_marker_of_an_old_coordinator_is_refused);
+  }
+
+  @Test
+  void a_replica_forgets_its_uncommitted_batches_when_the_leader_has_deleted_those_offsets() {
+    SimulatedNode old = s.leader();
+    s.sim.network.isolate(old.id, 500 * MS);
+    s.send(old, s.request(a, 0, 1, "lost"));
+    s.until(() -> s.log(old).endOffset() == 2);
+    s.failOver(old);
+    s.abort(a);
+    s.settle();
+    s.ask(new DeleteRecordsRequest(s.partition(0), -1, 2));
+
+    old.start();
+    s.settle();
+
+    assertEquals(ProducerStates.EMPTY, s.log(old).producers());
+  }
+
+  @Test
+  void the_second_batch_of_a_legacy_producer_does_not_overtake_a_refused_first_one() {
+    TransactionalProducer old = s.init(new TransactionalProducer("old", -1, (short) -1, true));
+    assertEquals(
+        ErrorCode.INVALID_TXN_STATE,
+        s.await(s.send(s.leader(), s.request(old, 0, 0, "first"))).error());
+    s.ask(new AddPartitions(old, List.of(s.partition(0)), false));
+
+    assertEquals(
+        ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+        s.await(s.send(s.leader(), s.request(old, 0, 1, "second"))).error());
+    assertEquals(ErrorCode.NONE, s.ask(s.request(old, 0, 0, "first")).error());
+    assertEquals(ErrorCode.NONE, s.ask(s.request(old, 0, 1, "second")).error());
+  }
+}

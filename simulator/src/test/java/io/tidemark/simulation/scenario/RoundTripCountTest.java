@@ -1,0 +1,282 @@
+package io.tidemark.simulation.scenario;
+
+import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.Simulation.US;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.client.internal.core.session.SessionCore;
+import io.tidemark.client.internal.core.session.SessionOperation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.simulation.ClientSessionTimer;
+import io.tidemark.simulation.MachineChecker;
+import io.tidemark.simulation.SimulatedNode;
+import io.tidemark.simulation.Simulation;
+import io.tidemark.simulation.engine.CoverageCounters;
+import io.tidemark.simulation.model.CommandRecordingMachine;
+import io.tidemark.simulation.mutant.Mutant;
+import io.tidemark.simulation.plan.SimulationProfile;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Random;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Counts rounds and round trips in virtual time (M25). A flush takes 0.1 to 1.1 ms. */
+@Tag("long")
+class RoundTripCountTest {
+  private static final int OUTSIDE = 0;
+
+  private final long seed = Long.getLong("tidemark.rounds.seed", new Random().nextInt(1_000_000));
+  private final Random random = new Random(seed);
+  private final List<Long> latencies = new ArrayList<>();
+  private Simulation sim;
+  private PartitionId partition;
+  private int leader;
+  private int appends;
+
+  private final class Caller implements SessionCore.Port {
+    private final int node;
+    private final SessionCore core;
+    private final ClientSessionTimer alarm = new ClientSessionTimer();
+    private long busyUntil;
+
+    Caller(int node) {
+      this.node = node;
+      this.core =
+          new SessionCore(
+              new SessionCore.Setup(
+                  MachineChecker.TOPIC, node == OUTSIDE ? -1 : node, 1, 60_000 * MS),
+              this);
+    }
+
+    void call(Kind kind, Runnable then) {
+      long began = sim.now;
+      SessionOperation.Callback callback =
+          new SessionOperation.Callback() {
+            @Override
+            public void replied(ByteBuffer reply, long position) {
+              latencies.add(sim.now - began);
+              // The callers return one by one, as from one thread.
+              busyUntil = Math.max(busyUntil, sim.now) + 2 * US;
+              sim.clients.after(busyUntil - sim.now, "a caller returns", then);
+            }
+
+            @Override
+            public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+              throw new AssertionError(reason);
+            }
+          };
+      // The state rejects it, so the log stays small. The reply is committed like any other.
+      ByteBuffer body =
+          new MachineCall("m0", "", CommandRecordingMachine.payload("guarded x")).encode();
+      core.submit(new SessionOperation(kind, count -> 0, body, 0, 30_000 * MS, callback), sim.now);
+      flush();
+    }
+
+    void keepInFlight(int calls) {
+      for (int i = 0; i < calls; i++) {
+        call(Kind.COMMANDS, () -> keepInFlight(1));
+      }
+    }
+
+    void callAtRandom(Kind kind, long meanGap) {
+      call(kind, () -> {});
+      sim.clients.after(
+          (long) (random.nextExponential() * meanGap), "a call", () -> callAtRandom(kind, meanGap));
+    }
+
+    private void flush() {
+      core.flush(sim.now);
+      alarm.set(sim, core, this::flush);
+    }
+
+    @Override
+    public void send(int broker, long requestId, SessionRequest request) {
+      sim.askReplica(
+          node,
+          broker,
+          request,
+          response -> {
+            core.answered(requestId, (SessionResponse) response, sim.now);
+            flush();
+          });
+    }
+
+    @Override
+    public void describe() {
+      sim.clients.describe(
+          MachineChecker.TOPIC,
+          it ->
+              core.described(
+                  new SessionCore.Described(
+                      it.error(), it.topicId(), it.maxBatchBytes(), it.partitions()),
+                  sim.now));
+    }
+
+    @Override
+    public void seen(int index, int partitions, long position) {}
+  }
+
+  /** Each message takes 50 to 60 µs more. */
+  private void start(int roundTripMs) {
+    System.out.println("tidemark.rounds.seed=" + seed);
+    // Some shapes of a cluster fetch only one batch at a time.
+    for (long shape = 1; sim == null || sim.shape.replication().fetchMaxBytes() == 1; shape++) {
+      sim =
+          new Simulation(
+              new Simulation.Setup(
+                  shape,
+                  SimulationProfile.SCRIPTED_MACHINES,
+                  Mutant.NONE,
+                  Simulation.FaultFilter.ALL,
+                  null),
+              new CoverageCounters());
+    }
+    sim.network.jitter = 10 * US;
+    for (int one = 0; one <= 3; one++) {
+      for (int other = 0; other < one; other++) {
+        sim.network.slow(one, other, roundTripMs * MS / 2);
+      }
+    }
+    sim.nodes().forEach(SimulatedNode::start);
+    sim.clients.start();
+    partition = sim.machines.partition(0);
+    sim.machines.until(sim.machines.newCaller('a', -1).command("m0", "add", "")::hasEnded);
+    pass(2_000);
+    leader = sim.invariants.image().partition(partition).leader();
+  }
+
+  private void pass(long millis) {
+    long end = sim.now + millis * MS;
+    sim.machines.until(() -> sim.now >= end);
+  }
+
+  /** Warms up for as long. */
+  private void measure(long millis) {
+    pass(millis);
+    latencies.clear();
+    sim.network.hold(
+        it -> {
+          appends += it instanceof ProduceRequest ? 1 : 0;
+          return false;
+        });
+    pass(millis);
+    Collections.sort(latencies);
+    System.out.printf(
+        Locale.ROOT,
+        "%d calls, %d appends, p50 %.2f ms, p99 %.2f ms%n",
+        latencies.size(),
+        appends,
+        percentileMs(50),
+        percentileMs(99));
+  }
+
+  private double percentileMs(int percent) {
+    return (double) latencies.get(latencies.size() * percent / 100) / MS;
+  }
+
+  private void assertMedianAtMost(double millis) {
+    assertTrue(percentileMs(50) <= millis, percentileMs(50) + " ms; expected at most " + millis);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 0", "3, 0", "16, 0", "3, 2"})
+  void on_a_fast_network_one_append_carries_the_commands_of_all_sessions(
+      int sessions, int flushMs) {
+    start(0);
+    sim.nodes().forEach(it -> it.flushNanos = flushMs * MS);
+    for (int i = 0; i < sessions; i++) {
+      new Caller(i % 4).keepInFlight(256 / sessions);
+    }
+    measure(100 + 100L * flushMs);
+    assertTrue(latencies.size() / appends >= 200, latencies.size() / appends + " commands");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 20})
+  void with_256_in_flight_a_command_takes_two_round_trips(int roundTripMs) {
+    start(roundTripMs);
+    new Caller(OUTSIDE).keepInFlight(256);
+    measure(40L * roundTripMs);
+    assertMedianAtMost(2.1 * roundTripMs + 2);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2, COMMANDS", "20, COMMANDS", "2, READ", "20, READ"})
+  void with_random_arrivals_a_call_takes_two_round_trips(int roundTripMs, Kind kind) {
+    start(roundTripMs);
+    new Caller(OUTSIDE).callAtRandom(kind, 300 * US);
+    measure(200 + 15L * roundTripMs);
+    assertMedianAtMost(2.1 * roundTripMs + 2);
+  }
+
+  @Test
+  void callers_on_the_leaders_node_take_one_round_trip() {
+    start(20);
+    new Caller(leader).callAtRandom(Kind.COMMANDS, 500 * US);
+    measure(400);
+    assertMedianAtMost(23);
+  }
+
+  @Test
+  void random_arrivals_on_a_fast_network_do_not_wait_for_each_other() {
+    start(0);
+    new Caller(OUTSIDE).callAtRandom(Kind.COMMANDS, 100 * US);
+    measure(300);
+    assertMedianAtMost(2.2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 20})
+  void a_lone_caller_never_waits(int roundTripMs) {
+    start(roundTripMs);
+    new Caller(OUTSIDE).keepInFlight(1);
+    measure(100 + 40L * roundTripMs);
+    assertTrue(percentileMs(99) <= 2 * roundTripMs + 1.35, percentileMs(99) + " ms");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"READ", "READ_LOCAL"})
+  void a_command_and_a_query_take_about_as_long_on_a_followers_node(Kind kind) {
+    start(0);
+    long onLeader = timeOfPairs(new Caller(leader), kind);
+    long onFollower = timeOfPairs(new Caller(leader % 3 + 1), kind);
+    assertTrue(onFollower <= 1.5 * onLeader, onFollower + " ns against " + onLeader);
+  }
+
+  /** A check would remove a busy follower, for which these reads do not wait. */
+  @Test
+  void local_reads_cause_no_leadership_check() {
+    start(0);
+    List<Object> sent = new ArrayList<>();
+    sim.network.hold(it -> !sent.add(it));
+
+    timeOfPairs(new Caller(leader % 3 + 1), Kind.READ_LOCAL);
+
+    long questions = sent.stream().filter(OffsetsForLeaderEpochRequest.class::isInstance).count();
+    assertTrue(questions == 0, questions + " questions");
+  }
+
+  private long timeOfPairs(Caller caller, Kind kind) {
+    long began = sim.now;
+    for (int i = 0; i < 100; i++) {
+      latencies.clear();
+      caller.call(Kind.COMMANDS, () -> caller.call(kind, () -> {}));
+      sim.machines.until(() -> latencies.size() == 2);
+    }
+    return sim.now - began;
+  }
+}

@@ -1,0 +1,60 @@
+package io.tidemark.simulation.scenario;
+
+import static io.tidemark.simulation.Simulation.MS;
+import static io.tidemark.simulation.scenario.TransactionScenario.GROUP;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.TransactionState;
+import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.group.GroupRequest.CommitInTransaction;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.simulation.engine.VirtualTimeScheduler;
+import io.tidemark.simulation.mutant.Mutant;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Each write of a coordinator takes some time, as with one slow disk. Nothing fails or is lost. */
+class SlowCommitTest {
+  private final TransactionScenario s = new TransactionScenario(Mutant.NONE);
+
+  private void eachWriteTakes(int ms) {
+    s.sim.network.hold(
+        what -> {
+          if (what instanceof ProduceRequest it && it.leaderEpoch() >= 0) {
+            s.leader()
+                .after(
+                    ms * MS,
+                    VirtualTimeScheduler.Kind.DISK,
+                    "slow",
+                    () -> s.sim.network.held.remove(0).run());
+            return true;
+          }
+          return false;
+        });
+    assertEquals(ErrorCode.NONE, s.ask(s.offset("plain-commits-succeed", "", 0, 1)).error());
+  }
+
+  /** The leader asks the coordinator before the first batch of a transaction. */
+  @ParameterizedTest
+  @ValueSource(ints = {300, 1_100, 5_000})
+  void a_transaction_begins(int ms) {
+    TransactionalProducer a = s.init("a");
+    eachWriteTakes(ms);
+
+    assertEquals(ErrorCode.NONE, s.ask(s.request(a, 0, 0, "first")).error());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {300, 1_100, 5_000})
+  void a_transaction_with_offsets_completes(int ms) {
+    TransactionalProducer a = s.init("a");
+    s.ask(new CommitInTransaction(s.offset(GROUP, "", 0, 7), a));
+    eachWriteTakes(ms);
+
+    s.commit(a);
+    s.pass(25_000);
+
+    assertEquals(TransactionState.COMPLETE_COMMIT, s.stateOf("a"));
+  }
+}

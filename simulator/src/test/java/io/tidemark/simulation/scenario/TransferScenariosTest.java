@@ -1,0 +1,278 @@
+package io.tidemark.simulation.scenario;
+
+import static io.tidemark.simulation.Simulation.MS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.CompactRequest;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.machine.internal.core.messaging.SimMachines;
+import io.tidemark.simulation.AccountLogChecker;
+import io.tidemark.simulation.AccountMachine;
+import io.tidemark.simulation.BackupChecker;
+import io.tidemark.simulation.CompactionChecker;
+import io.tidemark.simulation.RestoredCluster;
+import io.tidemark.simulation.SimulatedNode;
+import io.tidemark.simulation.Simulation;
+import io.tidemark.simulation.TransferClient;
+import io.tidemark.simulation.engine.CoverageCounters;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.model.AccountPosting;
+import io.tidemark.simulation.model.AccountPosting.Verb;
+import io.tidemark.simulation.mutant.Mutant;
+import io.tidemark.simulation.plan.SimulationProfile;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Messages on three simulated nodes. Invariants 45 to 48 are checked after each step. */
+class TransferScenariosTest {
+  private static final String FROM = "c0";
+  private static final String TO = "s0";
+
+  private Simulation sim;
+  private TransferClient client;
+
+  private void start(long seed, SimulationProfile profile, Mutant mutant) {
+    var setup = new Simulation.Setup(seed, profile, mutant, Simulation.FaultFilter.ALL, null);
+    sim = new Simulation(setup, new CoverageCounters());
+    sim.nodes().forEach(SimulatedNode::start);
+    sim.clients.start();
+    sim.faults.heal();
+    client = sim.transfers.client();
+    sim.transfers.await(client.post(Verb.PAY, TO, FROM).then(Verb.RECEIPT));
+    sim.transfers.atRest();
+  }
+
+  private void until(BooleanSupplier condition) {
+    sim.await("scenario", () -> condition.getAsBoolean() ? null : "it does not get there");
+  }
+
+  private void pass(long millis) {
+    long end = sim.now + millis * MS;
+    until(() -> sim.now >= end);
+  }
+
+  private SimulatedNode receiver() {
+    return leaderOf(TO);
+  }
+
+  private SimulatedNode leaderOf(String id) {
+    return sim.node(sim.invariants.image().partition(sim.transfers.partitionOf(id)).leader());
+  }
+
+  private static boolean isDelivery(Object message) {
+    return message instanceof SessionRequest it && it.kind() == SessionRequest.Kind.DELIVER;
+  }
+
+  private void assertCaught(Mutant mutant, String invariant, Runnable scenario) {
+    Consumer<Mutant> run =
+        it -> {
+          start(1, mutant.profile, it);
+          scenario.run();
+          sim.transfers.atRest();
+        };
+    run.accept(Mutant.NONE);
+    InvariantViolation found = assertThrows(InvariantViolation.class, () -> run.accept(mutant));
+    assertEquals(invariant, found.invariant(), found.getMessage());
+  }
+
+  /** The gift brings its account back to 0. */
+  private void receiverDiesBeforeItsAnswer() {
+    sim.transfers.await(client.post(Verb.GIVE, FROM, TO).atOther(Verb.GIFT));
+    restartReceiver();
+  }
+
+  private void restartReceiver() {
+    SimulatedNode old = receiver();
+    old.crash();
+    until(() -> receiver() != old);
+    old.start();
+  }
+
+  @Test
+  void a_message_runs_once_when_its_receiver_dies_right_after_the_commit() {
+    assertCaught(Mutant.MARK_IN_NEXT_GROUP, "45", this::receiverDiesBeforeItsAnswer);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {FROM, TO})
+  void a_kill_delays_a_result_at_most_a_second_longer_than_a_command(String victim) {
+    start(1, SimulationProfile.SCRIPTED_TRANSFERS, Mutant.NONE);
+    AccountPosting payment = client.post(Verb.PAY, FROM, TO);
+    sim.transfers.await(payment);
+
+    leaderOf(victim).crash();
+    sim.transfers.await(client.post(Verb.CHARGE, victim, "card"));
+    long commandAt = sim.now;
+    sim.transfers.await(payment.then(Verb.RECEIPT));
+
+    assertTrue(sim.now - commandAt <= 1_000 * MS, (sim.now - commandAt) / MS + " ms longer");
+  }
+
+  @Test
+  void a_duplicate_does_not_run_after_its_machine_was_deleted() {
+    assertCaught(Mutant.MARK_DELETED_WITH_MACHINE, "45", this::receiverDiesBeforeItsAnswer);
+  }
+
+  @Test
+  void a_receiver_that_leads_again_runs_the_message_whose_append_it_has_lost() {
+    assertCaught(
+        Mutant.UNCOMMITTED_MARK_KEPT,
+        "46",
+        () -> {
+          PartitionId partition = sim.transfers.partitionOf(TO);
+          SimulatedNode old = receiver();
+          sim.network.hold(
+              it -> it instanceof ProduceRequest append && append.partition().equals(partition));
+          client.post(Verb.GIVE, FROM, TO);
+          until(() -> !sim.network.held.isEmpty());
+
+          sim.network.hold(TransferScenariosTest::isDelivery);
+          sim.network.isolate(old.id, 2_000 * MS);
+          until(() -> receiver() != old);
+          until(() -> receiver() == old);
+          sim.network.held.clear();
+          sim.network.release();
+        });
+  }
+
+  @Test
+  @Tag("long")
+  void twenty_backups_under_transfers_restore_to_the_right_sum_while_the_old_cluster_runs() {
+    long seed = Long.getLong("tidemark.backups.seed", System.nanoTime());
+    System.out.println("tidemark.backups.seed=" + seed);
+    start(seed, SimulationProfile.SCRIPTED_TRANSFER_BACKUPS, Mutant.NONE);
+    List<SessionRequest> deliveries = new ArrayList<>();
+    sim.network.hold(it -> isDelivery(it) && !deliveries.add((SessionRequest) it));
+    int underWay = 0;
+
+    for (int i = 0; i < 20; i++) {
+      Simulation restored = sim.restoring(nextBackup());
+      restored.begin();
+      underWay += restored.transfers.history().open().size();
+      restored.transfers.atRest();
+      assertRefused(restored, deliveries.get(deliveries.size() - 1));
+    }
+
+    assertTrue(underWay >= 20, "work under way: " + underWay);
+    sim.transfers.atRest();
+  }
+
+  @Test
+  void calls_wait_until_the_restore_is_finished() {
+    assertCaught(
+        Mutant.CALL_DURING_RESTORE,
+        "47",
+        () -> {
+          sim.transfers.serviceAnswers = false;
+          sim.transfers.await(client.post(Verb.CHARGE, FROM, "card"));
+          continueFromBackup();
+        });
+  }
+
+  @Test
+  void new_messages_run_after_high_leader_epochs_and_two_restores() {
+    start(1, SimulationProfile.SCRIPTED_TRANSFER_BACKUPS, Mutant.NONE);
+    for (int restores = 0; restores < 2; restores++) {
+      for (int i = 0; i < 3; i++) {
+        restartReceiver();
+        sim.transfers.atRest();
+      }
+      sim.transfers.probe();
+      continueFromBackup();
+      sim.transfers.probe();
+    }
+  }
+
+  private void continueFromBackup() {
+    sim = sim.restoring(nextBackup());
+    sim.begin();
+  }
+
+  /** The customers go on meanwhile. */
+  private RestoredCluster nextBackup() {
+    long fromMs = sim.now / MS;
+    List<RestoredCluster> found = new ArrayList<>();
+    until(
+        () -> {
+          sim.transfers.client().act(sim.random);
+          pass(25);
+          sim.backups.kept().stream()
+              .filter(
+                  it -> BackupChecker.trueTimeOf(it) > fromMs && sim.backups.momentOf(it) != null)
+              .map(it -> RestoredCluster.of(sim, it))
+              .filter(Objects::nonNull)
+              .forEach(found::add);
+          return !found.isEmpty();
+        });
+    return found.get(0);
+  }
+
+  private static void assertRefused(Simulation restored, SessionRequest delivery) {
+    List<ErrorCode> errors = new ArrayList<>();
+    while (!errors.contains(ErrorCode.INVALID_REQUEST)) {
+      int before = errors.size();
+      int leader = restored.invariants.image().partition(delivery.partition()).leader();
+      restored.askReplica(0, leader, delivery, it -> errors.add(it.error()));
+      restored.await("scenario", () -> errors.size() == before ? "no answer" : null);
+      assertTrue(!errors.contains(ErrorCode.NONE) && errors.size() < 1_000, errors.toString());
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void more_messages_leave_the_heap_and_the_compacted_logs_flat() {
+    start(1, SimulationProfile.SCRIPTED_TRANSFERS, Mutant.NONE);
+
+    assertEquals(sizesAfter(1), sizesAfter(8));
+  }
+
+  /** In a round, each account pays each one. */
+  private List<Long> sizesAfter(int rounds) {
+    for (int i = 0; i < rounds; i++) {
+      AccountMachine.IDS.forEach(
+          id -> AccountMachine.IDS.forEach(to -> client.post(Verb.PAY, id, to)));
+      sim.transfers.atRest();
+    }
+    pass(1_200);
+    List<Long> sizes = new ArrayList<>();
+    for (AccountLogChecker log : sim.transfers.history().logs) {
+      for (SimulatedNode node : sim.nodes()) {
+        MemoryBudget heap = node.broker().standby(log.partition).memory;
+        sizes.add(
+            heap.byOwner(MemoryCategory.TIMERS).values().stream()
+                .reduce(heap.used(MemoryCategory.WRITES), Long::sum));
+      }
+      sizes.add(recordsOfMessages(log.partition));
+    }
+    return sizes;
+  }
+
+  private long recordsOfMessages(PartitionId partition) {
+    List<ReplicaResponse> cleaned = new ArrayList<>();
+    sim.askReplica(0, 1, new CompactRequest(partition, -1), cleaned::add);
+    until(() -> !cleaned.isEmpty());
+    return CompactionChecker.servedBy(sim.node(1).log(partition)).stream()
+        .flatMap(it -> it.records().stream())
+        .filter(
+            it ->
+                SimMachines.isMessage(it)
+                    || SimMachines.isMark(it.key())
+                    || SimMachines.acknowledgedType(it) != null)
+        .count();
+  }
+}

@@ -1,0 +1,68 @@
+package io.tidemark.simulation.scenario;
+
+import static io.tidemark.simulation.Simulation.MS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.protocol.controller.QuorumMessage.Expectation;
+import io.tidemark.simulation.SimulatedNode;
+import io.tidemark.simulation.Simulation;
+import io.tidemark.simulation.engine.CoverageCounters;
+import io.tidemark.simulation.mutant.Mutant;
+import io.tidemark.simulation.plan.SimulationProfile;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Node 1 says that it has had a forced recovery, in its own directory and at its own address. */
+class UnnecessaryForcedRecoveryTest {
+  private final Simulation sim =
+      new Simulation(
+          new Simulation.Setup(
+              1, SimulationProfile.SCRIPTED, Mutant.NONE, Simulation.FaultFilter.ALL, null),
+          new CoverageCounters());
+  private final SimulatedNode voter = sim.node(2);
+
+  @BeforeEach
+  void start() {
+    sim.begin();
+    sim.await("15", () -> sim.invariants.image().activeBrokers().size() == 3 ? null : "brokers");
+    sim.node(1).crash();
+    sim.faults.operations.isRecovered = true;
+    sim.nodes().forEach(it -> it.hasHeardOfRecovery = true);
+  }
+
+  private void announce(long generation, int seconds) {
+    SimulatedNode one = sim.node(1);
+    var survivor =
+        new NodeIdentity(
+            voter.cluster, generation, null, 1, one.directory(), one.address, List.of(), 0);
+    for (int i = 0; i < seconds; i++) {
+      long until = sim.now + 1_000 * MS;
+      sim.await("15", () -> sim.now < until ? "a second" : null);
+      voter.quorum().gate().outdated(survivor, new Expectation(generation, null, 0));
+    }
+  }
+
+  @Test
+  void a_working_majority_refuses_that_generation_also_after_a_restart() {
+    announce(7, 6);
+    sim.node(3).crash();
+    voter.crash();
+    voter.start();
+    announce(7, 12);
+    assertEquals(0, voter.generation);
+
+    announce(8, 1);
+    assertEquals(8, voter.generation);
+  }
+
+  @Test
+  void a_running_node_that_has_lost_its_majority_yields() {
+    sim.node(3).crash();
+
+    announce(7, 12);
+
+    assertEquals(7, voter.generation);
+  }
+}

@@ -1,0 +1,256 @@
+package io.tidemark.internal.channel;
+
+import static io.tidemark.testkit.NumberedRecords.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.ExtendedActorSystem;
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.bench.security.CertificateAuthority;
+import io.tidemark.internal.channel.handshake.ClientHandshake;
+import io.tidemark.internal.channel.handshake.ConnectionTarget;
+import io.tidemark.internal.channel.handshake.HandshakeCredentials;
+import io.tidemark.internal.channel.handshake.MutualTls;
+import io.tidemark.internal.channel.handshake.PortKind;
+import io.tidemark.internal.channel.handshake.ServerHandshake;
+import io.tidemark.internal.channel.socket.FrameFormat;
+import io.tidemark.internal.channel.socket.FramedConnection;
+import io.tidemark.internal.channel.socket.PortListener;
+import io.tidemark.internal.channel.socket.ProtocolVersions;
+import io.tidemark.internal.channel.socket.SelectorLoop;
+import io.tidemark.internal.security.ConnectionLimits;
+import io.tidemark.internal.security.SecuritySettings;
+import io.tidemark.internal.wire.ClientClusterCheck;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Greetings between the two ends of real sockets. It is here for the certificate authority. */
+@Timeout(120)
+@Tag("long")
+class AuthenticationTest {
+  private static final String NODE = "akka://a@127.0.0.1:1";
+  private static final String SECRET =
+      "secret = of-the-nodes-0123456789, users = [\"alice:of-alice-0123456789\"]";
+  private static final List<ActorTestKit> KITS = new ArrayList<>();
+
+  private static SelectorLoop loop;
+  private static HandshakeCredentials node;
+  private static HandshakeCredentials client;
+  private static HandshakeCredentials foreign;
+
+  private final BlockingQueue<ByteBuffer> echoes = new LinkedBlockingQueue<>();
+  private FramedConnection connection;
+
+  @BeforeAll
+  static void start(@TempDir Path dir) throws Exception {
+    loop = new SelectorLoop(Thread::new, "test", false);
+    CertificateAuthority authority = new CertificateAuthority();
+    authority.issue(dir.resolve("node"), "CN=node", "127.0.0.1");
+    authority.issue(dir.resolve("client"), "CN=alice", "127.0.0.2");
+    new CertificateAuthority().issue(dir.resolve("foreign"), "CN=node", "127.0.0.1");
+    node = certified(dir.resolve("node"));
+    client = certified(dir.resolve("client"));
+    foreign = certified(dir.resolve("foreign"));
+  }
+
+  private static HandshakeCredentials certified(Path keys) {
+    ActorTestKit kit =
+        ActorTestKit.create(ConfigFactory.parseMap(CertificateAuthority.settingsFor(keys)));
+    KITS.add(kit);
+    return credentials(
+        NODE,
+        SecuritySettings.from(kit.system().settings().config()),
+        new MutualTls((ExtendedActorSystem) kit.system().classicSystem()));
+  }
+
+  private static HandshakeCredentials with(String settings) {
+    return credentials(
+        NODE,
+        SecuritySettings.from(
+            ConfigFactory.load(ConfigFactory.parseString(settings).atPath("tidemark.security"))),
+        null);
+  }
+
+  private static HandshakeCredentials claiming(String host, HandshakeCredentials own) {
+    return credentials("akka://a@" + host + ":1", own.settings(), own.certificates());
+  }
+
+  private static HandshakeCredentials credentials(
+      String self, SecuritySettings settings, MutualTls certificates) {
+    return new HandshakeCredentials(
+        self,
+        settings,
+        certificates,
+        ProtocolVersions.CURRENT,
+        new ClientClusterCheck().checking(() -> true));
+  }
+
+  @AfterAll
+  static void stop() {
+    loop.close();
+    KITS.forEach(ActorTestKit::shutdownTestKit);
+  }
+
+  /**
+   * Returns the caller's name as the listener sees it, or the reason for which one side has closed.
+   */
+  private String greet(HandshakeCredentials from, PortKind port, HandshakeCredentials to)
+      throws IOException {
+    CompletableFuture<String> name = new CompletableFuture<>();
+    CompletableFuture<String> result = new CompletableFuture<>();
+    PortListener listener =
+        new PortListener(
+            port.toString(),
+            new InetSocketAddress("127.0.0.1", 0),
+            loop,
+            ServerHandshake.protocol(to, port),
+            new ConnectionLimits.Maximum(9, 9));
+    listener.accept(
+        (accepted, who) -> {
+          accepted.open(
+              loop, (kind, body) -> accepted.send(FrameFormat.of(kind, head -> {}, body)), 1 << 20);
+          name.complete(who);
+        });
+    InetSocketAddress address = new InetSocketAddress("127.0.0.1", listener.number());
+    connection =
+        new FramedConnection(
+            SocketChannel.open(),
+            from.certificates() == null ? null : from.certificates().calling(address),
+            fault -> {});
+    ClientHandshake greeting =
+        new ClientHandshake(
+            connection,
+            from,
+            new ConnectionTarget(port, address, ""),
+            opened -> {
+              opened.open(loop, (kind, body) -> echoes.add(body), 1 << 20);
+              result.complete(name.join());
+            });
+    connection.closed().thenAccept(reason -> result.complete("closed: " + reason));
+    connection.join(loop);
+    loop.schedule(0, () -> connection.greet(greeting, address));
+    // On a busy machine, the first handshake of a JVM can take longer than a greeting may.
+    return await(result).contains("no greeting within") ? greet(from, port, to) : result.join();
+  }
+
+  private void assertRefused(HandshakeCredentials from, PortKind port, HandshakeCredentials to)
+      throws IOException {
+    String result = greet(from, port, to);
+    assertTrue(result.startsWith("closed: "), result);
+  }
+
+  @Test
+  void a_secret_admits_nodes_and_users_only_to_their_own_ports() throws IOException {
+    assertEquals(NODE, greet(with(SECRET), PortKind.DATA, with(SECRET)));
+    assertEquals(
+        "alice",
+        greet(with("login = \"alice:of-alice-0123456789\""), PortKind.CLIENT, with(SECRET)));
+    assertRefused(with("login = \"bob:of-alice-0123456789\""), PortKind.CLIENT, with(SECRET));
+    assertRefused(with("login = \"alice:of-the-nodes-0123456789\""), PortKind.CLIENT, with(SECRET));
+    assertRefused(with("secret = of-alice-0123456789"), PortKind.DATA, with(SECRET));
+    assertRefused(with(""), PortKind.LIVENESS, with(SECRET));
+  }
+
+  private static HandshakeCredentials speaking(int lowest, int highest, HandshakeCredentials own) {
+    return new HandshakeCredentials(
+        NODE,
+        own.settings(),
+        own.certificates(),
+        new ProtocolVersions(lowest, highest),
+        own.identity());
+  }
+
+  @Test
+  void older_and_newer_callers_agree_on_the_highest_common_version() throws IOException {
+    for (HandshakeCredentials own : List.of(with(""), with(SECRET), node)) {
+      assertEquals(NODE, greet(speaking(1, 3, own), PortKind.DATA, speaking(2, 5, own)));
+      assertEquals(3, connection.version());
+      assertEquals(NODE, greet(speaking(2, 7, own), PortKind.DATA, speaking(1, 4, own)));
+      assertEquals(4, connection.version());
+    }
+  }
+
+  @Test
+  void a_caller_without_a_common_version_learns_which_side_to_upgrade() throws IOException {
+    HandshakeCredentials older = speaking(1, 2, with(""));
+    HandshakeCredentials newer = speaking(3, 4, with(""));
+
+    assertEquals(
+        "closed: the other side speaks versions 3 to 4 of the protocol, and this side versions 1 to 2; upgrade Tidemark on this side",
+        greet(older, PortKind.CLIENT, newer));
+    assertTrue(greet(newer, PortKind.CLIENT, older).endsWith("upgrade Tidemark on the other side"));
+  }
+
+  @Test
+  void a_listener_must_prove_itself_too() throws IOException {
+    assertRefused(with(SECRET), PortKind.DATA, with(""));
+    assertRefused(client, PortKind.CLIENT, client);
+    assertRefused(client, PortKind.CLIENT, foreign);
+  }
+
+  @Test
+  void without_authentication_a_client_is_anonymous() throws IOException {
+    assertEquals("ANONYMOUS", greet(with(""), PortKind.CLIENT, with("")));
+  }
+
+  @Test
+  void a_certificate_admits_only_the_node_that_it_names() throws IOException {
+    assertEquals(NODE, greet(node, PortKind.LIVENESS, node));
+    assertEquals("CN=alice", greet(client, PortKind.CLIENT, node));
+    assertRefused(claiming("127.0.0.3", node), PortKind.DATA, node);
+    assertRefused(claiming("127.0.0.2", client), PortKind.DATA, node);
+    assertRefused(with(""), PortKind.DATA, node);
+  }
+
+  @Test
+  void a_wildcard_stands_for_one_label_and_never_for_an_address() throws IOException {
+    assertTrue(MutualTls.matches(2, "*.shop.test", "A.shop.test"));
+    assertFalse(MutualTls.matches(2, "*.shop.test", "a.b.shop.test"));
+    assertFalse(MutualTls.matches(2, "*.0.0.1", "10.0.0.1"));
+    assertTrue(MutualTls.matches(7, "0:0:0:0:0:0:0:1", "[::1]"));
+  }
+
+  @Test
+  void frames_arrive_whole_and_in_order_while_tls_changes_its_keys() throws Exception {
+    long seed = System.nanoTime();
+    Random random = new Random(seed);
+    greet(node, PortKind.DATA, node);
+    List<ByteBuffer> sent = new ArrayList<>();
+
+    for (int i = 0; i < 100; i++) {
+      byte[] bytes = new byte[random.nextInt(i % 10 == 0 ? 600_000 : 100)];
+      random.nextBytes(bytes);
+      sent.add(ByteBuffer.wrap(bytes));
+      connection.send(FrameFormat.of((byte) 'x', bytes));
+      if (i % 7 == 0) {
+        connection.tls().begin();
+      }
+    }
+
+    assertEquals("TLSv1.3", connection.tls().session().getProtocol());
+    for (ByteBuffer each : sent) {
+      assertEquals(
+          each,
+          echoes.poll(60, TimeUnit.SECONDS),
+          () -> "seed " + seed + ": " + connection.closed().toCompletableFuture().getNow("open"));
+    }
+  }
+}

@@ -1,0 +1,48 @@
+package io.tidemark.internal.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("long")
+class AttackTest {
+  @TempDir private Path dir;
+
+  @Test
+  void a_hostile_client_cannot_stop_a_node_move_the_controller_or_read_a_record() throws Exception {
+    attack("secret --moves 1000");
+  }
+
+  /** Fewer moves, because the ciphers are slow without the second compiler. */
+  @Test
+  @Tag("share-3")
+  void the_same_holds_with_tls() throws Exception {
+    attack("tls --moves 400 --hoarders 20");
+  }
+
+  private void attack(String security) throws Exception {
+    // The timeouts are long, so that other tests on the same machine cause no election.
+    String arguments =
+        """
+        bench attack --security %s --warmup 2 --seconds 1 --partitions 3 --json
+        --node-option=-XX:+UseSerialGC --node-option=-XX:TieredStopAtLevel=1
+        --node-option=-Dtidemark.controller.fetch-timeout=10s
+        --node-option=-Dtidemark.controller.session-timeout=10s
+        """
+            .formatted(security);
+
+    CommandLineProcess bench = new CommandLineProcess(dir, List.of(arguments.split("\\s+")));
+
+    assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
+    JsonNode found = bench.json();
+    assertTrue(found.get("connections").intValue() > 3_000, found::toString);
+    assertTrue(found.get("allowedBatches").intValue() > 0, found::toString);
+    assertTrue(found.get("warnings").intValue() < 100, found::toString);
+  }
+}

@@ -1,0 +1,174 @@
+package io.tidemark.internal.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("long")
+class BenchTest {
+  @TempDir private Path dir;
+
+  @Test
+  void a_short_throughput_run_loses_nothing_and_leaves_nothing() throws Exception {
+    CommandLineProcess bench = start("throughput --size 100 --partitions 2 --seconds 2 --warmup 0");
+
+    assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
+    JsonNode found = bench.json();
+    assertTrue(found.get("recordsPerSecond").intValue() > 0, found::toString);
+    assertTrue(found.get("fsyncs").intValue() > 0, found::toString);
+    assertTrue(found.get("bytesPerRecord").doubleValue() > 100, found::toString);
+    assertEquals(0, found.get("lost").intValue());
+    assertEquals(0, found.get("duplicates").intValue());
+    assertTrue(bench.childrenSeen() >= 3, "children seen: " + bench.childrenSeen());
+    bench.assertNothingLeft();
+  }
+
+  @Test
+  void machines_lose_nothing_at_a_kill_and_only_the_planted_read_is_not_linearizable()
+      throws Exception {
+    CommandLineProcess bench =
+        start("machines --kills 1 --plant --in-flight 8 --seconds 1 --warmup 0");
+
+    assertEquals(1, bench.awaitExit(), () -> bench.output() + bench.error());
+    List<String> faults = bench.output().lines().filter(it -> it.startsWith("FAULT")).toList();
+    assertEquals(1, faults.size(), bench::output);
+    assertTrue(faults.get(0).contains("'planted' is not linearizable"), bench::output);
+    JsonNode found = bench.json();
+    assertEquals("false", found.get("linearizable").toString());
+    assertTrue(found.get("commandsPerSecond").intValue() > 0, found::toString);
+    assertTrue(found.get("longestStallMs").intValue() > 0, found::toString);
+    assertEquals(0, found.get("lost").intValue());
+    assertEquals(0, found.get("duplicates").intValue());
+    bench.assertNothingLeft();
+  }
+
+  @Test
+  @Tag("share-4")
+  void transfers_arrive_once_through_a_kill() throws Exception {
+    CommandLineProcess bench = start("transfers --kills 1 --in-flight 8 --seconds 1 --warmup 0");
+
+    assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
+    assertTrue(bench.json().has("transfersPerSecond"), bench::output);
+    assertTrue(bench.json().get("longestStallMs").intValue() > 0, bench::output);
+    bench.assertNothingLeft();
+  }
+
+  @Test
+  @Tag("share-4")
+  void restarted_nodes_serve_the_whole_backlog() throws Exception {
+    CommandLineProcess bench =
+        start("read --restart --backlog 4 --partitions 3 --seconds 1 --warmup 0");
+
+    assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
+    JsonNode found = bench.json();
+    assertTrue(found.get("recordsPerSecond").intValue() > 0, found::toString);
+    assertEquals(0, found.get("lost").intValue());
+    assertTrue(bench.childrenSeen() >= 6, "children seen: " + bench.childrenSeen());
+    bench.assertNothingLeft();
+  }
+
+  @Test
+  @Tag("share-4")
+  void a_client_that_connects_as_a_node_reads_all_its_records() throws Exception {
+    CommandLineProcess bench =
+        start("endtoend --as-node --rate 100 --partitions 2 --seconds 2 --warmup 1");
+
+    assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
+    assertEquals(0, bench.json().get("missed").intValue());
+    assertEquals(0, bench.json().get("lost").intValue());
+    bench.assertNothingLeft();
+  }
+
+  @Test
+  @Tag("share-4")
+  void replicas_have_the_same_values_after_overwrites_and_passes() throws Exception {
+    CommandLineProcess bench =
+        start("compaction --keys 100 --rate 500 --seconds 1 --warmup 0 --passes 1");
+    assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
+    assertTrue(bench.json().get("largestLogMb").doubleValue() > 0, bench::output);
+    bench.assertNothingLeft();
+  }
+
+  @Test
+  @Tag("share-5")
+  void chaos_reports_each_planted_fault_and_leaves_a_chart() throws Exception {
+    Path output = dir.resolve("chaos");
+    CommandLineProcess bench =
+        start(
+            "chaos --plant --seconds 1 --faults none --max-stall 1 --recovery 180 --output "
+                + output);
+
+    // Three waits, since a busy machine needs a minute or two for each part.
+    bench.awaitError("two owners");
+    bench.awaitError("recovered in");
+    assertEquals(1, bench.awaitExit(), () -> bench.output() + bench.error());
+    for (String fault :
+        List.of(
+            "native: lost",
+            "native: duplicates",
+            "native: reordered",
+            "groups: missed",
+            "kafka: duplicates",
+            "transactions: unexpected",
+            "transactions: partial",
+            "compaction: stale",
+            "machines: notLinearizable 1",
+            "transfers: lost 1",
+            "transfers: duplicates 1",
+            "entities: overlap",
+            "entities: lost",
+            "cluster: healthyNodesEnded",
+            "a stall of")) {
+      assertTrue(bench.output().contains("FAULT: " + fault), () -> bench.output() + bench.error());
+    }
+    assertTrue(bench.json().get("longestStallMs").intValue() > 0, bench::output);
+    assertTrue(Files.readString(output.resolve("chaos.svg")).contains("<circle"));
+    bench.assertNothingLeft();
+  }
+
+  @Test
+  @Tag("share-5")
+  void every_partition_takes_writes_through_a_kill_and_a_restart() throws Exception {
+    // A long session, because a busy machine may stop a healthy node for seconds.
+    CommandLineProcess bench =
+        start(
+            "scale --partitions 150 --seconds 1 --warmup 0 --node-option=-Dtidemark.controller.session-timeout=20s");
+
+    assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
+    assertTrue(bench.json().get("restartFetches").intValue() >= 150, bench::output);
+    assertEquals(0, bench.json().get("misplaced").intValue());
+    bench.assertNothingLeft();
+  }
+
+  @Test
+  void an_unexpected_node_exit_is_reported_with_the_tail_of_its_log() throws Exception {
+    CommandLineProcess bench =
+        start("latency --node-option=-Dtidemark.controller.election-timeout=1ms");
+
+    assertEquals(1, bench.awaitExit(), bench::error);
+    assertTrue(bench.error().contains("ended by itself; the end of what it printed"), bench::error);
+    assertTrue(bench.error().contains("election-timeout"), bench::error);
+    bench.assertNothingLeft();
+  }
+
+  private CommandLineProcess start(String arguments) throws Exception {
+    List<String> words = new ArrayList<>(List.of("bench"));
+    words.addAll(Arrays.asList(arguments.split(" ")));
+    words.addAll(
+        List.of(
+            "--json",
+            "--node-option=-Xms64m",
+            "--node-option=-XX:+UseSerialGC",
+            "--node-option=-XX:TieredStopAtLevel=1"));
+    return new CommandLineProcess(dir, words);
+  }
+}

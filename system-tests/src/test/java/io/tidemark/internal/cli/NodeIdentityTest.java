@@ -1,0 +1,70 @@
+package io.tidemark.internal.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.cluster.internal.FreePorts;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("long")
+class NodeIdentityTest {
+  /** 128 and the number of the signal, as for any process. */
+  private static final int INTERRUPTED = 130;
+
+  @TempDir private Path dir;
+
+  @Test
+  void a_directory_is_bound_to_its_cluster_and_rejected_by_another_one() throws Exception {
+    Path meta = dir.resolve("data/meta.properties");
+    List<String> node = runOnce(meta);
+    String other = "cluster.id=" + UUID.randomUUID();
+    String changed = Files.readString(meta).replaceAll("cluster.id=.*", other);
+    Files.writeString(meta, changed.replaceAll("checksum=.*\n", ""));
+
+    String refusal = refusal(node);
+
+    assertTrue(refusal.startsWith("tidemark node: the directory of broker 1 belongs to"), refusal);
+    assertTrue(refusal.contains(other.substring("cluster.id=".length())), refusal);
+  }
+
+  @Test
+  void a_directory_that_has_lost_its_votes_is_refused() throws Exception {
+    List<String> node = runOnce(dir.resolve("data/meta.properties"));
+    Path quorum = dir.resolve("data/journal/00000000-0000-0000-0000-000000000001-0%401");
+    Files.move(quorum, dir.resolve("elsewhere"));
+
+    for (int start = 0; start < 2; start++) {
+      String refusal = refusal(node);
+      assertTrue(
+          refusal.startsWith("tidemark node: The log of the controller quorum is missing"),
+          refusal);
+    }
+  }
+
+  /** The command of a node that has stored something, and has ended. */
+  private List<String> runOnce(Path meta) throws Exception {
+    int port = FreePorts.find(1).get(0);
+    List<String> node =
+        List.of(
+            "node --id 1 --dir %s --port %s --seed 127.0.0.1:%2$s"
+                .formatted(dir.resolve("data"), port)
+                .split(" "));
+    CommandLineProcess first = new CommandLineProcess(dir, node);
+    first.awaitFile(meta, "cluster.id=");
+    first.interrupt();
+    assertEquals(INTERRUPTED, first.awaitExit(), first::error);
+    return node;
+  }
+
+  private String refusal(List<String> node) throws Exception {
+    CommandLineProcess refused = new CommandLineProcess(dir, node);
+    assertEquals(1, refused.awaitExit(), refused::error);
+    return refused.error().lines().reduce("", (before, line) -> line);
+  }
+}

@@ -1,0 +1,133 @@
+package io.tidemark.internal.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tidemark.internal.metadata.MetadataRecordCodec;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.SettingsOwner;
+import io.tidemark.processes.ForkedJava;
+import java.io.File;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code .ci/upgrade} does the same from the last release. */
+@Tag("long")
+@Tag("share-10")
+class UpgradeTest {
+  /** When you add a level, put one of its records here. */
+  private static final MetadataRecord OF_LATEST_LEVEL =
+      new MetadataRecord.SettingsChanged(SettingsOwner.ALL_BROKERS, Map.of());
+
+  private static final List<String> LOADS =
+      List.of("native", "groups", "transactions", "machines", "entities");
+  private static String older;
+
+  @BeforeAll
+  static void compileTheOlderBuild(@TempDir Path dir) throws IOException, InterruptedException {
+    List<String> java = ForkedJava.production();
+    older = OlderBuild.compile(dir, java.get(java.indexOf("-cp") + 1));
+  }
+
+  @Test
+  void the_older_build_cannot_read_the_new_record() throws Exception {
+    List<URL> urls = new ArrayList<>();
+    for (String entry : older.split(File.pathSeparator)) {
+      urls.add(Path.of(entry).toUri().toURL());
+    }
+    try (var loader =
+        new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+      Method decode =
+          loader.loadClass(MetadataRecordCodec.class.getName()).getMethod("decode", byte[].class);
+      Object bytes = MetadataRecordCodec.encode(OF_LATEST_LEVEL);
+
+      Throwable failure =
+          assertThrows(InvocationTargetException.class, () -> decode.invoke(null, bytes))
+              .getCause();
+
+      assertTrue(
+          failure.getMessage().contains("metadata record of unknown kind"), failure::toString);
+    }
+  }
+
+  @Test
+  void nodes_under_load_go_to_the_next_build_and_back_without_a_failed_request(@TempDir Path dir)
+      throws Exception {
+    CommandLineProcess bench =
+        new CommandLineProcess(
+            dir,
+            List.of(
+                "bench",
+                "chaos",
+                "--upgrade-from=" + older,
+                "--loads=" + String.join(",", LOADS),
+                "--recovery=180",
+                "--output=" + dir.resolve("output"),
+                "--json",
+                "--node-option=-Xms64m",
+                "--node-option=-XX:+UseSerialGC",
+                // The older build has no class archive, and each node starts four times.
+                "--node-option=-XX:+UnlockDiagnosticVMOptions",
+                "--node-option=-XX:-BytecodeVerificationRemote",
+                // A busy machine may stop a healthy node for seconds.
+                "--node-option=-Dtidemark.controller.session-timeout=10s",
+                "--node-option=-Dakka.coordinated-shutdown.phases.cluster-sharding-shutdown-region.timeout=30s",
+                "--node-option=-Dakka.coordinated-shutdown.phases.cluster-exiting.timeout=30s"));
+
+    List<String> steps =
+        List.of(
+            "the older build runs at feature level " + OlderBuild.LEVEL,
+            "the controller runs the older build",
+            "runs Tidemark " + OlderBuild.VERSION,
+            "changes to the older build",
+            "nodes [] run the newer one",
+            "the feature level is " + (OlderBuild.LEVEL + 1),
+            "refused: tidemark node: Tidemark " + OlderBuild.VERSION);
+
+    assertEquals(
+        0,
+        bench.awaitExitWhileItReports(),
+        () -> bench.output() + errorsOfNodes(dir.resolve("output")) + bench.error());
+    System.out.println(bench.error() + bench.output());
+    steps.forEach(
+        step ->
+            assertTrue(bench.error().contains(step), () -> step + " is not in " + bench.error()));
+    JsonNode found = bench.json();
+    for (String figure : List.of("lost", "duplicates", "failedRequests", "nodesEnded")) {
+      assertEquals(0, found.get(figure).intValue(), found::toString);
+    }
+    LOADS.forEach(it -> assertTrue(found.get(it + "Operations").intValue() > 0, found::toString));
+    bench.assertNothingLeft();
+  }
+
+  /** Their logs are deleted with the test's directory. */
+  private static String errorsOfNodes(Path output) {
+    try (Stream<Path> files = Files.list(output)) {
+      List<String> errors = new ArrayList<>();
+      for (Path log : files.filter(it -> it.toString().endsWith(".log")).toList()) {
+        Files.readAllLines(log).stream()
+            .filter(it -> it.contains("ERROR"))
+            .limit(10)
+            .forEach(it -> errors.add(log.getFileName() + ": " + it + "\n"));
+      }
+      return String.join("", errors);
+    } catch (IOException e) {
+      return "the nodes' logs cannot be read: " + e;
+    }
+  }
+}

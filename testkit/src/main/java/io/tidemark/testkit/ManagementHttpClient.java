@@ -1,0 +1,60 @@
+package io.tidemark.testkit;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tidemark.testkit.internal.nodes.ApplicationNodes;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.Proxy;
+import java.net.URI;
+import java.net.URLConnection;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Asks a node over HTTP, as a deployment's scripts do. */
+record ManagementHttpClient(int port) {
+  static final String SETTING = "akka.management.http.port";
+
+  private static final int TIMEOUT_MILLIS = 10_000;
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  boolean isReady() {
+    try {
+      get("/ready");
+      return true;
+    } catch (IOException notYet) {
+      return false;
+    }
+  }
+
+  ClusterStatus status() {
+    try {
+      JsonNode status = JSON.readTree(get("/tidemark/api/status"));
+      Map<String, String> problems = new HashMap<>();
+      for (JsonNode it : status.required("problems")) {
+        problems.merge(
+            it.required("kind").asText(),
+            it.required("text").asText(),
+            (one, next) -> one + " " + next);
+      }
+      return new ClusterStatus(
+          status.required("healthy").asBoolean(), status.required("summary").asText(), problems);
+    } catch (IOException e) {
+      return new ClusterStatus(
+          false, "The node gives no status", Map.of("NO_STATUS", e.toString()));
+    }
+  }
+
+  private byte[] get(String path) throws IOException {
+    URLConnection connection =
+        URI.create("http://" + ApplicationNodes.HOST + ":" + port + path)
+            .toURL()
+            .openConnection(Proxy.NO_PROXY);
+    connection.setConnectTimeout(TIMEOUT_MILLIS);
+    connection.setReadTimeout(TIMEOUT_MILLIS);
+    connection.setRequestProperty("Accept", "*/*");
+    try (InputStream body = connection.getInputStream()) {
+      return body.readAllBytes();
+    }
+  }
+}

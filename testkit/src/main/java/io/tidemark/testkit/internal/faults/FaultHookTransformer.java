@@ -1,0 +1,132 @@
+package io.tidemark.testkit.internal.faults;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.objectweb.asm.Opcodes.ASM9;
+import static org.objectweb.asm.Opcodes.V17;
+
+import java.lang.instrument.ClassFileTransformer;
+import java.lang.instrument.Instrumentation;
+import java.lang.instrument.UnmodifiableClassException;
+import java.nio.ByteBuffer;
+import java.security.ProtectionDomain;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.objectweb.asm.ClassReader;
+import org.objectweb.asm.ClassVisitor;
+import org.objectweb.asm.ClassWriter;
+import org.objectweb.asm.Handle;
+import org.objectweb.asm.MethodVisitor;
+
+/**
+ * Applies each {@link InterceptedMethod}. The JDK's clock is native, so this also redirects the
+ * calls of {@code System.currentTimeMillis} and {@code Instant.now} in all classes outside of the
+ * JDK.
+ */
+final class FaultHookTransformer implements ClassFileTransformer {
+  private static final int VERSION_POSITION = 6;
+
+  private final Set<String> owners = new HashSet<>();
+  private final Set<InterceptedMethod> applied = ConcurrentHashMap.newKeySet();
+
+  private FaultHookTransformer() {
+    for (InterceptedMethod each : InterceptedMethod.values()) {
+      owners.add(each.owner());
+    }
+  }
+
+  /**
+   * @throws IllegalStateException when a method is missing: its fault would silently do nothing
+   */
+  static void install(Instrumentation jvm)
+      throws ClassNotFoundException, UnmodifiableClassException {
+    FaultHookTransformer interceptor = new FaultHookTransformer();
+    Set<Class<?>> classes = new HashSet<>();
+    for (String owner : interceptor.owners) {
+      classes.add(
+          Class.forName(
+              owner.replace('/', '.'), false, FaultHookTransformer.class.getClassLoader()));
+    }
+    jvm.addTransformer(interceptor, true);
+    jvm.retransformClasses(classes.toArray(new Class<?>[0]));
+    Set<InterceptedMethod> missing = EnumSet.allOf(InterceptedMethod.class);
+    missing.removeAll(interceptor.applied);
+    if (!missing.isEmpty()) {
+      throw new IllegalStateException(
+          "cannot intercept %s in Java %s; use Java 17, or adapt the class Interception"
+              .formatted(missing, Runtime.version()));
+    }
+  }
+
+  @Override
+  public byte[] transform(
+      ClassLoader loader, String name, Class<?> loaded, ProtectionDomain domain, byte[] bytes) {
+    boolean mayReadClock = loader != null && mayReadClock(bytes);
+    return mayReadClock || owners.contains(name) ? rewrite(name, bytes, mayReadClock) : null;
+  }
+
+  /** Much cheaper than parsing each of a node's 10,000 classes. */
+  private static boolean mayReadClock(byte[] bytes) {
+    String text = new String(bytes, ISO_8859_1);
+    return text.contains("currentTimeMillis") || text.contains("()Ljava/time/Instant;");
+  }
+
+  private byte[] rewrite(String className, byte[] bytes, boolean shiftsClock) {
+    // ASM refuses the classes of a newer JDK, although their instructions are the same.
+    ByteBuffer older = ByteBuffer.wrap(bytes.clone());
+    short version = older.getShort(VERSION_POSITION);
+    older.putShort(VERSION_POSITION, (short) Math.min(version, V17));
+    ClassReader reader = new ClassReader(older.array());
+    ClassWriter writer = new ClassWriter(reader, ClassWriter.COMPUTE_MAXS);
+    reader.accept(
+        new ClassVisitor(ASM9, writer) {
+          @Override
+          public MethodVisitor visitMethod(
+              int access, String name, String descriptor, String signature, String[] exceptions) {
+            MethodVisitor code = super.visitMethod(access, name, descriptor, signature, exceptions);
+            for (InterceptedMethod each : InterceptedMethod.values()) {
+              if (each.matches(className, name.concat(descriptor))) {
+                applied.add(each);
+                code = each.applyTo(code);
+              }
+            }
+            return shiftsClock ? new ClockCalls(code) : code;
+          }
+        },
+        0);
+    return ByteBuffer.wrap(writer.toByteArray()).putShort(VERSION_POSITION, version).array();
+  }
+
+  private static final class ClockCalls extends MethodVisitor {
+    ClockCalls(MethodVisitor code) {
+      super(ASM9, code);
+    }
+
+    @Override
+    public void visitMethodInsn(
+        int opcode, String owner, String name, String descriptor, boolean isInterface) {
+      String target = isClock(owner, name, descriptor) ? InterceptedMethod.HOOKS : owner;
+      super.visitMethodInsn(opcode, target, name, descriptor, isInterface);
+    }
+
+    /** A method reference, such as {@code System::currentTimeMillis}. */
+    @Override
+    public void visitInvokeDynamicInsn(
+        String name, String descriptor, Handle bootstrap, Object... arguments) {
+      for (int i = 0; i < arguments.length; i++) {
+        if (arguments[i] instanceof Handle it
+            && isClock(it.getOwner(), it.getName(), it.getDesc())) {
+          arguments[i] =
+              new Handle(it.getTag(), InterceptedMethod.HOOKS, it.getName(), it.getDesc(), false);
+        }
+      }
+      super.visitInvokeDynamicInsn(name, descriptor, bootstrap, arguments);
+    }
+
+    private static boolean isClock(String owner, String name, String descriptor) {
+      return owner.equals("java/lang/System") && name.equals("currentTimeMillis")
+          || owner.equals("java/time/Instant") && name.equals("now") && descriptor.startsWith("()");
+    }
+  }
+}

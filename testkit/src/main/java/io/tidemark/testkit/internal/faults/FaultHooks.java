@@ -1,0 +1,157 @@
+package io.tidemark.testkit.internal.faults;
+
+import java.io.IOException;
+import java.net.SocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.time.Instant;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.UnaryOperator;
+
+/**
+ * The methods that intercepted code calls in a node's process. They count, and apply the faults.
+ *
+ * <p>The JDK's classes call them, so the bootstrap loader loads this class. It may therefore use
+ * only the JDK, has no nested classes, and is public for the rest of its package.
+ */
+public final class FaultHooks {
+  static final String FLUSH_DELAY_MS = "flush-delay-ms";
+  static final String DISK_HANGS = "disk-hangs";
+  static final String DISK_IS_FULL = "disk-is-full";
+  static final String DNS_DELAY_MS = "dns-delay-ms";
+  static final String DISPATCHER_IS_BLOCKED = "dispatcher-is-blocked";
+  static final String CLOCK_SHIFT_MS = "clock-shift-ms";
+
+  private static final long POLL_MILLIS = 5;
+  private static final LongAdder FLUSHES = new LongAdder();
+  private static final LongAdder MESSAGES = new LongAdder();
+
+  private static volatile Map<String, Long> faults = Map.of();
+  private static volatile UnaryOperator<SocketAddress> route;
+  private static volatile Object node;
+
+  private FaultHooks() {}
+
+  public static void setFaults(Map<String, Long> current) {
+    faults = current;
+  }
+
+  public static void setRoute(UnaryOperator<SocketAddress> newRoute) {
+    route = newRoute;
+  }
+
+  public static void setNode(Object started) {
+    node = started;
+  }
+
+  /** The node that this process has started last; null before the first. */
+  public static Object node() {
+    return node;
+  }
+
+  /** Flushes of files and directories since the process began. */
+  public static long flushes() {
+    return FLUSHES.sum();
+  }
+
+  /** Messages that actors have handled, without those of Akka's transport and membership. */
+  public static long messages() {
+    return MESSAGES.sum();
+  }
+
+  public static boolean isOn(String fault) {
+    return faults.containsKey(fault);
+  }
+
+  /** Blocks until the fault has ended. Like a system call, it ignores interrupts. */
+  public static void awaitEnd(String fault) {
+    waitWhile(fault, Long.MAX_VALUE);
+  }
+
+  public static void beforeFlush() {
+    FLUSHES.increment();
+    awaitEnd(DISK_HANGS);
+    waitWhile(FLUSH_DELAY_MS, valueOf(FLUSH_DELAY_MS));
+  }
+
+  public static void beforeWrite(FileChannel file, ByteBuffer bytes, long position)
+      throws IOException {
+    awaitEnd(DISK_HANGS);
+    if (isOn(DISK_IS_FULL) && position + bytes.remaining() > file.size()) {
+      throw new IOException("No space left on device");
+    }
+  }
+
+  public static void beforeWrite(FileChannel file) throws IOException {
+    awaitEnd(DISK_HANGS);
+    if (isOn(DISK_IS_FULL) && file.position() >= file.size()) {
+      throw new IOException("No space left on device");
+    }
+  }
+
+  public static long usableSpace(long bytes) {
+    return isOn(DISK_IS_FULL) ? 0 : bytes;
+  }
+
+  public static void beforeLookUp() {
+    waitWhile(DNS_DELAY_MS, valueOf(DNS_DELAY_MS));
+  }
+
+  public static void beforeTask() {
+    if (isOn(DISPATCHER_IS_BLOCKED)
+        && Thread.currentThread().getName().contains("actor.default-dispatcher")) {
+      awaitEnd(DISPATCHER_IS_BLOCKED);
+    }
+  }
+
+  public static SocketAddress beforeConnect(SocketAddress to) {
+    UnaryOperator<SocketAddress> current = route;
+    return current == null ? to : current.apply(to);
+  }
+
+  /** Akka's own traffic grows with the time that passes, and would hide an extra message. */
+  public static void beforeMessage(Object message) {
+    String type = message.getClass().getName();
+    boolean isAkkas =
+        type.startsWith("akka.")
+            && (type.contains(".stream.")
+                || type.contains(".io.")
+                || type.contains(".remote.")
+                || type.contains(".cluster.") && !type.contains(".sharding."));
+    if (!isAkkas) {
+      MESSAGES.increment();
+    }
+  }
+
+  public static long currentTimeMillis() {
+    return System.currentTimeMillis() + valueOf(CLOCK_SHIFT_MS);
+  }
+
+  public static Instant now() {
+    return Instant.now().plusMillis(valueOf(CLOCK_SHIFT_MS));
+  }
+
+  private static long valueOf(String fault) {
+    return faults.getOrDefault(fault, 0L);
+  }
+
+  private static void waitWhile(String fault, long mostMillis) {
+    if (!isOn(fault)) {
+      return;
+    }
+    long start = System.nanoTime();
+    boolean interrupted = false;
+    while (isOn(fault) && TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start) < mostMillis) {
+      try {
+        Thread.sleep(POLL_MILLIS);
+      } catch (InterruptedException e) {
+        interrupted = true;
+      }
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

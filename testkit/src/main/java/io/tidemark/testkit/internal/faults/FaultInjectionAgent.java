@@ -1,0 +1,155 @@
+package io.tidemark.testkit.internal.faults;
+
+import io.tidemark.cluster.internal.node.Node;
+import java.io.FileInputStream;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.lang.instrument.Instrumentation;
+import java.lang.instrument.UnmodifiableClassException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Properties;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.jar.Attributes;
+import java.util.jar.JarEntry;
+import java.util.jar.JarOutputStream;
+import java.util.jar.Manifest;
+
+/** The Java agent in a node's process. It follows the file that {@link NodeFaults} writes. */
+public final class FaultInjectionAgent {
+  /** The ID of the process with which this one ends. */
+  static final String PARENT = "parent";
+
+  /** The number of the latest request for a report. */
+  static final String QUESTION = "question";
+
+  private static final String JAR = "agent.jar";
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  private FaultInjectionAgent() {}
+
+  /**
+   * Writes the agent's jar into the directory, and returns the JVM's option for it. With this
+   * option alone, the agent only counts. This module must be on that JVM's class path.
+   */
+  public static String jvmOption(Path directory) {
+    Path jar = directory.resolve(JAR).toAbsolutePath();
+    try {
+      if (!Files.exists(jar)) {
+        write(jar);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return "-javaagent:" + jar;
+  }
+
+  private static void write(Path jar) throws IOException {
+    Manifest manifest = new Manifest();
+    Attributes attributes = manifest.getMainAttributes();
+    attributes.put(Attributes.Name.MANIFEST_VERSION, "1.0");
+    attributes.putValue("Premain-Class", FaultInjectionAgent.class.getName());
+    attributes.putValue("Boot-Class-Path", JAR);
+    attributes.putValue("Can-Retransform-Classes", "true");
+    String hooks = InterceptedMethod.HOOKS + ".class";
+    Files.createDirectories(jar.getParent());
+    try (JarOutputStream out = new JarOutputStream(Files.newOutputStream(jar), manifest);
+        InputStream in = FaultInjectionAgent.class.getResourceAsStream("/" + hooks)) {
+      out.putNextEntry(new JarEntry(hooks));
+      in.transferTo(out);
+    }
+  }
+
+  /**
+   * @param file has the current faults; null for none
+   */
+  public static void premain(String file, Instrumentation jvm)
+      throws ClassNotFoundException, UnmodifiableClassException {
+    Map<String, Long> first = file == null ? Map.of() : read(file);
+    Long parent = first.get(PARENT);
+    if (parent != null) {
+      startThread("faults-parent", () -> endWith(parent));
+    }
+    FaultHooks.setFaults(first);
+    if (FaultHooks.isOn(ConnectionRelay.ENABLED)) {
+      FaultHooks.setRoute(ConnectionRelay::route);
+    }
+    FaultHookTransformer.install(jvm);
+    if (file != null) {
+      startThread("faults", () -> follow(file));
+    }
+  }
+
+  private static void startThread(String name, Runnable task) {
+    Thread thread = new Thread(task, name);
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  /**
+   * A dead process looks alive until somebody collects it, but its children get a new parent at
+   * once.
+   */
+  private static void endWith(long parent) {
+    ProcessHandle self = ProcessHandle.current();
+    while (self.parent().filter(it -> it.pid() == parent).isPresent()) {
+      LockSupport.parkNanos(10 * POLL_NANOS);
+    }
+    self.descendants().forEach(ProcessHandle::destroyForcibly);
+    Runtime.getRuntime().halt(1);
+  }
+
+  private static void follow(String file) {
+    long answered = 0;
+    while (true) {
+      LockSupport.parkNanos(POLL_NANOS);
+      Map<String, Long> faults = read(file);
+      FaultHooks.setFaults(faults);
+      long question = faults.getOrDefault(QUESTION, 0L);
+      if (question != answered) {
+        report(file, question);
+        answered = question;
+      }
+    }
+  }
+
+  /** It uses no {@code FileChannel}, which a fault may block. */
+  private static void report(String file, long question) {
+    try (OutputStream out = new FileOutputStream(reportOf(file))) {
+      out.write((question + " " + isReady() + "\n").getBytes(StandardCharsets.US_ASCII));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  static String reportOf(String file) {
+    return file + ".report";
+  }
+
+  private static boolean isReady() {
+    return FaultHooks.node() instanceof Node node
+        && !node.system().whenTerminated().isCompleted()
+        && node.isReady()
+        && !node.awaitsVote()
+        && node.runsAllReplicas();
+  }
+
+  private static Map<String, Long> read(String file) {
+    Properties properties = new Properties();
+    try (InputStream in = new FileInputStream(file)) {
+      properties.load(in);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    Map<String, Long> faults = new HashMap<>();
+    properties.forEach((name, value) -> faults.put((String) name, Long.valueOf((String) value)));
+    return faults;
+  }
+}

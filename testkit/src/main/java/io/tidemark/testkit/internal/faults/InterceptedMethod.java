@@ -1,0 +1,142 @@
+package io.tidemark.testkit.internal.faults;
+
+import static org.objectweb.asm.Opcodes.ALOAD;
+import static org.objectweb.asm.Opcodes.ASM9;
+import static org.objectweb.asm.Opcodes.ASTORE;
+import static org.objectweb.asm.Opcodes.INVOKESTATIC;
+import static org.objectweb.asm.Opcodes.INVOKEVIRTUAL;
+import static org.objectweb.asm.Opcodes.LLOAD;
+import static org.objectweb.asm.Opcodes.LRETURN;
+
+import org.objectweb.asm.MethodVisitor;
+
+/** A method that calls {@link FaultHooks}, and the instructions of that call. */
+enum InterceptedMethod {
+  FLUSH("sun/nio/ch/FileChannelImpl", "force(") {
+    @Override
+    void atStart(MethodVisitor code) {
+      call(code, "beforeFlush", "()V");
+    }
+  },
+
+  WRITE_AT("sun/nio/ch/FileChannelImpl", "write(Ljava/nio/ByteBuffer;J)") {
+    @Override
+    void atStart(MethodVisitor code) {
+      code.visitVarInsn(ALOAD, 0);
+      code.visitVarInsn(ALOAD, 1);
+      code.visitVarInsn(LLOAD, 2);
+      call(code, "beforeWrite", "(Ljava/nio/channels/FileChannel;Ljava/nio/ByteBuffer;J)V");
+    }
+  },
+
+  WRITE("sun/nio/ch/FileChannelImpl", "write(Ljava/nio/ByteBuffer;)") {
+    @Override
+    void atStart(MethodVisitor code) {
+      code.visitVarInsn(ALOAD, 0);
+      call(code, "beforeWrite", "(Ljava/nio/channels/FileChannel;)V");
+    }
+  },
+
+  WRITE_MANY("sun/nio/ch/FileChannelImpl", "write([") {
+    @Override
+    void atStart(MethodVisitor code) {
+      WRITE.atStart(code);
+    }
+  },
+
+  USABLE_SPACE("sun/nio/fs/UnixFileStore", "getUsableSpace(") {
+    @Override
+    void atReturnOfLong(MethodVisitor code) {
+      call(code, "usableSpace", "(J)J");
+    }
+  },
+
+  LOOK_UP("java/net/InetAddress", "getAddressesFromNameService(") {
+    @Override
+    void atStart(MethodVisitor code) {
+      call(code, "beforeLookUp", "()V");
+    }
+  },
+
+  TASK("java/util/concurrent/ForkJoinTask", "doExec(") {
+    @Override
+    void atStart(MethodVisitor code) {
+      call(code, "beforeTask", "()V");
+    }
+  },
+
+  CONNECT("sun/nio/ch/SocketChannelImpl", "connect(Ljava/net/SocketAddress;)") {
+    @Override
+    void atStart(MethodVisitor code) {
+      code.visitVarInsn(ALOAD, 1);
+      call(code, "beforeConnect", "(Ljava/net/SocketAddress;)Ljava/net/SocketAddress;");
+      code.visitVarInsn(ASTORE, 1);
+    }
+  },
+
+  NODE("io/tidemark/cluster/Tidemark", "<init>(") {
+    @Override
+    void atStart(MethodVisitor code) {
+      code.visitVarInsn(ALOAD, 1);
+      call(code, "setNode", "(Ljava/lang/Object;)V");
+    }
+  },
+
+  MESSAGE("akka.actor.ActorCell".replace('.', '/'), "invoke(") {
+    @Override
+    void atStart(MethodVisitor code) {
+      String envelope = "akka.dispatch.Envelope".replace('.', '/');
+      code.visitVarInsn(ALOAD, 1);
+      code.visitMethodInsn(INVOKEVIRTUAL, envelope, "message", "()Ljava/lang/Object;", false);
+      call(code, "beforeMessage", "(Ljava/lang/Object;)V");
+    }
+  };
+
+  static final String HOOKS = "io/tidemark/testkit/internal/faults/FaultHooks";
+
+  private final String owner;
+  private final String method;
+
+  /**
+   * @param method its name, and the start of its descriptor
+   */
+  InterceptedMethod(String owner, String method) {
+    this.owner = owner;
+    this.method = method;
+  }
+
+  /** The internal name of the method's class. */
+  String owner() {
+    return owner;
+  }
+
+  boolean matches(String className, String nameAndDescriptor) {
+    return owner.equals(className) && nameAndDescriptor.startsWith(method);
+  }
+
+  MethodVisitor applyTo(MethodVisitor original) {
+    return new MethodVisitor(ASM9, original) {
+      @Override
+      public void visitCode() {
+        super.visitCode();
+        atStart(original);
+      }
+
+      @Override
+      public void visitInsn(int opcode) {
+        if (opcode == LRETURN) {
+          atReturnOfLong(original);
+        }
+        super.visitInsn(opcode);
+      }
+    };
+  }
+
+  void atStart(MethodVisitor code) {}
+
+  void atReturnOfLong(MethodVisitor code) {}
+
+  private static void call(MethodVisitor code, String hook, String descriptor) {
+    code.visitMethodInsn(INVOKESTATIC, HOOKS, hook, descriptor, false);
+  }
+}

@@ -1,0 +1,157 @@
+package io.tidemark.testkit.internal.faults;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The faults of one node's process. Start the process with {@link #jvmOptions}.
+ *
+ * <p>Each method for a fault returns the action that ends it. The process follows a change within
+ * about 20 ms. A fault outlasts a restart of the process. Thread-safe.
+ */
+public final class NodeFaults {
+  private static final Pattern REPORT = Pattern.compile("(\\d+) (true|false)\n");
+
+  private final Path directory;
+  private final Path file;
+  private final Map<String, Long> faults = new TreeMap<>();
+
+  /**
+   * @param directory for this node alone, and not its storage directory; is created when missing
+   */
+  public NodeFaults(Path directory) {
+    this.directory = directory;
+    this.file = directory.resolve("faults").toAbsolutePath();
+    publish();
+  }
+
+  /** Allows {@link #cutLink}, for two threads a connection. Call it before the process starts. */
+  public NodeFaults withLinks() {
+    begin(List.of(ConnectionRelay.ENABLED), 1);
+    return this;
+  }
+
+  /** Makes the process end when this one does. Call it before the process starts. */
+  public NodeFaults endingWithThisProcess() {
+    begin(List.of(FaultInjectionAgent.PARENT), ProcessHandle.current().pid());
+    return this;
+  }
+
+  /**
+   * Asks the process whether its node is ready.
+   *
+   * @return gives the answer once there is one. The process has then applied all earlier faults
+   */
+  public synchronized Supplier<Optional<Boolean>> askIfReady() {
+    long question = faults.merge(FaultInjectionAgent.QUESTION, 1L, Long::sum);
+    publish();
+    return () -> answerTo(question);
+  }
+
+  private Optional<Boolean> answerTo(long question) {
+    Path report = Path.of(FaultInjectionAgent.reportOf(file.toString()));
+    try {
+      Matcher answer = REPORT.matcher(Files.exists(report) ? Files.readString(report) : "");
+      return answer.matches() && Long.parseLong(answer.group(1)) >= question
+          ? Optional.of(Boolean.parseBoolean(answer.group(2)))
+          : Optional.empty();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  public List<String> jvmOptions() {
+    // Java would otherwise look a name up only every 30 s.
+    return List.of(
+        FaultInjectionAgent.jvmOption(directory) + "=" + file, "-Dsun.net.inetaddr.ttl=1");
+  }
+
+  /** Each flush takes this much longer. */
+  public Runnable slowDisk(Duration delay) {
+    return begin(List.of(FaultHooks.FLUSH_DELAY_MS), delay.toMillis());
+  }
+
+  /** Writes and flushes of each {@code FileChannel} block. Reads work, as from the page cache. */
+  public Runnable hangDisk() {
+    return begin(List.of(FaultHooks.DISK_HANGS), 1);
+  }
+
+  /** The disk has no usable space, and writes that enlarge a file fail. Deletions do not help. */
+  public Runnable fillDisk() {
+    return begin(List.of(FaultHooks.DISK_IS_FULL), 1);
+  }
+
+  /** Each look-up of a host name takes this much longer. Numeric addresses need no look-up. */
+  public Runnable slowDns(Duration delay) {
+    return begin(List.of(FaultHooks.DNS_DELAY_MS), delay.toMillis());
+  }
+
+  /** Each thread of Akka's default dispatcher blocks in its next task. */
+  public Runnable blockDispatcher() {
+    return begin(List.of(FaultHooks.DISPATCHER_IS_BLOCKED), 1);
+  }
+
+  /** The wall clock jumps, and jumps back at the end. {@code System.nanoTime} stays as it is. */
+  public Runnable shiftClock(Duration shift) {
+    return begin(List.of(FaultHooks.CLOCK_SHIFT_MS), shift.toMillis());
+  }
+
+  /**
+   * Holds back all bytes from this node to the other one, whichever of them has opened the
+   * connection. Both need {@link #withLinks}.
+   *
+   * @param ports on which this node listens
+   * @param otherPorts on which the other one listens
+   */
+  public Runnable cutLink(List<Integer> ports, NodeFaults other, List<Integer> otherPorts) {
+    Runnable here = begin(otherPorts.stream().map(ConnectionRelay::cutTo).toList(), 1);
+    Runnable there = other.begin(ports.stream().map(ConnectionRelay::cutFrom).toList(), 1);
+    return () -> {
+      here.run();
+      there.run();
+    };
+  }
+
+  /** Ends all faults of this process. */
+  public synchronized void heal() {
+    faults
+        .keySet()
+        .retainAll(
+            List.of(
+                ConnectionRelay.ENABLED, FaultInjectionAgent.PARENT, FaultInjectionAgent.QUESTION));
+    publish();
+  }
+
+  private synchronized Runnable begin(List<String> names, long value) {
+    names.forEach(name -> faults.put(name, value));
+    publish();
+    return () -> end(names);
+  }
+
+  private synchronized void end(List<String> names) {
+    names.forEach(faults::remove);
+    publish();
+  }
+
+  private void publish() {
+    Path next = file.resolveSibling("faults.next");
+    try {
+      Files.createDirectories(directory);
+      Files.write(next, faults.entrySet().stream().map(Object::toString).toList());
+      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,155 @@
+package io.tidemark.testkit.internal.nodes;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigList;
+import com.typesafe.config.ConfigObject;
+import com.typesafe.config.ConfigRenderOptions;
+import com.typesafe.config.ConfigUtil;
+import com.typesafe.config.ConfigValue;
+import java.io.File;
+import java.net.URISyntaxException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.IntFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How an application's processes start.
+ *
+ * @param ports the settings in which each node gets a free port
+ * @param seedSystem the actor system's name if the application joins by seed nodes
+ * @param release the entries before the class path of the test
+ */
+public record ApplicationLaunchSpec(
+    Class<?> main,
+    IntFunction<List<String>> arguments,
+    List<String> jvmOptions,
+    List<String> ports,
+    @Nullable String seedSystem,
+    List<Path> release) {
+
+  /** Takes a Scala object for the class that has its static methods. */
+  public static ApplicationLaunchSpec of(Class<?> main) {
+    try {
+      String name = main.getName().replaceFirst("\\$$", "");
+      Class<?> launched = Class.forName(name, false, main.getClassLoader());
+      launched.getMethod("main", String[].class);
+      return new ApplicationLaunchSpec(
+          launched, id -> List.of(), List.of(), List.of(), null, List.of());
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalArgumentException(
+          main.getName()
+              + " has no public method main(String[]); name the application's main class",
+          e);
+    }
+  }
+
+  public ApplicationLaunchSpec withArguments(IntFunction<List<String>> ofNode) {
+    return new ApplicationLaunchSpec(main, ofNode, jvmOptions, ports, seedSystem, release);
+  }
+
+  public ApplicationLaunchSpec plusJvmOptions(String... more) {
+    return new ApplicationLaunchSpec(
+        main, arguments, plus(jvmOptions, more), ports, seedSystem, release);
+  }
+
+  public ApplicationLaunchSpec plusPort(String setting) {
+    return new ApplicationLaunchSpec(
+        main, arguments, jvmOptions, plus(ports, setting), seedSystem, release);
+  }
+
+  public ApplicationLaunchSpec withSeedSystem(String name) {
+    return new ApplicationLaunchSpec(main, arguments, jvmOptions, ports, name, release);
+  }
+
+  /** Java ignores a missing entry, so the test would run its own classes instead. */
+  public ApplicationLaunchSpec withRelease(Path... entries) {
+    for (Path entry : entries) {
+      if (!Files.exists(entry)) {
+        throw new IllegalArgumentException(
+            entry.toAbsolutePath() + " does not exist; build the release first");
+      }
+    }
+    return new ApplicationLaunchSpec(
+        main, arguments, jvmOptions, ports, seedSystem, List.of(entries));
+  }
+
+  private static List<String> plus(List<String> known, String... more) {
+    return Stream.concat(known.stream(), List.of(more).stream()).toList();
+  }
+
+  public String classPath() {
+    Set<String> entries = new LinkedHashSet<>();
+    release.forEach(it -> entries.add(it.toString()));
+    // Some build tools, such as sbt, load tests with a class loader of their own.
+    for (ClassLoader loader = main.getClassLoader(); loader != null; loader = loader.getParent()) {
+      if (loader instanceof URLClassLoader own) {
+        for (URL url : own.getURLs()) {
+          entries.add(pathOf(url));
+        }
+      }
+    }
+    entries.add(System.getProperty("java.class.path"));
+    return String.join(File.pathSeparator, entries);
+  }
+
+  /** The start of each command: this JVM's program, without a class path. */
+  public static List<String> java() {
+    return List.of(
+        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        // The optimizing compiler costs a test more than it saves.
+        "-XX:TieredStopAtLevel=1",
+        "-Dsun.misc.unsafe.memory.access=allow");
+  }
+
+  private static String pathOf(URL url) {
+    try {
+      return Path.of(url.toURI()).toString();
+    } catch (URISyntaxException unescaped) {
+      return url.getPath();
+    }
+  }
+
+  /**
+   * Settings as JVM options. System properties override the application's settings, whichever file
+   * it loads them from.
+   *
+   * @throws IllegalArgumentException when a system property cannot express a setting
+   */
+  static List<String> properties(Config settings) {
+    List<String> options = new ArrayList<>();
+    settings.resolve().entrySet().forEach(it -> add(it.getKey(), it.getValue(), options));
+    return options.stream().sorted().toList();
+  }
+
+  private static void add(String path, ConfigValue value, List<String> options) {
+    // Paths quote each key that is not a plain word, but only a dot in a key is a problem.
+    List<String> keys = ConfigUtil.splitPath(path);
+    if (keys.stream().anyMatch(it -> it.contains(".") || it.contains("="))
+        || List.of().equals(value.unwrapped())) {
+      throw new IllegalArgumentException(
+          ("%s = %s cannot be a system property. Put it into a file that includes application.conf,"
+                  + " and name that: withJvmOptions(\"-Dconfig.resource=test.conf\")")
+              .formatted(path, value.render(ConfigRenderOptions.concise())));
+    }
+    if (value instanceof ConfigList list) {
+      for (int i = 0; i < list.size(); i++) {
+        add(path + "." + i, list.get(i), options);
+      }
+    } else if (value instanceof ConfigObject object) {
+      object
+          .toConfig()
+          .entrySet()
+          .forEach(it -> add(path + "." + it.getKey(), it.getValue(), options));
+    } else {
+      options.add("-D" + String.join(".", keys) + "=" + value.unwrapped());
+    }
+  }
+}

@@ -1,0 +1,307 @@
+package io.tidemark.testkit.internal.nodes;
+
+import static java.util.Objects.requireNonNull;
+
+import akka.actor.Address;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.internal.channel.handshake.PortKind;
+import io.tidemark.internal.settings.SettingNameValidator;
+import io.tidemark.testkit.internal.faults.NodeFaults;
+import io.tidemark.testkit.internal.processes.NodeProcesses;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The processes of an application: their settings, their faults and their supervisor. Thread-safe.
+ */
+public final class ApplicationNodes {
+  public static final String HOST = "127.0.0.1";
+
+  private static final int VOTERS = 3;
+
+  /** Akka's exit code for a member that others have removed. */
+  private static final int DOWNED = 255;
+
+  private final NodeProcesses processes;
+  private final List<Integer> ids = new CopyOnWriteArrayList<>();
+
+  /** By node, then in the order of {@link ApplicationLaunchSpec#ports}. */
+  private final List<Integer> ports = new CopyOnWriteArrayList<>();
+
+  private final List<NodeFaults> faults = new CopyOnWriteArrayList<>();
+  private final Map<Integer, NodeProcessOutput> logs = new HashMap<>();
+
+  /**
+   * The nodes whose process has lived through a cut, a pause or the loss of the majority. The
+   * split-brain resolver may end them, so they start again. Any other exit is a failure of the
+   * application.
+   */
+  private final Set<Integer> mayBeDowned = new HashSet<>();
+
+  // Both count from a node's next start.
+  public volatile ApplicationLaunchSpec application;
+  public volatile TestNodeSettings settings;
+
+  /** If set, it replaces {@link #mayBeDowned}: exactly the downed nodes start again. */
+  public volatile @Nullable IntConsumer onDowned;
+
+  public ApplicationNodes(
+      Path dir, int count, ApplicationLaunchSpec application, TestNodeSettings settings) {
+    this.application = application;
+    this.settings = settings;
+    this.processes =
+        new NodeProcesses(
+            dir,
+            0,
+            new NodeProcesses.Launch(
+                ApplicationLaunchSpec.java(), application.main(), this::optionsOf));
+    IntStream.range(0, count).forEach(it -> add());
+  }
+
+  /** Returns the ID of a new node, which does not run yet. */
+  public synchronized int add() {
+    int id = processes.add();
+    ports.addAll(FreePorts.find(application.ports().size()));
+    faults.add(
+        new NodeFaults(processes.directoryOf(id).resolve("agent"))
+            .withLinks()
+            .endingWithThisProcess());
+    ids.add(id);
+    return id;
+  }
+
+  public synchronized void remove(int id) {
+    wipe(List.of(id));
+    ids.remove(Integer.valueOf(id));
+  }
+
+  private List<String> optionsOf(int id) {
+    Map<String, Object> own = new HashMap<>();
+    own.put("tidemark.broker.id", id);
+    own.put("tidemark.storage.directory", processes.dataOf(id).toString());
+    own.put(
+        "tidemark.controller.voters",
+        ids.stream().limit(VOTERS).map(it -> HOST + ":" + processes.arteryPortOf(it)).toList());
+    own.put("akka.remote.artery.canonical.hostname", HOST);
+    own.put("akka.remote.artery.canonical.port", processes.arteryPortOf(id));
+    application.ports().forEach(setting -> own.put(setting, port(id, setting)));
+    if (application.seedSystem() != null) {
+      own.put(
+          "akka.cluster.seed-nodes",
+          ids.stream()
+              .map(
+                  it ->
+                      new Address(
+                              "akka", application.seedSystem(), HOST, processes.arteryPortOf(it))
+                          .toString())
+              .toList());
+    }
+    Config given =
+        settings
+            .of(id)
+            .withFallback(ConfigFactory.parseMap(Map.of("tidemark.broker.rack", "rack-" + id)))
+            .resolve();
+    for (String setting :
+        Stream.concat(own.keySet().stream(), Stream.of(PortKind.values()).map(PortKind::setting))
+            .toList()) {
+      if (given.hasPath(setting)) {
+        throw new IllegalArgumentException(
+            "The test kit sets " + setting + " for each node; remove it from withSettings");
+      }
+    }
+    // The node takes an unknown system property for somebody else's, and would hide a typing error.
+    SettingNameValidator.check(given);
+    List<String> options = new ArrayList<>(faults(id).jvmOptions());
+    options.addAll(List.of("-cp", application.classPath()));
+    options.addAll(
+        ApplicationLaunchSpec.properties(ConfigFactory.parseMap(own).withFallback(given)));
+    // An oversized array in a handler must fail only its call.
+    options.add("-XX:-ExitOnOutOfMemoryError");
+    options.addAll(application.jvmOptions());
+    return options;
+  }
+
+  public int port(int id, String setting) {
+    int index = application.ports().indexOf(setting);
+    if (index < 0) {
+      throw new IllegalArgumentException(
+          "%s has no port; add withPort(\"%s\"). These have one: %s"
+              .formatted(setting, setting, application.ports()));
+    }
+    return ports.get((id - 1) * application.ports().size() + index);
+  }
+
+  public List<Integer> applicationPortsOf(int id) {
+    return application.ports().stream().map(setting -> port(id, setting)).toList();
+  }
+
+  public List<Integer> ids() {
+    return List.copyOf(ids);
+  }
+
+  public List<String> clientAddresses() {
+    return ids.stream().map(id -> HOST + ":" + processes.portOf(id, PortKind.CLIENT)).toList();
+  }
+
+  public NodeFaults faults(int id) {
+    return faults.get(id - 1);
+  }
+
+  public synchronized NodeProcessOutput log(int id) {
+    return requireNonNull(logs.get(id));
+  }
+
+  /** Starts it unless it runs. */
+  public synchronized void start(int id) {
+    if (isAlive(id)) {
+      return;
+    }
+    mayBeDowned.remove(id);
+    logs.put(id, NodeProcessOutput.atEndOf(processes.logOf(id)));
+    try {
+      processes.start(id, application.arguments().apply(id));
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot start node " + id, e);
+    }
+    // Not in the common pool: it reports the exits for which a holder of this lock may wait.
+    processes
+        .process(id)
+        .onExit()
+        .thenRunAsync(this::supervise, task -> new Thread(task, "tidemark-supervisor").start());
+  }
+
+  private synchronized void supervise() {
+    IntConsumer listener = onDowned;
+    for (int id : ids) {
+      if (hasExited(id) && startsAgain(id)) {
+        if (listener != null) {
+          listener.accept(id);
+        }
+        start(id);
+      }
+    }
+  }
+
+  private boolean startsAgain(int id) {
+    return onDowned == null ? mayBeDowned.contains(id) : process(id).exitValue() == DOWNED;
+  }
+
+  private boolean isAlive(int id) {
+    return processes.process(id) != null && processes.process(id).isAlive();
+  }
+
+  private boolean hasExited(int id) {
+    return processes.process(id) != null && !processes.process(id).isAlive();
+  }
+
+  /** Whether the process runs, and is not paused. */
+  public synchronized boolean canAnswer(int id) {
+    return isAlive(id) && !processes.isPaused(id);
+  }
+
+  /** Throws if a process has exited without a reason. */
+  public synchronized void check() {
+    for (int id : ids) {
+      if (hasExited(id) && !startsAgain(id)) {
+        throw new IllegalStateException(
+            "Node %s has exited with code %s. See %s"
+                .formatted(id, processes.process(id).exitValue(), log(id)));
+      }
+    }
+  }
+
+  /** Throws if the test has ended the node. */
+  public synchronized Process process(int id) {
+    Process process = processes.process(id);
+    if (process == null) {
+      throw new IllegalStateException("Node " + id + " does not run; call restart first");
+    }
+    return process;
+  }
+
+  public synchronized void kill(int id) {
+    List<ProcessHandle> children = process(id).descendants().toList();
+    try {
+      processes.kill(id);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      children.forEach(ProcessHandle::destroyForcibly);
+    }
+    if (2 * ids.stream().filter(this::isAlive).count() <= ids.size()) {
+      expectDowning();
+    }
+  }
+
+  public synchronized void stop(int id) {
+    List<ProcessHandle> children = process(id).descendants().toList();
+    processes.resume(id);
+    Process process = processes.beginStop(id);
+    process
+        .onExit()
+        .completeOnTimeout(process, ConditionPoller.TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+        .join();
+    boolean hangs = process.isAlive();
+    process.destroyForcibly().onExit().join();
+    children.forEach(ProcessHandle::destroyForcibly);
+    if (hangs) {
+      throw new IllegalStateException(
+          "Node %s did not end within %s s after SIGTERM, and was killed. See %s"
+              .formatted(id, ConditionPoller.TIMEOUT.toSeconds(), log(id)));
+    }
+  }
+
+  public synchronized void pause(int id) {
+    process(id);
+    expectDowning();
+    try {
+      processes.pause(id);
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot pause node " + id + "; a pause needs sh", e);
+    }
+  }
+
+  public synchronized void resume(int id) {
+    processes.resume(id);
+  }
+
+  public synchronized void cut(int one, int other) {
+    expectDowning();
+    faults(one).cutLink(portsOf(one), faults(other), portsOf(other));
+    faults(other).cutLink(portsOf(other), faults(one), portsOf(one));
+  }
+
+  private void expectDowning() {
+    ids.stream().filter(this::isAlive).forEach(mayBeDowned::add);
+  }
+
+  private List<Integer> portsOf(int id) {
+    return Stream.concat(processes.portsOf(id).stream(), applicationPortsOf(id).stream()).toList();
+  }
+
+  /** Kills the processes, and deletes their data. Their logs stay. */
+  public synchronized void wipe(List<Integer> lost) {
+    lost.stream().filter(id -> processes.process(id) != null).forEach(this::kill);
+    lost.forEach(id -> TestDirectory.delete(processes.dataOf(id)));
+  }
+
+  public synchronized void close() {
+    wipe(ids);
+    processes.discard();
+  }
+}

@@ -1,0 +1,36 @@
+package io.tidemark.testkit.internal.nodes;
+
+import static java.util.Objects.requireNonNull;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import java.util.function.IntFunction;
+
+/**
+ * The settings that a test gives. Later ones override earlier ones of the same kind.
+ *
+ * @param common for all nodes and the client
+ * @param ofNode for one node, by its ID
+ */
+public record TestNodeSettings(Config common, IntFunction<Config> ofNode) {
+  public static final TestNodeSettings NONE =
+      new TestNodeSettings(ConfigFactory.empty(), id -> ConfigFactory.empty());
+
+  public TestNodeSettings plus(String settings) {
+    return new TestNodeSettings(parse(settings).withFallback(common), ofNode);
+  }
+
+  public TestNodeSettings plus(IntFunction<String> settings) {
+    requireNonNull(settings, "settings");
+    return new TestNodeSettings(
+        common, id -> parse(settings.apply(id)).withFallback(ofNode.apply(id)));
+  }
+
+  Config of(int id) {
+    return ofNode.apply(id).withFallback(common);
+  }
+
+  private static Config parse(String settings) {
+    return ConfigFactory.parseString(requireNonNull(settings, "settings"));
+  }
+}

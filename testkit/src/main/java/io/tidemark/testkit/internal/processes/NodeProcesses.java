@@ -1,0 +1,351 @@
+package io.tidemark.testkit.internal.processes;
+
+import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.internal.channel.handshake.PortKind;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/**
+ * The nodes of a cluster as processes on the loopback address, each with a directory of its own.
+ * Their ids are 1 to {@link #count}; each is in a rack of its own.
+ */
+public final class NodeProcesses implements AutoCloseable {
+  private static final int CONNECT_MILLIS = 1000;
+  private static final long STOP_SECONDS = 20;
+  private static final Pattern COLLECTOR = Pattern.compile("-XX:\\+Use\\w*GC\\b");
+
+  /**
+   * How they are started.
+   *
+   * @param java the command up to the options of a single node, with the class path
+   * @param main the command line's class, or an application's
+   * @param jvm the options of a node's JVM, by its id
+   */
+  public record Launch(List<String> java, Class<?> main, IntFunction<List<String>> jvm) {
+    /** With this process's class path. */
+    public Launch(Class<?> main, IntFunction<List<String>> jvm) {
+      this(javaOfThisProcess(), main, jvm);
+    }
+  }
+
+  private final Path dir;
+  private final Launch launch;
+
+  /** By node: the actor system's, Kafka's, the management port, and each {@link PortKind}. */
+  private final List<List<Integer>> ports = new CopyOnWriteArrayList<>();
+
+  /** Those that should run. */
+  private final Map<Integer, Process> processes = new HashMap<>();
+
+  private final Map<Integer, ProcessPause> pauses = new HashMap<>();
+  private final List<String> arguments = new ArrayList<>();
+  private String host = "127.0.0.1";
+  private boolean http;
+  private boolean closed;
+
+  public NodeProcesses(Path dir, int count, Launch launch) {
+    this.dir = dir;
+    this.launch = launch;
+    IntStream.range(0, count).forEach(it -> add());
+  }
+
+  /** Finds the ports of one more node, and returns its id. */
+  public synchronized int add() {
+    ports.add(FreePorts.find(3 + PortKind.values().length));
+    return count();
+  }
+
+  public int arteryPortOf(int id) {
+    return ports.get(id - 1).get(0);
+  }
+
+  /** One of a node's ports beside its actor system's. */
+  @SuppressWarnings("EnumOrdinal") // Only an index within this process.
+  public int portOf(int id, PortKind port) {
+    return ports.get(id - 1).get(3 + port.ordinal());
+  }
+
+  /** The ports on which other nodes reach this one. */
+  public List<Integer> portsOf(int id) {
+    List<Integer> all = new ArrayList<>(List.of(arteryPortOf(id)));
+    for (PortKind port : PortKind.values()) {
+      all.add(portOf(id, port));
+    }
+    return all;
+  }
+
+  /** A free port for Kafka's clients. The node opens it only if its options say so. */
+  public int kafkaPortOf(int id) {
+    return ports.get(id - 1).get(1);
+  }
+
+  private int httpPortOf(int id) {
+    return ports.get(id - 1).get(2);
+  }
+
+  /** Returns whether a node will listen on this port. */
+  public boolean uses(int port) {
+    return ports.stream().anyMatch(it -> it.contains(port));
+  }
+
+  public List<String> clientAddresses() {
+    return IntStream.rangeClosed(1, count())
+        .mapToObj(id -> "127.0.0.1:" + portOf(id, PortKind.CLIENT))
+        .toList();
+  }
+
+  public synchronized List<String> addresses() {
+    return IntStream.rangeClosed(1, count()).mapToObj(id -> host + ":" + arteryPortOf(id)).toList();
+  }
+
+  /** Makes the nodes look each other up as {@code localhost}. Call it before they start. */
+  public synchronized void withHostName() {
+    host = "localhost";
+    arguments.add("--host=" + host);
+  }
+
+  /** Gives all nodes these settings, in HOCON. Call it once, before they start. */
+  public synchronized void withSettings(String settings) throws IOException {
+    arguments.add("--config=" + Files.writeString(dir.resolve("nodes.conf"), settings));
+  }
+
+  /** Gives all nodes a further option of the command line. Call it before they start. */
+  public synchronized void withArgument(String argument) {
+    arguments.add(argument);
+  }
+
+  /** Gives each node a management port. Call it before they start. */
+  public synchronized void withHttp() {
+    http = true;
+  }
+
+  /** {@code host:port} of a node's management port. */
+  public String httpOf(int id) {
+    return "127.0.0.1:" + httpPortOf(id);
+  }
+
+  /** A node may be in service before its management port is open. True without such ports. */
+  public boolean acceptHttp() {
+    synchronized (this) {
+      if (!http) {
+        return true;
+      }
+    }
+    return IntStream.rangeClosed(1, count()).map(this::httpPortOf).allMatch(NodeProcesses::accepts);
+  }
+
+  /** Returns whether a port of the loopback address accepts connections. */
+  @SuppressWarnings("AddressSelection") // It is an address, not a name.
+  public static boolean accepts(int port) {
+    try (Socket socket = new Socket()) {
+      socket.connect(new InetSocketAddress("127.0.0.1", port), CONNECT_MILLIS);
+      return true;
+    } catch (IOException notYet) {
+      return false;
+    }
+  }
+
+  public int count() {
+    return ports.size();
+  }
+
+  public synchronized void startAll() throws IOException {
+    for (int id = 1; id <= count(); id++) {
+      start(id);
+    }
+  }
+
+  /**
+   * Starts a node of the command line.
+   *
+   * @throws IllegalStateException when all were closed meanwhile
+   */
+  public synchronized void start(int id) throws IOException {
+    List<String> node =
+        new ArrayList<>(
+            List.of(
+                "node",
+                "--id",
+                String.valueOf(id),
+                "--dir",
+                dataOf(id).toString(),
+                "--port",
+                String.valueOf(arteryPortOf(id)),
+                "--rack",
+                "rack-" + id,
+                "--parent",
+                String.valueOf(ProcessHandle.current().pid()),
+                "--seed"));
+    node.addAll(addresses());
+    node.addAll(arguments);
+    if (http) {
+      node.add("--http=" + httpPortOf(id));
+    }
+    start(id, node);
+  }
+
+  /** The same for any main class. */
+  public synchronized void start(int id, List<String> mainArguments) throws IOException {
+    if (closed) {
+      throw new IllegalStateException("node " + id + " is not started: all were ended");
+    }
+
+    Files.createDirectories(directoryOf(id));
+    List<String> command = new ArrayList<>(launch.java());
+    for (PortKind port : PortKind.values()) {
+      command.add("-D" + port.setting() + "=" + portOf(id, port));
+    }
+    command.add("-XX:+ExitOnOutOfMemoryError");
+    command.addAll(launch.jvm().apply(id));
+    command.add(launch.main().getName());
+    command.addAll(mainArguments);
+    processes.put(
+        id,
+        new ProcessBuilder(command)
+            .redirectErrorStream(true)
+            .redirectOutput(ProcessBuilder.Redirect.appendTo(logOf(id).toFile()))
+            .start());
+  }
+
+  /** Nodes with this process's class path can start from its class archive, too. */
+  private static List<String> javaOfThisProcess() {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(ofClassArchive(ManagementFactory.getRuntimeMXBean().getInputArguments()));
+    command.addAll(List.of("-cp", System.getProperty("java.class.path")));
+    return command;
+  }
+
+  static List<String> ofClassArchive(List<String> jvmOptions) {
+    return jvmOptions.stream()
+        .filter(it -> it.startsWith("-XX:SharedArchiveFile=") || it.startsWith("-Xlog:cds"))
+        .toList();
+  }
+
+  /**
+   * Whether they choose a garbage collector.
+   *
+   * @param jvmOptions null for none
+   */
+  public static boolean namesCollector(String jvmOptions) {
+    return jvmOptions != null && COLLECTOR.matcher(jvmOptions).find();
+  }
+
+  /** The process of a node that should run. */
+  public synchronized Process process(int id) {
+    return processes.get(id);
+  }
+
+  /** SIGKILL: the process has no say in it. */
+  public void kill(int id) throws InterruptedException {
+    Process process = remove(id);
+    process.destroyForcibly();
+    process.waitFor();
+  }
+
+  /** SIGTERM: the node hands its work over. Returns when it has ended. */
+  public void stop(int id) throws InterruptedException {
+    beginStop(id).waitFor();
+  }
+
+  /** SIGTERM, without waiting. Returns the process, which the caller must see to its end. */
+  public Process beginStop(int id) {
+    Process process = remove(id);
+    process.destroy();
+    return process;
+  }
+
+  /** SIGSTOP: the process stands still until {@link #resume}, or until this process ends. */
+  public synchronized void pause(int id) throws IOException {
+    Process node = process(id);
+    if (!isPaused(id)) {
+      pauses.put(id, new ProcessPause(node));
+    }
+  }
+
+  public synchronized boolean isPaused(int id) {
+    return pauses.containsKey(id) && pauses.get(id).holds(process(id));
+  }
+
+  public synchronized void resume(int id) {
+    ProcessPause pause = pauses.remove(id);
+    if (pause != null) {
+      pause.end();
+    }
+  }
+
+  private synchronized Process remove(int id) {
+    return processes.remove(id);
+  }
+
+  public synchronized void killAll() throws InterruptedException {
+    List<Process> killed = List.copyOf(processes.values());
+    processes.clear();
+    killed.forEach(Process::destroyForcibly);
+    for (Process process : killed) {
+      process.waitFor();
+    }
+  }
+
+  /** A node that ended by itself. */
+  public synchronized OptionalInt exitedNode() {
+    return processes.entrySet().stream()
+        .filter(it -> !it.getValue().isAlive())
+        .mapToInt(Map.Entry::getKey)
+        .findAny();
+  }
+
+  /** Holds its storage directory and its log. */
+  public Path directoryOf(int id) {
+    return dir.resolve("node-" + id);
+  }
+
+  /** Its storage directory. */
+  public Path dataOf(int id) {
+    return directoryOf(id).resolve("data");
+  }
+
+  /** What it printed. */
+  public Path logOf(int id) {
+    return directoryOf(id).resolve("node.log");
+  }
+
+  /** For nodes whose data goes with them: they have nothing to hand over. */
+  public synchronized void discard() {
+    processes.values().forEach(Process::destroyForcibly);
+    close();
+  }
+
+  /** In order if they can, by force if they cannot. */
+  @Override
+  public synchronized void close() {
+    closed = true;
+    processes.values().forEach(Process::destroy);
+    long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(STOP_SECONDS);
+    for (Process process : processes.values()) {
+      try {
+        process.waitFor(Math.max(1, until - System.nanoTime()), TimeUnit.NANOSECONDS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+    processes.values().forEach(Process::destroyForcibly);
+    for (Process process : processes.values()) {
+      process.onExit().join();
+    }
+  }
+}

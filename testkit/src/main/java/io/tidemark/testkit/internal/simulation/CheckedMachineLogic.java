@@ -1,0 +1,117 @@
+package io.tidemark.testkit.internal.simulation;
+
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineLogic.CallLimit;
+import io.tidemark.machine.internal.core.model.MachineLogic.Context;
+import io.tidemark.machine.internal.core.model.MachineLogic.Decision;
+import io.tidemark.machine.internal.core.model.MachineLogic.ExternalCallAction;
+import io.tidemark.machine.internal.core.model.MachineSettings;
+import io.tidemark.machine.internal.core.model.Payload;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * The application's handlers on one node. It reports each of their steps to the checks.
+ *
+ * @param stubs null if no call gets an answer
+ */
+record CheckedMachineLogic<S>(
+    int node,
+    MachineLogic<S> logic,
+    MachineSettings settings,
+    HandlerChecks<S> checks,
+    ExternalCallStubs stubs)
+    implements MachineLogic<S> {
+
+  @Override
+  public String name() {
+    return logic.name();
+  }
+
+  @Override
+  public S empty() {
+    return logic.empty();
+  }
+
+  @Override
+  public Object decodeCall(Payload call) {
+    return logic.decodeCall(call);
+  }
+
+  @Override
+  public boolean wasEmpty(Payload snapshot) {
+    return logic.wasEmpty(snapshot);
+  }
+
+  @Override
+  public boolean mayDelete(S state, int version) {
+    return logic.mayDelete(state, version);
+  }
+
+  @Override
+  public Decision<S> decide(S state, Payload command, Context context) {
+    return checks.decide(node, state, command, context);
+  }
+
+  @Override
+  public CallLimit limitOf(Payload request) {
+    return stubs == null
+        ? new CallLimit(request.type(), 1)
+        : checks.guarded(
+            () -> "Finding a stub for " + request.type() + " in withCalls",
+            () -> stubs.limitOf(checks.release, request));
+  }
+
+  @Override
+  public Runnable attempt(ExternalCallAction call, BiConsumer<Payload, Throwable> outcome) {
+    if (stubs != null) {
+      stubs.attempt(checks.release, call, outcome);
+    }
+    return () -> {};
+  }
+
+  @Override
+  public Map<String, Predicate<? super S>> lists() {
+    Map<String, Predicate<? super S>> checked = new TreeMap<>(logic.lists());
+    checked.replaceAll((name, it) -> (S state) -> checks.isListed(name, state));
+    return checked;
+  }
+
+  @Override
+  public S apply(S state, Payload event) {
+    return checks.apply(state, event);
+  }
+
+  /** A query without a type returns the whole state. */
+  @Override
+  public Payload query(S state, Payload query) {
+    if (!query.type().isEmpty()) {
+      return checks.guarded(
+          () -> "The handler of " + query.type(), () -> logic.query(state, query));
+    }
+    return new Payload("", StandardCharsets.UTF_8.encode(ObjectDump.of(state)));
+  }
+
+  @Override
+  public Payload snapshot(S state) {
+    return serializing(() -> logic.snapshot(state));
+  }
+
+  @Override
+  public S restore(Payload snapshot) {
+    return serializing(() -> logic.restore(snapshot));
+  }
+
+  @Override
+  public boolean matches(S state, Payload snapshot) {
+    return serializing(() -> logic.matches(state, snapshot));
+  }
+
+  private <T> T serializing(Supplier<T> step) {
+    return checks.guarded(() -> "A snapshot", step);
+  }
+}

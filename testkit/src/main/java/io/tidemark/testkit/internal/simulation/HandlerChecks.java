@@ -1,0 +1,269 @@
+package io.tidemark.testkit.internal.simulation;
+
+import io.tidemark.machine.Command;
+import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineLogic.Context;
+import io.tidemark.machine.internal.core.model.MachineLogic.Decision;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.UnreadablePayloadException;
+import io.tidemark.machine.internal.reflect.StateFingerprint;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * Runs the application's handlers in one run. They must not throw or change a state, they must keep
+ * the rules, and an event must always have the same result.
+ */
+final class HandlerChecks<S> {
+  private static final int MAX_REPEATED = 20;
+
+  /** The timers that were started, by each release. */
+  final List<MachineLogic.Timer> timers;
+
+  final MachineTypeLogic<S> logic;
+  final ReleaseUnderTest<S> release;
+  private final VirtualTime time;
+
+  /** Null for the newest release, which must read everything. */
+  private final HandlerChecks<?> newer;
+
+  /** The contents of each state when it was first seen. */
+  private final IdentityHashMap<S, String> contents = new IdentityHashMap<>();
+
+  /** Some events, each with the last state that it met. */
+  private final Map<Payload, S> applied = new LinkedHashMap<>();
+
+  /** Some states that the conditions of lists have met. */
+  private final Map<String, S> tested = new LinkedHashMap<>();
+
+  HandlerChecks(VirtualTime time, ReleaseUnderTest<S> release, HandlerChecks<?> newer) {
+    this.time = time;
+    this.release = release;
+    this.logic = release.logic;
+    this.newer = newer;
+    this.timers = newer == null ? new ArrayList<>() : newer.timers;
+  }
+
+  Payload newCommand() {
+    return guarded(
+        () -> "Creating a command",
+        () -> logic.encodeCall(release.spec.commands().apply(time.random)));
+  }
+
+  Decision<S> decide(int node, S state, Payload command, Context context) {
+    String before = contentsOf(state);
+    Object call = read(command);
+    Supplier<String> handler = () -> "The handler of " + ObjectDump.of(call);
+    Decision<S> decision = guarded(handler, () -> logic.decide(state, command, context));
+    time.step(
+        () ->
+            "%s '%s' on node %s runs %s, with the events %s%s"
+                .formatted(
+                    logic.name(),
+                    context.machineId(),
+                    node,
+                    ObjectDump.of(call),
+                    decision.events().stream().map(this::nameOf).toList(),
+                    decision.messages().stream()
+                        .map(it -> ", sends %s to '%s'".formatted(it.command().type(), it.id()))
+                        .collect(Collectors.joining())));
+    requireUnchanged(handler, state, before);
+    decision.timers().stream().filter(it -> it.command() != null).forEach(timers::add);
+    return new Decision<>(
+        decision.events(),
+        decision.timers(),
+        decision.messages(),
+        decision.calls(),
+        after -> {
+          Payload reply = guarded(handler, () -> decision.reply().apply(after));
+          requireUnchanged(handler, after, contentsOf(after));
+          checkRules(state, call, reply, after);
+          query(after);
+          return reply;
+        });
+  }
+
+  private Object read(Payload call) {
+    return guarded(() -> "Reading " + call.type(), () -> logic.decodeCall(call));
+  }
+
+  void query(S state) {
+    String before = contentsOf(state);
+    for (Object query : guarded(() -> "Creating a query", () -> release.queries(time.random))) {
+      Supplier<String> handler = () -> "The handler of " + ObjectDump.of(query);
+      Payload call = guarded(handler, () -> logic.encodeCall(query));
+      Payload answer = guarded(handler, () -> logic.query(state, call));
+      requireUnchanged(handler, state, before);
+      checkRules(state, query, answer, state);
+      if (newer != null) {
+        newer.read(call);
+      }
+    }
+  }
+
+  private void checkRules(S before, Object call, Payload bytes, S after) {
+    boolean isResult = call instanceof MachineTypeLogic.RequestWithReply;
+    Object reply =
+        isResult
+            ? null
+            : guarded(
+                () -> "Reading the reply to " + ObjectDump.of(call),
+                () -> logic.decodeReply(call, bytes));
+    MachineSpec.Step<S> step = new MachineSpec.Step<>(before, call, reply, after);
+    for (MachineSpec.Rule<S> rule : release.spec.rules()) {
+      if (isResult ? rule.calls() == Command.class : rule.calls().isInstance(call)) {
+        release.unusedRules.remove(rule);
+        if (!guarded(rule::name, () -> rule.holds().test(step))) {
+          time.fail(
+              "%s is false after %s.%nBefore: %s%nAfter:  %s%nReply:  %s"
+                  .formatted(
+                      rule.name(),
+                      ObjectDump.of(call),
+                      contentsOf(before),
+                      contentsOf(after),
+                      ObjectDump.of(reply)),
+              null);
+        }
+      }
+    }
+  }
+
+  S apply(S state, Payload event) {
+    String before = contentsOf(state);
+    Supplier<String> handler = () -> "The handler of " + nameOf(event);
+    S after = guarded(handler, () -> logic.apply(state, event));
+    requireUnchanged(handler, state, before);
+    String earlier = release.firstResult(before, event, contentsOf(after));
+    if (!earlier.equals(contentsOf(after))) {
+      time.fail(
+          "%s is not deterministic. Read clocks, time zones and random numbers in the command handler, and put them into the event.%nState:  %s%nFirst:  %s%nSecond: %s"
+              .formatted(handler.get(), before, earlier, contentsOf(after)),
+          null);
+    }
+    if (applied.size() < MAX_REPEATED) {
+      applied.put(event, state);
+    }
+    if (newer != null) {
+      newer.requireSameResult(snapshotOf(state), event, snapshotOf(after));
+    }
+    return after;
+  }
+
+  /** Nodes evaluate a condition only after events, so it must depend on nothing but the state. */
+  boolean isListed(String list, S state) {
+    String name = "The condition of the list '" + list + "'";
+    String before = contentsOf(state);
+    boolean isListed = guarded(() -> name, () -> logic.lists().get(list).test(state));
+    String result = String.valueOf(isListed);
+    if (!result.equals(
+        release.firstResult(before, new Payload(name, Payload.NONE.bytes()), result))) {
+      time.fail(
+          "%s is not deterministic. It may use only the state; let a timer change that.%nState: %s"
+              .formatted(name, before),
+          null);
+    }
+    if (tested.size() < MAX_REPEATED) {
+      tested.putIfAbsent(before, state);
+    }
+    return isListed;
+  }
+
+  /** Applies an event to one of these machines, and keeps no empty one. */
+  void replay(Map<String, S> states, String id, Payload event) {
+    S after = apply(states.getOrDefault(id, logic.empty()), event);
+    states.compute(
+        id, (key, old) -> contentsOf(after).equals(contentsOf(logic.empty())) ? null : after);
+  }
+
+  private Payload snapshotOf(S state) {
+    return guarded(() -> "A snapshot", () -> logic.snapshot(state));
+  }
+
+  /** Otherwise, a state depends on when the older release took its last snapshot. */
+  private void requireSameResult(Payload before, Payload event, Payload after) {
+    Supplier<String> reading = () -> "Reading a state of the older release";
+    S computed = apply(guarded(reading, () -> logic.restore(before)), event);
+    if (!guarded(reading, () -> logic.matches(computed, after))) {
+      time.fail(
+          "The releases disagree on %s. Use a new event for a new effect.%nOlder: %s%nNewer: %s"
+              .formatted(nameOf(event), ObjectDump.of(logic.restore(after)), contentsOf(computed)),
+          null);
+    }
+  }
+
+  /** A test is too short for the date to change by itself. */
+  void repeatOnOtherDates() {
+    Map<Payload, S> some = new LinkedHashMap<>(applied);
+    ThreadLocalTimeZone.onTwoDates(() -> some.forEach((event, state) -> apply(state, event)));
+    for (String list : new TreeSet<>(logic.lists().keySet())) {
+      ThreadLocalTimeZone.onTwoDates(() -> tested.values().forEach(it -> isListed(list, it)));
+    }
+  }
+
+  /** All simulated nodes share one JVM, and real ones do not. */
+  void repeatInOtherOrders() {
+    applied.forEach(
+        (event, state) -> {
+          Supplier<String> handler = () -> "The handler of " + nameOf(event);
+          S usual = guarded(handler, () -> logic.apply(state, event));
+          int expected = StateFingerprint.of(usual, 0);
+          for (S other :
+              guarded(
+                  handler,
+                  () -> IterationOrderVariation.resultsOf(() -> logic.apply(state, event)))) {
+            // Replicas compare the same, so the order of a set or a view in the state may differ.
+            if (expected != StateFingerprint.of(other, 0)) {
+              time.fail(
+                  "%s is not deterministic. Does it use the order of Set.of, Map.of or their copyOf? That differs between JVMs, so sort first.%nState:  %s%nFirst:  %s%nSecond: %s"
+                      .formatted(
+                          handler.get(),
+                          contentsOf(state),
+                          ObjectDump.of(usual),
+                          ObjectDump.of(other)),
+                  null);
+            }
+          }
+        });
+  }
+
+  private String nameOf(Payload event) {
+    try {
+      return ObjectDump.of(logic.decodeEvent(event));
+    } catch (IllegalArgumentException unreadable) {
+      return event.type();
+    }
+  }
+
+  private String contentsOf(S state) {
+    return contents.computeIfAbsent(state, ObjectDump::of);
+  }
+
+  private void requireUnchanged(Supplier<String> handler, S state, String before) {
+    String now = ObjectDump.of(state);
+    if (!now.equals(before)) {
+      time.fail(
+          "%s has changed its state. States must be immutable.%nBefore: %s%nAfter:  %s"
+              .formatted(handler.get(), before, now),
+          null);
+    }
+  }
+
+  <T> T guarded(Supplier<String> what, Supplier<T> step) {
+    try {
+      return step.get();
+    } catch (RuntimeException | AssertionError e) {
+      if (newer != null && e instanceof UnreadablePayloadException) {
+        throw e;
+      }
+      time.fail(what.get() + " has failed: " + e, e);
+      throw new IllegalStateException(e);
+    }
+  }
+}

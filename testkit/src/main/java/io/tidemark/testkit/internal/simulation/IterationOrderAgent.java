@@ -1,0 +1,186 @@
+package io.tidemark.testkit.internal.simulation;
+
+import com.sun.tools.attach.VirtualMachine;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.instrument.ClassFileTransformer;
+import java.lang.instrument.Instrumentation;
+import java.lang.reflect.Field;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.ProtectionDomain;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Lets one thread iterate over {@code Set.of} and {@code Map.of} as another JVM would. The JDK
+ * draws two constants for that order at its start. This agent replaces each use of them with a
+ * call.
+ *
+ * <p>Only the boot class loader may load it, so it uses no other class of ours, and has no nested
+ * one.
+ */
+public final class IterationOrderAgent implements ClassFileTransformer {
+  private static final String OWNER = "java.util.ImmutableCollections";
+  private static final int UTF8 = 1;
+  private static final int LONG = 5;
+  private static final int DOUBLE = 6;
+  private static final int CLASS = 7;
+  private static final int FIELD = 9;
+  private static final int METHOD = 10;
+  private static final int NAME_AND_TYPE = 12;
+  private static final int POOL_COUNT_AT = 8;
+  private static final int ADDED_CONSTANTS = 6;
+  private static final byte GETSTATIC = (byte) 0xB2;
+  private static final byte INVOKESTATIC = (byte) 0xB8;
+
+  /** The sizes of a class file's constants by their tags (JVMS 4.4), without a text's bytes. */
+  private static final int[] SIZES = {
+    0, 3, 0, 5, 5, 9, 9, 3, 3, 5, 5, 5, 5, 0, 0, 4, 3, 5, 5, 3, 3
+  };
+
+  private static volatile long usualSalt;
+  private static volatile boolean usualReverse;
+  private static volatile Thread thread;
+  private static int order;
+
+  private IterationOrderAgent() {}
+
+  /** Gets a process ID and the agent's jar. A JVM may not attach to itself. */
+  public static void main(String[] arguments) throws Exception {
+    VirtualMachine target = VirtualMachine.attach(arguments[0]);
+    target.loadAgent(arguments[1]);
+    target.detach();
+  }
+
+  public static void agentmain(String arguments, Instrumentation jvm) throws Exception {
+    if (IterationOrderAgent.class.getClassLoader() != null) {
+      throw new IllegalStateException("the test kit is not on the class path");
+    }
+    Class<?> owner = Class.forName(OWNER);
+    Module own = IterationOrderAgent.class.getModule();
+    jvm.redefineModule(
+        owner.getModule(),
+        Set.of(own),
+        Map.of(),
+        Map.of("java.util", Set.of(own)),
+        Set.of(),
+        Map.of());
+    usualSalt = (long) constant(owner, "SALT32L");
+    usualReverse = (boolean) constant(owner, "REVERSE");
+    Class<?>[] users =
+        Stream.of(owner.getNestMembers())
+            .filter(it -> isUser(it.getName()))
+            .toArray(Class<?>[]::new);
+    IterationOrderAgent agent = new IterationOrderAgent();
+    jvm.addTransformer(agent, true);
+    jvm.retransformClasses(users);
+    jvm.removeTransformer(agent);
+  }
+
+  private static boolean isUser(String name) {
+    return name.startsWith(OWNER + "$Set") || name.startsWith(OWNER + "$Map");
+  }
+
+  private static Object constant(Class<?> owner, String name) throws ReflectiveOperationException {
+    Field field = owner.getDeclaredField(name);
+    field.setAccessible(true);
+    return field.get(null);
+  }
+
+  /** Runs the code from a table's start and from its middle, in both directions. */
+  public static synchronized void inEachOrder(Runnable code) {
+    thread = Thread.currentThread();
+    try {
+      for (order = 0; order < 4; order++) {
+        code.run();
+      }
+    } finally {
+      thread = null;
+    }
+  }
+
+  public static long salt() {
+    return Thread.currentThread().equals(thread) ? (order / 2L) << 31 : usualSalt;
+  }
+
+  public static boolean reverse() {
+    return Thread.currentThread().equals(thread) ? order % 2 == 1 : usualReverse;
+  }
+
+  @Override
+  public byte[] transform(
+      ClassLoader loader, String name, Class<?> type, ProtectionDomain domain, byte[] bytes) {
+    try {
+      return type == null || !isUser(type.getName())
+          ? null
+          : redirect(redirect(bytes, "SALT32L", "salt", "()J"), "REVERSE", "reverse", "()Z");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Both instructions have the same length and the same effect on the stack, so nothing moves. */
+  private static byte[] redirect(byte[] bytes, String field, String method, String signature)
+      throws IOException {
+    byte[] copy = bytes.clone();
+    ByteBuffer file = ByteBuffer.wrap(copy);
+    int[] starts = constantsOf(file);
+    int count = starts.length - 1;
+    int end = starts[count];
+    for (int at = end; at + 2 < bytes.length; at++) {
+      if (bytes[at] == GETSTATIC && field.equals(fieldOf(file, starts, file.getChar(at + 1)))) {
+        file.put(at, INVOKESTATIC).putChar(at + 1, (char) (count + ADDED_CONSTANTS - 1));
+      }
+    }
+    file.putChar(POOL_COUNT_AT, (char) (count + ADDED_CONSTANTS));
+    ByteArrayOutputStream result = new ByteArrayOutputStream();
+    DataOutputStream out = new DataOutputStream(result);
+    out.write(copy, 0, end);
+    for (String text :
+        new String[] {IterationOrderAgent.class.getName().replace('.', '/'), method, signature}) {
+      out.write(UTF8);
+      out.writeUTF(text);
+    }
+    writeConstant(out, CLASS, count);
+    writeConstant(out, NAME_AND_TYPE, count + 1, count + 2);
+    writeConstant(out, METHOD, count + 3, count + 4);
+    out.write(copy, end, bytes.length - end);
+    return result.toByteArray();
+  }
+
+  private static void writeConstant(DataOutputStream out, int tag, int... parts)
+      throws IOException {
+    out.write(tag);
+    for (int part : parts) {
+      out.writeShort(part);
+    }
+  }
+
+  /** Where each constant begins, and where the last one ends. */
+  private static int[] constantsOf(ByteBuffer file) {
+    int[] starts = new int[file.getChar(POOL_COUNT_AT) + 1];
+    int index = 1;
+    starts[index] = POOL_COUNT_AT + 2;
+    while (index < starts.length - 1) {
+      int at = starts[index];
+      int tag = file.get(at);
+      index += tag == LONG || tag == DOUBLE ? 2 : 1;
+      starts[index] = at + SIZES[tag] + (tag == UTF8 ? file.getChar(at + 1) : 0);
+    }
+    return starts;
+  }
+
+  /** Empty unless that constant names a field. */
+  private static String fieldOf(ByteBuffer file, int[] starts, int index) {
+    if (index >= starts.length - 1 || file.get(starts[index]) != FIELD) {
+      return "";
+    }
+    int nameAndType = starts[file.getChar(starts[index] + 3)];
+    int name = starts[file.getChar(nameAndType + 1)];
+    return StandardCharsets.UTF_8.decode(file.slice(name + 3, file.getChar(name + 1))).toString();
+  }
+}

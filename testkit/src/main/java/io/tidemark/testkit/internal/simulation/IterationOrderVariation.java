@@ -1,0 +1,97 @@
+package io.tidemark.testkit.internal.simulation;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.reflect.Method;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.jar.Attributes;
+import java.util.jar.JarEntry;
+import java.util.jar.JarOutputStream;
+import java.util.jar.Manifest;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs code with the orders that {@code Set.of} has in other JVMs, through {@link
+ * IterationOrderAgent}.
+ */
+final class IterationOrderVariation {
+  /** A class literal would load it with the wrong loader. */
+  private static final String AGENT =
+      IterationOrderVariation.class.getPackageName() + ".IterationOrderAgent";
+
+  /** Null in a JVM that allows no agent. */
+  private static final Method IN_EACH_ORDER = install();
+
+  private IterationOrderVariation() {}
+
+  static <T> List<T> resultsOf(Supplier<T> code) {
+    List<T> results = new ArrayList<>();
+    try {
+      if (IN_EACH_ORDER != null) {
+        IN_EACH_ORDER.invoke(null, (Runnable) () -> results.add(code.get()));
+      }
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("with another order of Set.of or Map.of: " + e.getCause(), e);
+    }
+    return results;
+  }
+
+  private static Method install() {
+    try {
+      attach(writeJar());
+      return Class.forName(AGENT, true, null).getMethod("inEachOrder", Runnable.class);
+    } catch (IOException | ReflectiveOperationException e) {
+      LoggerFactory.getLogger(IterationOrderVariation.class)
+          .warn(
+              "The kit cannot vary the order of Set.of and Map.of; use a JDK that allows agents: {}",
+              e.toString());
+      return null;
+    }
+  }
+
+  private static Path writeJar() throws IOException {
+    Path jar = Files.createTempFile("tidemark-orders", ".jar");
+    jar.toFile().deleteOnExit();
+    Manifest manifest = new Manifest();
+    Attributes main = manifest.getMainAttributes();
+    main.putValue("Manifest-Version", "1.0");
+    main.putValue("Agent-Class", AGENT);
+    main.putValue("Boot-Class-Path", jar.getFileName().toString());
+    main.putValue("Can-Retransform-Classes", "true");
+    String entry = AGENT.replace('.', '/') + ".class";
+    try (JarOutputStream out = new JarOutputStream(Files.newOutputStream(jar), manifest);
+        InputStream in = IterationOrderVariation.class.getResourceAsStream('/' + entry)) {
+      out.putNextEntry(new JarEntry(entry));
+      in.transferTo(out);
+    }
+    return jar;
+  }
+
+  private static void attach(Path jar) throws IOException {
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    String self = Long.toString(ProcessHandle.current().pid());
+    ProcessBuilder builder =
+        new ProcessBuilder(java, "-cp", jar.toString(), AGENT, self, jar.toString());
+    // They may name a debugger's port.
+    builder.environment().keySet().removeAll(Set.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"));
+    Process process = builder.redirectErrorStream(true).start();
+    try {
+      if (process.onExit().completeOnTimeout(process, 1, TimeUnit.MINUTES).join().isAlive()) {
+        throw new IOException("attaching takes over a minute");
+      }
+      if (process.exitValue() != 0) {
+        throw new IOException(
+            new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
+      }
+    } finally {
+      process.destroy();
+    }
+  }
+}

@@ -1,0 +1,196 @@
+package io.tidemark.testkit.internal.simulation;
+
+import static io.tidemark.testkit.internal.simulation.VirtualTime.MS;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.security.Caller;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineReply;
+import io.tidemark.machine.internal.core.model.MachineSettings;
+import io.tidemark.machine.internal.core.model.Payload;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
+
+/**
+ * Simulates one machine of an application. Three callers send random commands during faults. Then
+ * each replica must have the state that a replay of the whole log gives.
+ *
+ * @param <S> type of the state
+ */
+final class MachineSimulationRun<S> {
+  private static final String ID = "machine-1";
+
+  /** Twice the time in which the commands are sent. */
+  private static final int SPREAD_MS = 3_000;
+
+  private final VirtualTime time;
+  private final HandlerChecks<S> checks;
+
+  /** Null with only one release. */
+  private final HandlerChecks<?> older;
+
+  /** The code of each node and its caller. */
+  private final Map<Integer, HandlerChecks<?>> deployed = new HashMap<>();
+
+  private final ModelCluster cluster;
+  private final List<ModelCluster.Caller> callers;
+  private boolean hasRolledBack;
+  private int sent;
+
+  MachineSimulationRun(VirtualTime time, ReleaseUnderTest<S> release, ReleaseUnderTest<?> before) {
+    this.time = time;
+    checks = new HandlerChecks<>(time, release, null);
+    older = before == null ? null : new HandlerChecks<>(time, before, checks);
+    ModelPartition.NODES.forEach(it -> deployed.put(it, older == null ? checks : older));
+    // Small sizes cause snapshots, also in chunks, after a few commands.
+    int snapshotBytes = 1 + time.random.nextInt(300);
+    int chunkBytes = time.random.nextBoolean() ? 64 : 64 << 10;
+    // Handlers see each lower version while a node with older code is still running.
+    int behind =
+        older != null || time.random.nextBoolean()
+            ? 0
+            : time.random.nextInt(release.logic.settings().version());
+    cluster =
+        new ModelCluster(
+            time,
+            node ->
+                logicOn(
+                    node,
+                    deployed.get(node),
+                    it ->
+                        it.withSnapshots(snapshotBytes, chunkBytes)
+                            .withVersion(it.version() - behind)));
+    callers = ModelPartition.NODES.stream().map(node -> cluster.new Caller(node)).toList();
+  }
+
+  private static <T> MachineLogic<T> logicOn(
+      int node, HandlerChecks<T> code, UnaryOperator<MachineSettings> settings) {
+    return new CheckedMachineLogic<>(
+        node, code.logic, settings.apply(code.logic.settings()), code, null);
+  }
+
+  void run(int commands) {
+    BooleanSupplier isSending = () -> sent < commands;
+    time.after(0, () -> checks.query(checks.logic.empty()));
+    // Replicas need seconds to agree on a version.
+    int spreadMs = checks.logic.settings().version() > 1 ? 3 * SPREAD_MS : SPREAD_MS;
+    time.repeat(spreadMs / commands, isSending, this::send);
+    time.repeat(1_500, isSending, this::skipToTimer);
+    if (older != null) {
+      time.repeat(spreadMs / 10, isSending, this::deployAtRandom);
+      cluster.followDeclines();
+    }
+    time.runUntil("all commands are sent", () -> sent == commands);
+    cluster.heal();
+    ModelPartition.NODES.forEach(it -> deploy(it, checks));
+    awaitReplies();
+    time.after(0, checks::repeatOnOtherDates);
+    time.after(0, checks::repeatInOtherOrders);
+    callers.forEach(this::compareWithReplay);
+    awaitReplies();
+  }
+
+  private void deployAtRandom() {
+    int node = 1 + time.random.nextInt(callers.size());
+    deploy(node, time.random.nextInt(6) == 0 ? older : checks);
+  }
+
+  private void deploy(int node, HandlerChecks<?> code) {
+    if (!deployed.put(node, code).equals(code)) {
+      hasRolledBack |= code.equals(older);
+      time.step(
+          () ->
+              "node %s gets the %s release"
+                  .formatted(node, code.equals(older) ? "older" : "newer"));
+      cluster.restart(node);
+    }
+  }
+
+  private void awaitReplies() {
+    time.runUntil("all calls have ended", () -> callers.stream().allMatch(it -> it.waiting() == 0));
+  }
+
+  private void send() {
+    sent++;
+    int index = time.random.nextInt(callers.size());
+    HandlerChecks<?> code = deployed.get(index + 1);
+    Payload command = code.newCommand();
+    callers
+        .get(index)
+        .call(
+            Kind.COMMANDS,
+            new MachineCall(ID, "", command),
+            (reply, position) -> {
+              if (reply != null) {
+                replied(code, command, reply);
+              }
+            });
+  }
+
+  private void replied(HandlerChecks<?> code, Payload command, MachineReply reply) {
+    Object call = code.logic.decodeCall(command);
+    if (reply.error() != ErrorCode.NONE) {
+      // Older code may refuse. The checks have seen each other failure of a handler.
+      if (older == null || reply.error() == ErrorCode.MESSAGE_TOO_LARGE) {
+        time.fail(ObjectDump.of(call) + " has failed: " + reply.reason(), null);
+      }
+    } else if (older != null && (code.equals(checks) || !hasRolledBack)) {
+      checks.guarded(
+          () -> "Reading the other release's reply to " + ObjectDump.of(call),
+          () -> code.logic.decodeReply(call, reply.value()));
+    }
+  }
+
+  /** A run lasts seconds, and a timer may wait for days. */
+  private void skipToTimer() {
+    if (!checks.timers.isEmpty()) {
+      MachineLogic.Timer timer = checks.timers.get(time.random.nextInt(checks.timers.size()));
+      long left =
+          timer.delayMs() >= 0
+              ? timer.delayMs()
+              : timer.atMs() - ModelNode.START_MS - time.now() / MS;
+      long ms = Math.min(left, (Long.MAX_VALUE / 2 - time.now()) / MS);
+      if (ms > 0) {
+        time.step(() -> ms + " ms pass");
+        time.skip(ms * MS);
+      }
+    }
+  }
+
+  private void compareWithReplay(ModelCluster.Caller caller) {
+    caller.call(
+        Kind.READ,
+        new MachineCall(ID, "", new Payload("", LengthPrefixedList.NONE)),
+        this::compare);
+  }
+
+  private void compare(MachineReply reply, long position) {
+    if (reply == null || reply.value() == null) {
+      time.fail(
+          "A replica has no state: " + (reply == null ? "it does not answer" : reply.reason()),
+          null);
+      return;
+    }
+    if (older != null) {
+      // The empty state may have changed. The checks have compared the releases event by event.
+      return;
+    }
+    Map<String, S> states = new HashMap<>();
+    cluster.partition.replay(0, position, (id, event) -> checks.replay(states, id, event));
+    S replayed = states.getOrDefault(ID, checks.logic.empty());
+    String found = UTF_8.decode(reply.value().bytes()).toString();
+    if (!found.equals(ObjectDump.of(replayed))) {
+      time.fail(
+          "A replica differs from a replay of all events.%nReplica: %s%nReplay:  %s"
+              .formatted(found, ObjectDump.of(replayed)),
+          null);
+    }
+  }
+}

@@ -1,0 +1,47 @@
+package io.tidemark.testkit.internal.simulation;
+
+import akka.actor.typed.ActorSystem;
+import io.tidemark.machine.MachineType;
+import java.util.List;
+import java.util.Random;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * What a test says about one release of a type.
+ *
+ * @param queries null for all those without fields
+ * @param system with the application's serializers; null for JSON only
+ * @param <S> type of the state
+ */
+public record MachineSpec<S>(
+    MachineType<?, S> type,
+    Function<Random, ?> commands,
+    Function<Random, ?> queries,
+    List<Rule<S>> rules,
+    ActorSystem<?> system) {
+  /** A command or a query that has run. */
+  public record Step<S>(S before, Object call, Object reply, S after) {}
+
+  /** It must hold for each call of a class. */
+  public record Rule<S>(String name, Class<?> calls, Predicate<Step<S>> holds) {}
+
+  public static <S> MachineSpec<S> of(MachineType<?, S> type, Function<Random, ?> commands) {
+    return new MachineSpec<>(type, commands, null, List.of(), null);
+  }
+
+  public MachineSpec<S> withRule(String name, Class<?> calls, Predicate<Step<S>> holds) {
+    List<Rule<S>> all =
+        Stream.concat(rules.stream(), Stream.of(new Rule<>(name, calls, holds))).toList();
+    return new MachineSpec<>(type, commands, queries, all, system);
+  }
+
+  public MachineSpec<S> withQueries(Function<Random, ?> others) {
+    return new MachineSpec<>(type, commands, others, rules, system);
+  }
+
+  public MachineSpec<S> withSystem(ActorSystem<?> other) {
+    return new MachineSpec<>(type, commands, queries, rules, other);
+  }
+}

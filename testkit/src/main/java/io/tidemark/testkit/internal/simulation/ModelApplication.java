@@ -1,0 +1,260 @@
+package io.tidemark.testkit.internal.simulation;
+
+import static io.tidemark.testkit.internal.simulation.VirtualTime.MS;
+
+import akka.actor.typed.ActorSystem;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.machine.ExternalCalls;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.internal.CodecContext;
+import io.tidemark.machine.internal.core.MachinesStatus;
+import io.tidemark.machine.internal.core.messaging.MessagesStatus;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Several types of machines in one run (E16). Each partition has faults of its own. The time jumps
+ * over periods in which nothing is due, so days cost no more than seconds.
+ */
+public final class ModelApplication {
+  private static final Duration YEAR = Duration.ofDays(365);
+
+  /** Periodic timers never end, so settling has a limit. Its later rounds hurry. */
+  private static final int ROUNDS = 64;
+
+  private static final int EXACT_ROUNDS = 24;
+  private static final int EXTRA_ROUNDS = 2_000;
+  private static final int MAX_STATES_SHOWN = 50;
+
+  private final VirtualTime time;
+  private final ExternalCallStubs stubs;
+  private final Collection<ModelCluster> partitions;
+  private final Map<String, ModelMachines<?>> types = new LinkedHashMap<>();
+
+  private ModelApplication(
+      VirtualTime time, List<ReleaseUnderTest<?>> releases, Supplier<ExternalCalls> calls) {
+    this.time = time;
+    stubs = new ExternalCallStubs(time, calls);
+    ModelTopics topics = new ModelTopics(time);
+    Map<PartitionId, ModelCluster> clusters = new LinkedHashMap<>();
+    releases.forEach(
+        it -> types.put(it.logic.name(), new ModelMachines<>(topics, clusters, it, stubs)));
+    partitions = clusters.values();
+    types.forEach((name, it) -> time.runUntil(name + " has started", it::hasStarted));
+    if (!time.isCalm) {
+      partitions.forEach(it -> it.startFaults(400 * partitions.size()));
+      if (time.random.nextBoolean()) {
+        time.repeat(1_500, () -> stubs.hasFaults, this::jumpToTimer);
+      }
+    }
+  }
+
+  /**
+   * Prepares the codecs once for all runs.
+   *
+   * @param system null for JSON only
+   */
+  public static BiFunction<VirtualTime, Supplier<ExternalCalls>, ModelApplication> factory(
+      List<MachineType<?, ?>> types, @Nullable ActorSystem<?> system) {
+    CodecContext codec =
+        ReleaseUnderTest.codecOf(system, Thread.currentThread().getContextClassLoader());
+    List<ReleaseUnderTest<?>> releases = new ArrayList<>();
+    types.forEach(it -> releases.add(new ReleaseUnderTest<>(MachineSpec.of(it, null), codec)));
+    return (time, calls) -> new ModelApplication(time, releases, calls);
+  }
+
+  @SuppressWarnings("unchecked") // As on a node, the name identifies a type.
+  public <S> ModelMachines<S> machines(MachineType<?, S> type) {
+    if (!types.containsKey(type.name())) {
+      throw new IllegalArgumentException(missing(type.name()));
+    }
+    return (ModelMachines<S>) types.get(type.name());
+  }
+
+  private static String missing(String type) {
+    return "The kit has no type '%s'; add it to MachineTestKit.of".formatted(type);
+  }
+
+  public Instant now() {
+    return Instant.ofEpochMilli(ModelNode.START_MS + time.now() / MS);
+  }
+
+  /** Returns whether no message or call is pending. */
+  public boolean settle() {
+    jumpWhile(() -> !time.isCalm && hasCalls());
+    return !hasCalls();
+  }
+
+  /** Ends a simulation. */
+  public void finish() {
+    jumpWhile(this::hasWork);
+    if (hasCalls() && !settle()) {
+      throw new AssertionError(
+          "A call never ends. Let its stub answer, or end it with a timer. " + parked());
+    }
+    stubs.hasFaults = false;
+    for (ModelMachines<?> it : types.values()) {
+      it.checks.repeatOnOtherDates();
+      it.checks.repeatInOtherOrders();
+    }
+    time.requireNoFailure();
+  }
+
+  /**
+   * A long series of timers outlasts {@link #finish}. Following it costs too much for each seed, so
+   * that happens only when the rules fail.
+   */
+  public void checkAtEnd(Runnable rules) {
+    try {
+      rules.run();
+    } catch (AssertionError | RuntimeException early) {
+      if (!hasWork()) {
+        throw early;
+      }
+      time.endStory("timers remain, and get up to " + EXTRA_ROUNDS + " more rounds");
+      for (int round = 0; round < EXTRA_ROUNDS && hasWork(); round++) {
+        jump(Math.min(msToNextTimer(), YEAR.toMillis()));
+        runUntilIdle();
+      }
+      if (hasWork()) {
+        throw early;
+      }
+      rules.run();
+    }
+  }
+
+  private boolean hasWork() {
+    return hasCalls() || any(it -> it.timers() > 0);
+  }
+
+  private void jumpWhile(BooleanSupplier waits) {
+    runUntilIdle();
+    for (int round = 0; round < ROUNDS && waits.getAsBoolean(); round++) {
+      stubs.hasFaults &= round < EXACT_ROUNDS;
+      long retryMs = hasCalls() ? 1_000L << Math.min(2 * round, 24) : Long.MAX_VALUE;
+      long leastMs = 1L << Math.max(0, round - EXACT_ROUNDS);
+      long ms = Math.max(leastMs, Math.min(retryMs, msToNextTimer()));
+      jump(Math.min(ms, YEAR.toMillis()) + time.random.nextInt(500));
+      runUntilIdle();
+    }
+  }
+
+  public void advance(Duration duration) {
+    if (duration.isNegative()
+        || duration.compareTo(YEAR.multipliedBy(101).minusNanos(time.now())) > 0) {
+      throw new IllegalArgumentException(
+          "duration = " + duration + "; allowed: from zero, and 100 years in all");
+    }
+    runUntilIdle();
+    // The runtime rounds the end of a delay up.
+    long endMs = time.now() / MS + duration.toMillis() + 1;
+    for (long retryMs = 100; time.now() / MS < endMs; ) {
+      long ms = Math.max(1, Math.min(endMs - time.now() / MS, msToNextTimer()));
+      boolean retries = hasCalls() && retryMs < ms;
+      jump(retries ? retryMs : ms);
+      // A call that fails for a month would otherwise get 40,000 attempts.
+      retryMs = retries ? retryMs + retryMs / 16 : 100;
+      runUntilIdle();
+    }
+  }
+
+  /** So a deadline races with the results that are under way. Commands would time out. */
+  private void jumpToTimer() {
+    if (hasAllReplies() && msToNextTimer() < YEAR.toMillis()) {
+      jump(msToNextTimer());
+    }
+  }
+
+  private void jump(long ms) {
+    time.step(() -> ms + " ms pass");
+    time.skip(Math.max(0, Math.min(ms * MS, Long.MAX_VALUE / 2 - time.now())));
+    types.values().forEach(ModelMachines::dropCallers);
+  }
+
+  private long msToNextTimer() {
+    return leaders()
+        .filter(it -> it.host != null)
+        .mapToLong(it -> it.machines.msToNextTimer())
+        .filter(it -> it >= 0)
+        .min()
+        .orElse(Long.MAX_VALUE);
+  }
+
+  /** Afterwards, only the time or a stub can cause more work. */
+  private void runUntilIdle() {
+    stubs.collect();
+    leaders().forEach(ModelNode::tickNow);
+    time.runUntil("the machines stop sending messages and making calls", this::isIdle);
+    if (any(it -> it.messages().parked() > 0 || it.parked() > it.calls().pending())) {
+      throw new AssertionError("Work is parked. " + parked());
+    }
+  }
+
+  private boolean isIdle() {
+    if (!stubs.isIdle() || !hasAllReplies() || !leaders().allMatch(ModelNode::leadsIdly)) {
+      return false;
+    }
+    List<MessagesStatus> all = statuses().map(MachinesStatus::messages).toList();
+    all.stream()
+        .flatMap(it -> it.waiting().keySet().stream())
+        .filter(it -> !types.containsKey(it))
+        .forEach(it -> time.fail(missing(it), null));
+    return all.stream().allMatch(it -> it.pending() == 0);
+  }
+
+  private boolean hasAllReplies() {
+    return types.values().stream().allMatch(ModelMachines::hasAllReplies);
+  }
+
+  private boolean hasCalls() {
+    return any(it -> it.calls().pending() > 0);
+  }
+
+  private boolean any(Predicate<MachinesStatus> condition) {
+    return statuses().anyMatch(condition);
+  }
+
+  private Stream<MachinesStatus> statuses() {
+    return leaders().map(it -> it.machines.status());
+  }
+
+  private Stream<ModelNode> leaders() {
+    return partitions.stream().map(ModelCluster::leader);
+  }
+
+  private String parked() {
+    return statuses()
+        .map(MachinesStatus::oldestParked)
+        .filter(Objects::nonNull)
+        .map(it -> "%s of machine '%s': %s".formatted(it.command(), it.id(), it.reason()))
+        .collect(Collectors.joining("; "));
+  }
+
+  /** The first states of each type, each on a new line. */
+  public String describe() {
+    StringBuilder text = new StringBuilder();
+    for (var type : types.entrySet()) {
+      type.getValue().states().entrySet().stream()
+          .limit(MAX_STATES_SHOWN)
+          .map(
+              it ->
+                  "%n  %s '%s': %s"
+                      .formatted(type.getKey(), it.getKey(), ObjectDump.of(it.getValue())))
+          .forEach(text::append);
+    }
+    return text.toString();
+  }
+}

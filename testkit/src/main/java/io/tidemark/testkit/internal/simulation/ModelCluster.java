@@ -1,0 +1,344 @@
+package io.tidemark.testkit.internal.simulation;
+
+import static io.tidemark.testkit.internal.simulation.VirtualTime.MS;
+
+import io.tidemark.client.internal.core.session.SessionCore;
+import io.tidemark.client.internal.core.session.SessionOperation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineReply;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.function.ObjLongConsumer;
+
+/**
+ * Three nodes with one partition of a type of machine, their callers, and their faults: crashes,
+ * cuts, elections, compaction, and messages that are lost, late or repeated.
+ */
+public final class ModelCluster {
+  private static final long CALL_NANOS = 30_000 * MS;
+  private static final int MAX_BATCH_BYTES = 1 << 20;
+
+  /** A long chain of messages must still end within the time limit of a run. */
+  private static final int MAX_SLOW_DELIVERIES = 3;
+
+  final ModelPartition partition;
+  private final VirtualTime time;
+  private final String topic;
+
+  /** All of this run, with this one. */
+  private final Map<PartitionId, ModelCluster> clusters;
+
+  private final List<ModelNode> nodes = new ArrayList<>();
+  private boolean hasFaults;
+  private int slowDeliveries;
+
+  /**
+   * @param logicOfNode by the node's ID, from 1; asked at each start
+   */
+  public ModelCluster(VirtualTime time, IntFunction<MachineLogic<?>> logicOfNode) {
+    this(
+        ModelPartition.create(new ModelTopics(time), logicOfNode.apply(1).name(), 1).get(0),
+        new HashMap<>(),
+        logicOfNode);
+    startFaults(500);
+  }
+
+  ModelCluster(
+      ModelPartition partition,
+      Map<PartitionId, ModelCluster> clusters,
+      IntFunction<MachineLogic<?>> logicOfNode) {
+    this.time = partition.topics.time;
+    this.topic = partition.topics.image.topicsById().get(partition.id.topicId()).name();
+    this.partition = partition;
+    this.clusters = clusters;
+    clusters.put(partition.id, this);
+    for (int id : ModelPartition.NODES) {
+      nodes.add(new ModelNode(id, partition, new Links(), () -> logicOfNode.apply(id)));
+    }
+    nodes.forEach(ModelNode::start);
+    elect();
+  }
+
+  void startFaults(int maxIntervalMs) {
+    hasFaults = true;
+    time.repeat(maxIntervalMs, () -> hasFaults, this::injectFault);
+  }
+
+  private void step(String text) {
+    String name = topic.substring(TopicName.MACHINES.length()) + "-" + partition.id.partition();
+    time.step(() -> clusters.size() == 1 ? text : name + ": " + text);
+  }
+
+  /** Starts no further fault. The current ones end by themselves. */
+  public void heal() {
+    hasFaults = false;
+  }
+
+  ModelNode node(int id) {
+    return nodes.get(id - 1);
+  }
+
+  /** A node that is down starts later by itself. */
+  void restart(int id) {
+    ModelNode node = node(id);
+    if (node.isUp()) {
+      node.crash();
+      node.start();
+      if (node == leader()) {
+        elect();
+      }
+      node.learn();
+    }
+  }
+
+  /** From now on, a leader that declines is replaced, as the controller does it. */
+  void followDeclines() {
+    time.repeat(
+        500,
+        () -> true,
+        () -> {
+          if (!leader().isLoaded()) {
+            nodes.stream().filter(ModelNode::isLoaded).findFirst().ifPresent(it -> elect(it.id));
+          }
+        });
+  }
+
+  private void injectFault() {
+    ModelNode node = time.random.nextBoolean() ? leader() : anyOf(nodes);
+    if (healthy().size() < 2 || !node.isHealthy()) {
+      return;
+    }
+    switch (time.random.nextInt(5)) {
+      case 0, 1 -> {
+        node.crash();
+        fail(node, "crashes", "restarts", node::start);
+      }
+      case 2 -> {
+        node.isCutOff = true;
+        fail(node, "is cut off", "is connected again", () -> node.isCutOff = false);
+      }
+      case 3 -> elect();
+      default -> {
+        step("the logs are compacted");
+        nodes.forEach(it -> it.log.compact());
+      }
+    }
+  }
+
+  private void fail(ModelNode node, String fault, String cure, Runnable end) {
+    step("node " + node.id + " " + fault);
+    if (node == leader()) {
+      time.within(50, this::elect);
+    }
+    time.within(
+        500,
+        () -> {
+          step("node " + node.id + " " + cure);
+          end.run();
+          node.learn();
+        });
+  }
+
+  private void elect() {
+    elect(anyOf(healthy()).id);
+  }
+
+  void elect(int leader) {
+    step("node " + leader + " becomes the leader");
+    partition.elect(leader, time.random.nextBoolean());
+    nodes.forEach(it -> time.within(it.id == leader ? 5 : 100, it::learn));
+    clusters.values().stream()
+        .filter(it -> it != this)
+        .forEach(it -> time.within(100, it.leader()::learn));
+  }
+
+  ModelNode leader() {
+    return nodes.get(partition.state().leader() - 1);
+  }
+
+  private List<ModelNode> healthy() {
+    return nodes.stream().filter(ModelNode::isHealthy).toList();
+  }
+
+  private ModelNode anyOf(List<ModelNode> some) {
+    return some.get(time.random.nextInt(some.size()));
+  }
+
+  private boolean happens(int percent) {
+    return hasFaults && time.random.nextInt(100) < percent;
+  }
+
+  private void transmit(Runnable message) {
+    if (!happens(1)) {
+      time.within(happens(5) ? 200 : 3, message);
+    }
+    if (happens(3)) {
+      time.within(300, message);
+    }
+  }
+
+  private final class Links implements ModelNode.Network {
+    @Override
+    public void produce(ProduceRequest request, Consumer<? super Response> answer) {
+      partition.produce(request, answer::accept);
+      time.within(happens(10) ? 100 : 5, this::commit);
+    }
+
+    /** A leader that is not healthy commits nothing, and is replaced soon. */
+    private void commit() {
+      if (leader().isHealthy()) {
+        partition.commit();
+        leader().follow();
+        nodes.forEach(it -> time.within(happens(5) ? 200 : 5, it::follow));
+      }
+    }
+
+    @Override
+    public void ask(ModelNode from, int to, ReplicaRequest<?> request, Consumer<Response> answer) {
+      ModelNode receiver = clusters.get(request.partition()).node(to);
+      Runnable arrival =
+          () -> {
+            if (!from.isHealthy() || !receiver.isHealthy()) {
+              return;
+            }
+            if (request instanceof ListOffsetsRequest) {
+              answer.accept(partition.latest(to));
+            } else {
+              receiver.asked((SessionRequest) request, it -> transmit(() -> answer.accept(it)));
+            }
+          };
+      if (request instanceof SessionRequest it
+          && it.kind() == SessionRequest.Kind.DELIVER
+          && slowDeliveries < MAX_SLOW_DELIVERIES
+          && happens(30)) {
+        // So timers and whole chains of other messages overtake it.
+        slowDeliveries++;
+        time.within(1_000, arrival);
+      } else {
+        transmit(arrival);
+      }
+    }
+  }
+
+  /** A caller with the shipped {@link SessionCore}. */
+  public final class Caller {
+    private final SessionCore core;
+    private int waiting;
+    private boolean isTicking;
+
+    /**
+     * @param node its reads go there
+     */
+    public Caller(int node) {
+      core =
+          new SessionCore(
+              new SessionCore.Setup(
+                  topic, node, time.random.nextLong(), SessionRequest.SESSION_TIMEOUT_NANOS),
+              new Port());
+    }
+
+    /** The number of its calls without a result. */
+    public int waiting() {
+      return waiting;
+    }
+
+    /**
+     * @param result gets the reply and its position, or null and −1 when the call has timed out
+     */
+    public void call(
+        SessionRequest.Kind kind, MachineCall call, ObjLongConsumer<MachineReply> result) {
+      waiting++;
+      SessionOperation.Callback callback =
+          new SessionOperation.Callback() {
+            @Override
+            public void replied(ByteBuffer reply, long position) {
+              end(MachineReply.decode(reply), position);
+            }
+
+            @Override
+            public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+              if (error == ErrorCode.MESSAGE_TOO_LARGE) {
+                time.fail("A command is too large: " + reason, null);
+              }
+              end(null, -1);
+            }
+
+            private void end(MachineReply reply, long position) {
+              time.after(
+                  0,
+                  () -> {
+                    waiting--;
+                    result.accept(reply, position);
+                  });
+            }
+          };
+      core.submit(
+          new SessionOperation(kind, count -> 0, call.encode(), 0, CALL_NANOS, callback),
+          time.now());
+      flush();
+      if (!isTicking) {
+        tick();
+      }
+    }
+
+    private void flush() {
+      core.flush(time.now());
+      if (core.nextDeadline() != Long.MAX_VALUE) {
+        time.after(Math.max(1, core.nextDeadline() - time.now()), () -> core.flush(time.now()));
+      }
+    }
+
+    private void tick() {
+      core.timePassed(time.now());
+      isTicking = waiting > 0;
+      if (isTicking) {
+        time.after(20 * MS, this::tick);
+      }
+    }
+
+    private final class Port implements SessionCore.Port {
+      @Override
+      public void send(int broker, long requestId, SessionRequest request) {
+        transmit(
+            () ->
+                nodes
+                    .get(broker - 1)
+                    .asked(request, it -> transmit(() -> answered(requestId, it))));
+      }
+
+      private void answered(long requestId, Response response) {
+        core.answered(requestId, (SessionResponse) response, time.now());
+        flush();
+      }
+
+      @Override
+      public void describe() {
+        var described =
+            new SessionCore.Described(
+                ErrorCode.NONE,
+                partition.id.topicId(),
+                MAX_BATCH_BYTES,
+                List.of(partition.state()));
+        transmit(() -> core.described(described, time.now()));
+      }
+
+      @Override
+      public void seen(int index, int partitions, long position) {}
+    }
+  }
+}

@@ -1,0 +1,70 @@
+package io.tidemark.testkit.internal.simulation;
+
+import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.record.BatchRewriter;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** One replica's committed batches. They survive a crash, and compaction removes records. */
+final class ModelLog {
+  private final List<RecordBatch> batches = new ArrayList<>();
+  private FetchResponse.Cleaned cleaned = FetchResponse.Cleaned.NONE;
+
+  /** Compaction keeps all records from this offset on. */
+  long compactionLimit;
+
+  long end() {
+    return batches.isEmpty() ? 0 : batches.get(batches.size() - 1).nextOffset();
+  }
+
+  /** Adds those that it lacks. */
+  void copy(List<RecordBatch> committed) {
+    batches.addAll(committed.subList(batches.size(), committed.size()));
+  }
+
+  FetchResponse fetch(long offset, int maxBatches) {
+    FetchResponse empty = FetchResponse.of(end(), 0, -1, -1).with(cleaned);
+    List<RecordBatch> found = from(offset).limit(maxBatches).toList();
+    return found.isEmpty() ? empty : empty.withRecords(RecordBatches.join(found));
+  }
+
+  /** Returns null when no batch covers the offset. */
+  RecordBatch batchAt(long offset) {
+    return from(offset).findFirst().orElse(null);
+  }
+
+  /** Most reads are near the end. */
+  private Stream<RecordBatch> from(long offset) {
+    int first = batches.size();
+    while (first > 0 && batches.get(first - 1).nextOffset() > offset) {
+      first--;
+    }
+    return batches.subList(first, batches.size()).stream();
+  }
+
+  /** Removes each record that a later one replaces. */
+  void compact() {
+    Map<ByteBuffer, Long> keepFrom = new HashMap<>();
+    List<RecordBatch> old =
+        batches.stream().takeWhile(it -> it.nextOffset() <= compactionLimit).toList();
+    for (RecordBatch batch : old) {
+      for (Record record : batch.records()) {
+        keepFrom.merge(record.key(), KeepFromHeader.of(record), Math::max);
+      }
+    }
+    for (int i = 0; i < old.size(); i++) {
+      BatchRewriter rewriter = new BatchRewriter(old.get(i).baseOffset(), Integer.MAX_VALUE);
+      rewriter.keepHeader(old.get(i), it -> it.offset() >= keepFrom.get(it.key()));
+      batches.set(i, rewriter.take(Integer.MAX_VALUE).list().get(0));
+    }
+    cleaned = new FetchResponse.Cleaned(end(), cleaned.pass() + 1, 0, 0);
+  }
+}

@@ -1,0 +1,145 @@
+package io.tidemark.testkit.internal.simulation;
+
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.security.Caller;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineReply;
+import io.tidemark.machine.internal.core.model.MachineSettings;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * The machines of one type in a {@link ModelApplication}.
+ *
+ * @param <S> type of the state
+ */
+public final class ModelMachines<S> {
+  final HandlerChecks<S> checks;
+
+  private final VirtualTime time;
+  private final List<ModelCluster> partitions = new ArrayList<>();
+  private final Map<ModelCluster, ModelCluster.Caller> callers = new HashMap<>();
+  private final SortedMap<String, S> states = new TreeMap<>();
+  private final Map<ModelCluster, Long> replayed = new HashMap<>();
+  private int waiting;
+
+  ModelMachines(
+      ModelTopics topics,
+      Map<PartitionId, ModelCluster> clusters,
+      ReleaseUnderTest<S> release,
+      ExternalCallStubs stubs) {
+    time = topics.time;
+    checks = new HandlerChecks<>(time, release, null);
+    MachineSettings settings =
+        checks.logic.settings().withSnapshots(1 + time.random.nextInt(300), 64 << 10);
+    // Only messages in different lanes overtake each other. With few partitions, some of a
+    // scenario's IDs would share one in each seed.
+    int count = time.isCalm ? 1 : 1 + time.random.nextInt(time.random.nextBoolean() ? 2 : 7);
+    for (ModelPartition it : ModelPartition.create(topics, checks.logic.name(), count)) {
+      partitions.add(
+          new ModelCluster(
+              it,
+              clusters,
+              node -> new CheckedMachineLogic<>(node, checks.logic, settings, checks, stubs)));
+    }
+  }
+
+  boolean hasStarted() {
+    int version = checks.logic.settings().version();
+    return partitions.stream()
+        .map(ModelCluster::leader)
+        .allMatch(it -> it.leadsIdly() && it.host.version() >= version);
+  }
+
+  public Object ask(String id, Object call) {
+    List<MachineReply> replies = new ArrayList<>();
+    send(id, call, replies::add);
+    time.runUntil("a reply from '" + id + "'", () -> !replies.isEmpty());
+    MachineReply reply = replies.get(0);
+    if (reply == null || reply.value() == null) {
+      throw new AssertionError(failureOf(id, call, reply));
+    }
+    return checks.logic.decodeReply(call, reply.value());
+  }
+
+  public void tell(String id, Object command) {
+    send(
+        id,
+        command,
+        reply -> {
+          if (reply == null || reply.value() == null) {
+            time.fail(failureOf(id, command, reply), null);
+          }
+        });
+  }
+
+  private String failureOf(String id, Object call, MachineReply reply) {
+    return "%.200s to %s '%s' has failed: %s"
+        .formatted(
+            ObjectDump.of(call),
+            checks.logic.name(),
+            id,
+            reply == null ? "it has no reply" : reply.reason());
+  }
+
+  private void send(String id, Object call, Consumer<MachineReply> then) {
+    var encoded =
+        new MachineCall(MachineCall.checked("machine ID", id), "", checks.logic.encodeCall(call));
+    ModelCluster partition = partitions.get(MachineCall.partitionOf(id, partitions.size()));
+    waiting++;
+    callers
+        .computeIfAbsent(partition, it -> it.new Caller(-1))
+        .call(
+            call instanceof Command ? Kind.COMMANDS : Kind.READ,
+            encoded,
+            (reply, position) -> {
+              waiting--;
+              then.accept(reply);
+            });
+  }
+
+  boolean hasAllReplies() {
+    return waiting == 0;
+  }
+
+  /** Their sessions do not outlast a jump of the time. */
+  void dropCallers() {
+    callers.clear();
+  }
+
+  public S state(String id) {
+    return states().getOrDefault(id, checks.logic.empty());
+  }
+
+  /** It replays the logs and takes no time, so all types show the same instant. */
+  public SortedMap<String, S> states() {
+    for (ModelCluster it : partitions) {
+      long end = it.partition.end();
+      it.partition.replay(
+          replayed.getOrDefault(it, 0L), end, (id, event) -> checks.replay(states, id, event));
+      replayed.put(it, end);
+    }
+    return states;
+  }
+
+  /** From the same instant as the states. A filled list equals its condition at each commit. */
+  public List<String> list(String name) {
+    var lists = checks.logic.lists();
+    if (!lists.containsKey(name)) {
+      throw new IllegalArgumentException(
+          "type '%s' has no list '%s'; it has %s"
+              .formatted(checks.logic.name(), name, lists.keySet()));
+    }
+    var ids =
+        states().keySet().stream().filter(it -> checks.isListed(name, states.get(it))).toList();
+    time.requireNoFailure();
+    return ids;
+  }
+}

@@ -1,0 +1,234 @@
+package io.tidemark.testkit.internal.simulation;
+
+import static io.tidemark.testkit.internal.simulation.VirtualTime.MS;
+
+import io.tidemark.internal.clock.AgreedTime;
+import io.tidemark.internal.coordinator.CoordinatorRuntimeEffect;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ReadStreamRequest;
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.standby.Standby;
+import io.tidemark.internal.standby.StandbyStatus;
+import io.tidemark.machine.internal.core.MachineHost;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** One node: the shipped {@link Standby} and {@link MachineHost}, on a {@link ModelLog}. */
+final class ModelNode {
+  /** The wall clock at the start of each run: the first day of 2030. */
+  static final long START_MS = 1_893_456_000_000L;
+
+  private static final int MAX_SKEW_MS = 200;
+  private static final int MIN_TICK_MS = 50;
+
+  /** An idle standby ticks seldom, and no input shortens a tick here. */
+  private static final int MAX_TICK_MS = 250;
+
+  /** The ways out of a node. */
+  interface Network {
+    void produce(ProduceRequest request, Consumer<? super Response> answer);
+
+    /** The request or its answer may be lost. */
+    void ask(ModelNode from, int to, ReplicaRequest<?> request, Consumer<Response> answer);
+  }
+
+  final int id;
+  final ModelLog log = new ModelLog();
+
+  /** Clients still reach a node that is cut off from the others. */
+  boolean isCutOff;
+
+  /** Null before the first tick of a process. */
+  StandbyStatus status;
+
+  /** Of the last process that has got its metadata; so is the next one. */
+  MachineHost<?> machines;
+
+  ReplicatedStateContext host;
+
+  private final ModelPartition partition;
+  private final VirtualTime time;
+  private final Network network;
+  private final Supplier<MachineLogic<?>> logic;
+  private final long skewMs;
+  private final List<Runnable> waitingFetches = new ArrayList<>();
+
+  /** Null while the node is down. */
+  private Standby process;
+
+  private int answersUnderWay;
+  private long deadline;
+
+  ModelNode(int id, ModelPartition partition, Network network, Supplier<MachineLogic<?>> logic) {
+    this.id = id;
+    this.partition = partition;
+    this.time = partition.topics.time;
+    this.network = network;
+    this.logic = logic;
+    this.skewMs = time.isCalm ? 0 : time.random.nextInt(MAX_SKEW_MS);
+  }
+
+  boolean isHealthy() {
+    return process != null && !isCutOff;
+  }
+
+  boolean isUp() {
+    return process != null;
+  }
+
+  boolean isLoaded() {
+    return isHealthy() && status != null && status.loaded();
+  }
+
+  void start() {
+    process =
+        new Standby(
+            new Standby.Setup(
+                id,
+                partition.id,
+                this::load,
+                it -> status = it,
+                SessionRequest.SESSION_TIMEOUT_NANOS),
+            0);
+    tick(process);
+  }
+
+  private MachineHost<?> load(ReplicatedStateContext runtime) {
+    host = runtime;
+    machines = new MachineHost<>(logic.get(), host, new UUID(id, id));
+    return machines;
+  }
+
+  /** Returns whether it leads, has applied all that it has written, and awaits no own step. */
+  boolean leadsIdly() {
+    return isHealthy()
+        && answersUnderWay == 0
+        && host != null
+        && partition.endsAt(host.applied())
+        && process.nextDeadline() == Long.MAX_VALUE
+        && host.image().partition(partition.id).equals(partition.state())
+        && machines.msToNextTimer() >= 0;
+  }
+
+  void tickNow() {
+    input(process, Standby::timePassed);
+  }
+
+  void crash() {
+    host = null;
+    process = null;
+    status = null;
+    waitingFetches.clear();
+  }
+
+  private void tick(Standby own) {
+    if (process == own) {
+      input(own, Standby::timePassed);
+      // Shorter ticks would only speed up a fail-over, and take most of the real time.
+      time.after(Math.max(MIN_TICK_MS, Math.min(MAX_TICK_MS, own.tickMs())) * MS, () -> tick(own));
+    }
+  }
+
+  /** Copies the metadata and the committed batches, unless the node is down or cut off. */
+  void follow() {
+    if (isHealthy()) {
+      log.copy(partition.committed);
+      List<Runnable> waiting = List.copyOf(waitingFetches);
+      waitingFetches.clear();
+      waiting.forEach(Runnable::run);
+    }
+  }
+
+  void learn() {
+    if (isHealthy()) {
+      input(process, it -> it.imageChanged(partition.topics.image));
+      follow();
+    }
+  }
+
+  void asked(SessionRequest request, Consumer<Response> answer) {
+    input(process, it -> it.asked(request, answer));
+  }
+
+  /** An input for a process that has crashed is dropped. */
+  private void input(Standby own, Function<Standby, List<CoordinatorRuntimeEffect>> input) {
+    if (own != null && own == process) {
+      input
+          .apply(own.at(time.now(), AgreedTime.exactly(START_MS + skewMs + time.now() / MS)))
+          .forEach(effect -> perform(own, effect));
+      long next = own.nextDeadline();
+      if (next != deadline && next != Long.MAX_VALUE) {
+        time.after(Math.max(1, next - time.now()), () -> input(own, Standby::deadlineReached));
+      }
+      deadline = next;
+    }
+  }
+
+  private void perform(Standby own, CoordinatorRuntimeEffect effect) {
+    if (effect instanceof CoordinatorRuntimeEffect.Send send) {
+      send(send, answerTo(own, send.requestId()));
+    } else if (effect instanceof CoordinatorRuntimeEffect.Launch launch) {
+      launch.work().accept(answerTo(own, launch.requestId()));
+    } else if (effect instanceof CoordinatorRuntimeEffect.Yield next) {
+      answerTo(own, next.requestId()).accept(next.answer());
+    } else if (effect instanceof CoordinatorRuntimeEffect.Offload offload) {
+      answerTo(own, offload.requestId()).accept(offload.work().get());
+    } else if (effect instanceof CoordinatorRuntimeEffect.LimitCompaction limit) {
+      log.compactionLimit = limit.offset();
+    } else if (effect instanceof CoordinatorRuntimeEffect.Fault fault) {
+      throw fault.cause();
+    } else if (effect instanceof CoordinatorRuntimeEffect.Report report) {
+      time.step(report::message);
+    } else {
+      throw new IllegalArgumentException("the model has no answer to " + effect);
+    }
+  }
+
+  private Consumer<Response> answerTo(Standby own, long requestId) {
+    return response -> {
+      answersUnderWay++;
+      time.within(
+          3,
+          () -> {
+            answersUnderWay--;
+            input(own, it -> it.answered(requestId, response));
+          });
+    };
+  }
+
+  private void send(CoordinatorRuntimeEffect.Send send, Consumer<Response> answer) {
+    if (send.request() instanceof FetchRequest fetch) {
+      fetch(fetch, answer);
+    } else if (send.request() instanceof ProduceRequest produce) {
+      network.produce(produce, answer);
+    } else if (send.request() instanceof ReadStreamRequest read) {
+      try {
+        answer.accept(ReadStreamResponse.of(read.walk().read(log::batchAt)));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    } else {
+      network.ask(this, send.broker(), send.request(), answer);
+    }
+  }
+
+  private void fetch(FetchRequest fetch, Consumer<Response> answer) {
+    if (fetch.fetchOffset() >= log.end() && fetch.maxWaitMs() > 0) {
+      waitingFetches.add(() -> fetch(fetch, answer));
+    } else {
+      answer.accept(log.fetch(fetch.fetchOffset(), 1 + time.random.nextInt(20)));
+    }
+  }
+}

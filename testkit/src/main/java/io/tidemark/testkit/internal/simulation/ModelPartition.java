@@ -1,0 +1,128 @@
+package io.tidemark.testkit.internal.simulation;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.Payload;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * Replication as its guarantees describe it: there is one committed log, and only the leader of the
+ * newest epoch adds to it. A replaced leader's last append may be committed or not.
+ */
+final class ModelPartition {
+  static final List<Integer> NODES = List.of(1, 2, 3);
+
+  private record Append(ProduceRequest request, Consumer<ProduceResponse> answer) {}
+
+  final List<RecordBatch> committed = new ArrayList<>();
+  final ModelTopics topics;
+  final PartitionId id;
+
+  private final Deque<Append> appends = new ArrayDeque<>();
+  private int epoch = -1;
+
+  ModelPartition(ModelTopics topics, PartitionId id) {
+    this.topics = topics;
+    this.id = id;
+  }
+
+  static List<ModelPartition> create(ModelTopics topics, String type, int count) {
+    return topics.create(type, count).stream().map(it -> new ModelPartition(topics, it)).toList();
+  }
+
+  PartitionState state() {
+    return topics.image.partition(id);
+  }
+
+  /**
+   * @param keepsAppends whether the new leader has the uncommitted batches of the old one
+   */
+  void elect(int leader, boolean keepsAppends) {
+    for (Append append : appends) {
+      if (keepsAppends) {
+        add(append);
+      }
+      append.answer().accept(notLeader());
+    }
+    appends.clear();
+    epoch++;
+    topics.apply(
+        new MetadataRecord.PartitionChanged(
+            id, new PartitionState(NODES, NODES, List.of(), leader, epoch, epoch, false)));
+  }
+
+  void produce(ProduceRequest request, Consumer<ProduceResponse> answer) {
+    if (request.leaderEpoch() == epoch) {
+      appends.add(new Append(request, answer));
+    } else {
+      answer.accept(notLeader());
+    }
+  }
+
+  private static ProduceResponse notLeader() {
+    return ProduceResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, -1, -1, "another node leads");
+  }
+
+  void commit() {
+    for (Append append = appends.poll(); append != null; append = appends.poll()) {
+      long offset = add(append);
+      append
+          .answer()
+          .accept(new ProduceResponse(ErrorCode.NONE, offset, 0, CurrentLeader.UNKNOWN, ""));
+    }
+  }
+
+  /** A batch begins with its offset, which its checksum does not cover. */
+  private long add(Append append) {
+    long offset = end();
+    ByteBuffer batch = append.request().batches();
+    ByteBuffer copy = ByteBuffer.allocate(batch.remaining()).put(batch.duplicate()).flip();
+    committed.add(RecordBatch.at(copy.putLong(0, offset), 0));
+    return offset;
+  }
+
+  boolean endsAt(long offset) {
+    return appends.isEmpty() && end() == offset;
+  }
+
+  /** Passes each committed event in this range of offsets, with its machine's ID. */
+  void replay(long from, long until, BiConsumer<String, Payload> events) {
+    for (RecordBatch batch : committed) {
+      if (batch.nextOffset() > from) {
+        for (Record record : batch.records()) {
+          Payload event = MachineRecords.eventOf(record.value(), record.headers());
+          if (event != null && record.offset() >= from && record.offset() < until) {
+            events.accept(UTF_8.decode(record.key().duplicate()).toString(), event);
+          }
+        }
+      }
+    }
+  }
+
+  long end() {
+    return committed.isEmpty() ? 0 : committed.get(committed.size() - 1).nextOffset();
+  }
+
+  ListOffsetsResponse latest(int node) {
+    return node == state().leader()
+        ? ListOffsetsResponse.of(end(), CurrentLeader.UNKNOWN)
+        : ListOffsetsResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, CurrentLeader.UNKNOWN);
+  }
+}

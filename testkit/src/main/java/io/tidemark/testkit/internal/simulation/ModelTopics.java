@@ -1,0 +1,30 @@
+package io.tidemark.testkit.internal.simulation;
+
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.IntStream;
+
+/** The metadata of one run. */
+final class ModelTopics {
+  final VirtualTime time;
+  MetadataImage image = MetadataImage.EMPTY;
+
+  ModelTopics(VirtualTime time) {
+    this.time = time;
+  }
+
+  List<PartitionId> create(String type, int partitions) {
+    UUID id = new UUID(1, image.nextOffset() + 1);
+    apply(new MetadataRecord.TopicCreated(TopicName.MACHINES + type, id, Map.of()));
+    return IntStream.range(0, partitions).mapToObj(it -> new PartitionId(id, it)).toList();
+  }
+
+  void apply(MetadataRecord record) {
+    image = image.apply(image.nextOffset(), record);
+  }
+}

@@ -1,0 +1,126 @@
+package io.tidemark.testkit.internal.simulation;
+
+import io.tidemark.machine.internal.reflect.DataFields;
+import java.lang.reflect.Array;
+import java.lang.reflect.Field;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import scala.jdk.javaapi.CollectionConverters;
+
+/**
+ * All that an object contains, as a text. It reads the fields, so it relies on neither the
+ * application's serializer nor its {@code equals} or {@code toString}. Transient fields and lazy
+ * values do not count.
+ */
+public final class ObjectDump {
+  private static final ClassValue<List<Field>> FIELDS =
+      new ClassValue<>() {
+        @Override
+        protected List<Field> computeValue(Class<?> type) {
+          List<Field> fields = new ArrayList<>();
+          for (Class<?> each = type; each != null; each = each.getSuperclass()) {
+            for (Field field : each.getDeclaredFields()) {
+              if (DataFields.holdsData(field) && !field.isSynthetic() && field.trySetAccessible()) {
+                fields.add(field);
+              }
+            }
+          }
+          return fields;
+        }
+      };
+
+  /** The objects between the first one and the current one. */
+  private final Set<Object> path = Collections.newSetFromMap(new IdentityHashMap<>(4));
+
+  private ObjectDump() {}
+
+  public static String of(Object value) {
+    return new ObjectDump().text(value);
+  }
+
+  private String text(Object value) {
+    if (value == null
+        || value instanceof Integer
+        || value instanceof Boolean
+        || value instanceof Enum) {
+      return String.valueOf(value);
+    }
+    if (value instanceof String || value instanceof Long) {
+      return value instanceof Long ? value + "L" : "\"" + value + "\"";
+    }
+    if (!path.add(value)) {
+      return "(cycle)";
+    }
+    String text = parts(withoutScala(value));
+    path.remove(value);
+    return text;
+  }
+
+  /** Equal collections of Scala may have different classes, and another order. */
+  private static Object withoutScala(Object value) {
+    if (value instanceof scala.collection.Map<?, ?> map) {
+      return CollectionConverters.asJava(map);
+    }
+    if (value instanceof scala.collection.Set<?> set) {
+      return CollectionConverters.asJava(set);
+    }
+    if (value instanceof scala.collection.Iterable<?> all) {
+      return CollectionConverters.asJavaCollection(all);
+    }
+    if (value instanceof scala.Product it && it.getClass().getName().startsWith("scala.")) {
+      return List.of(
+          it.productPrefix(), CollectionConverters.asJava(it.productIterator().toList()));
+    }
+    return value;
+  }
+
+  private String parts(Object value) {
+    List<String> parts = new ArrayList<>();
+    if (value instanceof Map<?, ?> map) {
+      map.forEach((key, each) -> parts.add(text(key) + "=" + text(each)));
+    } else if (value instanceof Collection<?> collection) {
+      collection.forEach(it -> parts.add(text(it)));
+    } else if (value instanceof Optional<?> optional) {
+      optional.ifPresent(it -> parts.add(text(it)));
+    } else if (value instanceof ByteBuffer bytes) {
+      for (int i = bytes.position(); i < bytes.limit(); i++) {
+        parts.add(String.valueOf(bytes.get(i)));
+      }
+    } else if (value.getClass().isArray()) {
+      for (int i = 0; i < Array.getLength(value); i++) {
+        parts.add(text(Array.get(value, i)));
+      }
+    } else if (isOfLibrary(value.getClass().getName())) {
+      return value.toString();
+    } else {
+      FIELDS
+          .get(value.getClass())
+          .forEach(it -> parts.add(it.getName() + "=" + text(read(it, value))));
+      return value.getClass().getSimpleName() + parts;
+    }
+    if (value instanceof Map || value instanceof Set) {
+      Collections.sort(parts);
+    }
+    return parts.toString();
+  }
+
+  /** Their fields are hidden, are caches, or lead to a whole actor system. */
+  private static boolean isOfLibrary(String name) {
+    return name.startsWith("java.") || name.startsWith("scala.") || name.startsWith("akka.");
+  }
+
+  private static Object read(Field field, Object value) {
+    try {
+      return field.get(value);
+    } catch (IllegalAccessException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+}

@@ -1,0 +1,98 @@
+package io.tidemark.testkit.internal.simulation;
+
+import akka.actor.typed.ActorSystem;
+import io.tidemark.machine.ExternalCalls;
+import io.tidemark.machine.internal.CodecContext;
+import io.tidemark.machine.internal.MachineTypeAccess;
+import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.core.model.Payload;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Modifier;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** One release of a type, and what its runs have seen so far. */
+final class ReleaseUnderTest<S> {
+  private static final int MAX_RESULT_CHARS = 10_000_000;
+
+  private record Input(String state, Payload event) {}
+
+  final MachineSpec<S> spec;
+  final MachineTypeLogic<S> logic;
+
+  /** A rule that no call reaches cannot fail. */
+  final Set<MachineSpec.Rule<S>> unusedRules;
+
+  private final CodecContext codec;
+  private final List<?> plainQueries;
+
+  /** Kept between runs, because a clock may stand still during one. */
+  private final Map<Input, String> results = new HashMap<>();
+
+  private long resultChars;
+
+  ReleaseUnderTest(MachineSpec<S> spec) {
+    this(spec, codecOf(spec.system(), spec.commands().getClass().getClassLoader()));
+  }
+
+  ReleaseUnderTest(MachineSpec<S> spec, CodecContext codec) {
+    this.spec = spec;
+    this.codec = codec;
+    this.logic = MachineTypeAccess.logicOf(spec.type(), codec);
+    this.unusedRules = new LinkedHashSet<>(spec.rules());
+    this.plainQueries =
+        logic.queries().stream()
+            .sorted(Comparator.comparing(Class::getName))
+            .flatMap(ReleaseUnderTest::withoutFields)
+            .toList();
+  }
+
+  static CodecContext codecOf(ActorSystem<?> system, ClassLoader loader) {
+    return system == null ? new CodecContext(loader) : new CodecContext(system);
+  }
+
+  /** Only for running calls. The other types keep using {@link #logic}. */
+  MachineTypeLogic<S> logicWith(ExternalCalls calls) {
+    return MachineTypeAccess.logicOf(spec.type(), calls, new CodecContext(codec.bindings()));
+  }
+
+  private static Stream<?> withoutFields(Class<?> type) {
+    if (type.isEnum()) {
+      return Stream.of(type.getEnumConstants());
+    }
+    if (!Stream.of(type.getDeclaredFields()).allMatch(it -> Modifier.isStatic(it.getModifiers()))) {
+      return Stream.empty();
+    }
+    try {
+      if (type.getName().endsWith("$")) {
+        return Stream.of(type.getField("MODULE$").get(null));
+      }
+      Constructor<?> constructor = type.getDeclaredConstructor();
+      constructor.setAccessible(true);
+      return Stream.of(constructor.newInstance());
+    } catch (ReflectiveOperationException needsArguments) {
+      return Stream.empty();
+    }
+  }
+
+  List<?> queries(Random random) {
+    return spec.queries() == null ? plainQueries : List.of(spec.queries().apply(random));
+  }
+
+  /** Returns the first result of this event in this state. */
+  String firstResult(String state, Payload event, String result) {
+    if (resultChars > MAX_RESULT_CHARS) {
+      results.clear();
+      resultChars = 0;
+    }
+    String first = results.putIfAbsent(new Input(state, event), result);
+    resultChars += first == null ? 200 + state.length() + result.length() : 0;
+    return first == null ? result : first;
+  }
+}

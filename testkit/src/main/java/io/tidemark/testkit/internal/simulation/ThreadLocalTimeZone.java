@@ -1,0 +1,73 @@
+package io.tidemark.testkit.internal.simulation;
+
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.Date;
+import java.util.TimeZone;
+
+/** A default time zone that differs only for one thread, so that parallel tests keep theirs. */
+final class ThreadLocalTimeZone extends TimeZone {
+  private final transient Thread thread = Thread.currentThread();
+  private final TimeZone usual;
+  private transient volatile TimeZone other;
+
+  private ThreadLocalTimeZone(TimeZone usual) {
+    this.usual = usual;
+    setID(usual.getID());
+  }
+
+  /** Runs the code in two zones that never have the same date. */
+  static synchronized void onTwoDates(Runnable code) {
+    ThreadLocalTimeZone zone = new ThreadLocalTimeZone(TimeZone.getDefault());
+    TimeZone.setDefault(zone);
+    try {
+      for (int hours : new int[] {-12, 14}) {
+        zone.other = TimeZone.getTimeZone(ZoneOffset.ofHours(hours));
+        code.run();
+      }
+    } finally {
+      TimeZone.setDefault(zone.usual);
+      zone.other = zone.usual;
+    }
+  }
+
+  private TimeZone current() {
+    return Thread.currentThread().equals(thread) ? other : usual;
+  }
+
+  /** The JDK clones the default when it is set, and whenever it is read. */
+  @Override
+  public Object clone() {
+    return current() == null ? this : current().clone();
+  }
+
+  @Override
+  public ZoneId toZoneId() {
+    return current().toZoneId();
+  }
+
+  @Override
+  public int getOffset(int era, int year, int month, int day, int weekday, int ms) {
+    return current().getOffset(era, year, month, day, weekday, ms);
+  }
+
+  @Override
+  public int getRawOffset() {
+    return current().getRawOffset();
+  }
+
+  @Override
+  public void setRawOffset(int ms) {
+    throw new UnsupportedOperationException("only its clones can be changed");
+  }
+
+  @Override
+  public boolean useDaylightTime() {
+    return current().useDaylightTime();
+  }
+
+  @Override
+  public boolean inDaylightTime(Date date) {
+    return current().inDaylightTime(date);
+  }
+}

@@ -1,0 +1,146 @@
+package io.tidemark.testkit.internal.simulation;
+
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Random;
+import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/** The clock, the randomness and the story of one run. The same seed gives the same run. */
+public final class VirtualTime {
+  public static final long MS = 1_000_000;
+  private static final int MAX_STEPS_SHOWN = 300;
+  private static final int MAX_EVENTS = 2_000_000;
+  private static final long CALM_NANOS = 10_000;
+
+  private record Event(long at, long order, Runnable action) implements Comparable<Event> {
+    @Override
+    public int compareTo(Event other) {
+      return at != other.at ? Long.compare(at, other.at) : Long.compare(order, other.order);
+    }
+  }
+
+  private record Step(long at, Supplier<String> text) {}
+
+  public final Random random;
+
+  /** Whether the run has no faults, and almost no latency. */
+  final boolean isCalm;
+
+  private final Queue<Event> events = new PriorityQueue<>();
+  private final Queue<Step> steps = new ArrayDeque<>();
+  private long now;
+  private long order;
+  private boolean hasStoryEnded;
+  private AssertionError failure;
+
+  public VirtualTime(long seed) {
+    this(seed, false);
+  }
+
+  public VirtualTime(long seed, boolean isCalm) {
+    this.isCalm = isCalm;
+    // The first numbers of Random are alike for neighbouring seeds.
+    random = new Random(new SplittableRandom(seed).nextLong());
+  }
+
+  /** In nanoseconds. */
+  public long now() {
+    return now;
+  }
+
+  public void after(long nanos, Runnable action) {
+    events.add(new Event(now + nanos, order++, action));
+  }
+
+  /** Runs it after a random time of up to so many milliseconds. */
+  public void within(int maxMs, Runnable action) {
+    after(isCalm ? CALM_NANOS : 1 + random.nextLong(maxMs * MS), action);
+  }
+
+  /** Runs it again and again, at such random intervals, while the condition holds. */
+  public void repeat(int maxMs, BooleanSupplier condition, Runnable action) {
+    within(
+        maxMs,
+        () -> {
+          if (condition.getAsBoolean()) {
+            action.run();
+            repeat(maxMs, condition, action);
+          }
+        });
+  }
+
+  /** All clocks advance, as if each process were paused. Later events keep their distances. */
+  void skip(long nanos) {
+    List<Event> waiting = List.copyOf(events);
+    events.clear();
+    waiting.forEach(it -> events.add(new Event(it.at() + nanos, it.order(), it.action())));
+    now += nanos;
+  }
+
+  /**
+   * Runs events until the condition holds.
+   *
+   * @throws AssertionError for the first {@link #fail}, or after a minute of virtual time
+   */
+  public void runUntil(String what, BooleanSupplier condition) {
+    for (long spent = 0, count = 0; failure == null && !condition.getAsBoolean(); count++) {
+      Event next = events.remove();
+      spent += next.at() - now;
+      now = next.at();
+      try {
+        next.action().run();
+      } catch (RuntimeException e) {
+        fail("The simulation has failed: " + e, e);
+      }
+      if (spent > 60_000 * MS) {
+        fail("Not within a minute: " + what, null);
+      } else if (count > MAX_EVENTS) {
+        fail("Not within %s steps: %s".formatted(MAX_EVENTS, what), null);
+      }
+    }
+    requireNoFailure();
+  }
+
+  void requireNoFailure() {
+    if (failure != null) {
+      AssertionError first = failure;
+      // A test may expect it, and continue.
+      failure = null;
+      throw first;
+    }
+  }
+
+  /** Ends the run after this event. It does not throw, because the runtime would catch that. */
+  public void fail(String what, Throwable cause) {
+    if (failure == null) {
+      step(() -> "FAILURE");
+      failure = new AssertionError(what, cause);
+    }
+  }
+
+  /** Later steps would displace those that explain a failure. */
+  void endStory(String lastStep) {
+    step(() -> lastStep);
+    hasStoryEnded = true;
+  }
+
+  public void step(Supplier<String> text) {
+    if (failure == null && !hasStoryEnded) {
+      steps.add(new Step(now, text));
+      if (steps.size() > MAX_STEPS_SHOWN) {
+        steps.remove();
+      }
+    }
+  }
+
+  /** The last steps, one in each line. */
+  public String story() {
+    StringBuilder story = new StringBuilder();
+    steps.forEach(it -> story.append("%8s ms  %s%n".formatted(it.at() / MS, it.text().get())));
+    return story.toString();
+  }
+}

@@ -1,5 +1,0 @@
-/**
- * Runs the runtime of state machines over a model of one partition, in virtual time. Not API. Start
- * with {@code MachineRuns}.
- */
-package io.tidemark.testkit.simulation;

@@ -1,0 +1,243 @@
+package io.tidemark.testkit.internal.faults;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.ActorSystem;
+import io.tidemark.jvm.JavaCommand;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.LongSupplier;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("long")
+class NodeFaultsTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration DAY = Duration.ofDays(1);
+  private static final String ANSWER = "answer ";
+  private static final BlockingQueue<String> ANSWERS = new LinkedBlockingQueue<>();
+
+  @TempDir private static Path dir;
+  private static NodeFaults faults;
+  private static Process process;
+  private static int lastMarker = 65_535;
+
+  @BeforeAll
+  static void start() throws IOException {
+    faults = new NodeFaults(dir).withLinks();
+    List<String> options = new ArrayList<>(faults.jvmOptions());
+    options.addAll(List.of("-Dsun.net.inetaddr.ttl=0", "-Dakka.fail-mixed-versions=off"));
+    process = JavaCommand.of(options, Subject.class).directory(dir.toFile()).start();
+    process.onExit().thenRun(() -> ANSWERS.add("the process has ended"));
+    new Thread(() -> process.inputReader().lines().forEach(NodeFaultsTest::received)).start();
+  }
+
+  private static void received(String line) {
+    if (line.startsWith(ANSWER)) {
+      ANSWERS.add(line.substring(ANSWER.length()));
+    } else {
+      System.out.println(line);
+    }
+  }
+
+  @AfterEach
+  void heal() {
+    faults.heal();
+    awaitFollowed();
+  }
+
+  @AfterAll
+  static void stop() throws InterruptedException {
+    process.destroyForcibly().waitFor();
+  }
+
+  @Test
+  void a_slow_disk_delays_flushes_and_no_writes() throws Exception {
+    Runnable end = faults.slowDisk(DAY);
+    awaitFollowed();
+
+    assertEquals("done", ask("append"));
+    assertBlocksUntil(end, "flush");
+  }
+
+  @Test
+  void a_hanging_disk_blocks_writes_and_flushes() throws Exception {
+    assertBlocksUntil(faults.hangDisk(), "append");
+    assertBlocksUntil(faults.hangDisk(), "flush");
+  }
+
+  @Test
+  void a_full_disk_has_no_space_and_only_overwrites() throws Exception {
+    ask("append");
+    faults.fillDisk();
+    awaitFollowed();
+
+    assertEquals("0", ask("space"));
+    assertEquals("IOException", ask("append"));
+    assertEquals("done", ask("overwrite"));
+  }
+
+  @Test
+  void slow_dns_delays_a_look_up() throws Exception {
+    assertBlocksUntil(faults.slowDns(DAY), "look-up");
+  }
+
+  @Test
+  void a_blocked_dispatcher_runs_no_task() throws Exception {
+    assertEquals("done", ask("task"));
+    assertBlocksUntil(faults.blockDispatcher(), "task");
+  }
+
+  @Test
+  void a_shifted_clock_is_ahead_however_it_is_read() throws Exception {
+    faults.shiftClock(DAY);
+    awaitFollowed();
+    long earliest = System.currentTimeMillis() + DAY.toMillis();
+
+    assertTrue(Long.parseLong(ask("clock")) >= earliest);
+  }
+
+  @Test
+  void a_link_is_cut_in_one_direction_and_a_closed_port_still_refuses() throws Exception {
+    NodeFaults peer = new NodeFaults(dir.resolve("peer"));
+    int port;
+    try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      port = server.getLocalPort();
+      assertEquals("done", ask("connect " + port));
+      try (Socket socket = server.accept()) {
+        socket.setSoTimeout((int) TIMEOUT.toMillis());
+        Runnable end = peer.cutLink(List.of(port), faults, List.of());
+        awaitFollowed();
+        socket.getOutputStream().write(2);
+
+        ask("send");
+        assertEquals(1, socket.getInputStream().read());
+        assertBlocksUntil(end, "receive");
+
+        end = faults.cutLink(List.of(), peer, List.of(port));
+        awaitFollowed();
+        ask("send");
+        socket.getOutputStream().write(2);
+
+        assertEquals("done", ask("receive"));
+        assertEquals(0, socket.getInputStream().available());
+        end.run();
+        assertEquals(1, socket.getInputStream().read());
+      }
+    }
+    assertEquals("ConnectException", ask("connect " + port));
+  }
+
+  private static void assertBlocksUntil(Runnable end, String command) throws Exception {
+    awaitFollowed();
+    send(command);
+    assertNull(ANSWERS.poll(200, MILLISECONDS));
+    end.run();
+    assertEquals("done", ANSWERS.poll(TIMEOUT.toSeconds(), SECONDS));
+  }
+
+  /** All faults are in one file, so the process has the earlier ones when it has this marker. */
+  private static void awaitFollowed() {
+    int marker = ++lastMarker;
+    faults.cutLink(List.of(), faults, List.of(marker));
+    await()
+        .atMost(TIMEOUT)
+        .pollInterval(10, MILLISECONDS)
+        .until(() -> ask("has " + ConnectionRelay.cutTo(marker)).equals("true"));
+  }
+
+  private static void send(String command) throws IOException {
+    process.getOutputStream().write((command + "\n").getBytes(UTF_8));
+    process.getOutputStream().flush();
+  }
+
+  private static String ask(String command) throws Exception {
+    send(command);
+    return ANSWERS.poll(TIMEOUT.toSeconds(), SECONDS);
+  }
+
+  /** The process with the agent. It executes one command a line. */
+  static final class Subject {
+    private static ActorSystem system;
+    private static FileChannel file;
+    private static SocketChannel socket;
+
+    public static void main(String[] args) throws IOException {
+      system = ActorSystem.create();
+      file = FileChannel.open(Path.of("file"), CREATE, WRITE);
+      BufferedReader in = new BufferedReader(new InputStreamReader(System.in, UTF_8));
+      for (String line; (line = in.readLine()) != null; ) {
+        try {
+          System.out.println(ANSWER + execute(line.split(" ")));
+        } catch (IOException e) {
+          System.out.println(ANSWER + e.getClass().getSimpleName());
+        }
+      }
+      System.exit(0);
+    }
+
+    private static Object execute(String[] words) throws IOException {
+      ByteBuffer one = ByteBuffer.wrap(new byte[] {1});
+      switch (words[0]) {
+        case "append" -> file.write(one, file.size());
+        case "overwrite" -> file.write(one, 0);
+        case "flush" -> file.force(false);
+        case "look-up" -> InetAddress.getByName("localhost");
+        case "task" -> CompletableFuture.runAsync(() -> {}, system.dispatcher()).join();
+        case "send" -> socket.write(one);
+        case "receive" -> socket.read(one);
+        case "connect" ->
+            socket =
+                SocketChannel.open(
+                    new InetSocketAddress(
+                        InetAddress.getLoopbackAddress(), Integer.parseInt(words[1])));
+        default -> {
+          return query(words);
+        }
+      }
+      return "done";
+    }
+
+    private static Object query(String[] words) throws IOException {
+      LongSupplier reference = System::currentTimeMillis;
+      return switch (words[0]) {
+        case "has" -> FaultHooks.isOn(words[1]);
+        case "space" -> Files.getFileStore(Path.of(".")).getUsableSpace();
+        case "clock" ->
+            Math.min(
+                Math.min(System.currentTimeMillis(), reference.getAsLong()),
+                Instant.now().toEpochMilli());
+        default -> throw new IllegalArgumentException(words[0]);
+      };
+    }
+  }
+}

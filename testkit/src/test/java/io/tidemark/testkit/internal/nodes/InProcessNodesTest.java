@@ -1,0 +1,69 @@
+package io.tidemark.testkit.internal.nodes;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.testkit.TidemarkTestKit;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class InProcessNodesTest {
+  @Test
+  void a_port_in_the_settings_is_that_of_node_1_and_the_others_follow_it() {
+    InProcessNodes nodes =
+        new InProcessNodes(
+            Path.of("unused"),
+            3,
+            TestNodeSettings.NONE.plus("tidemark.kafka.port = 9092"),
+            false,
+            (id, system) -> {});
+
+    assertEquals(
+        List.of(9092, 9093, 9094),
+        Stream.of(1, 2, 3).map(id -> nodes.config(id).getInt("tidemark.kafka.port")).toList());
+  }
+
+  @Test
+  void the_settings_of_a_node_override_those_for_all_and_its_ports_stay_as_they_are() {
+    TestNodeSettings settings =
+        TestNodeSettings.NONE
+            .plus(id -> id == 2 ? "shop.name = second, tidemark.ports.client = 7000" : "")
+            .plus("shop.name = any, tidemark.ports.client = 8001");
+    InProcessNodes nodes =
+        new InProcessNodes(Path.of("unused"), 3, settings, false, (id, system) -> {});
+
+    assertEquals(
+        List.of("any", "second", "any"),
+        Stream.of(1, 2, 3).map(id -> nodes.config(id).getString("shop.name")).toList());
+    assertEquals(
+        List.of("127.0.0.1:8001", "127.0.0.1:7000", "127.0.0.1:8003"), nodes.clientAddresses());
+  }
+
+  @Test
+  void settings_cannot_enable_the_test_mode_without_network_faults() {
+    assertStartIsRefused(
+        TidemarkTestKit.singleNode().withSettings(ArteryNetworkPartitions.TEST_MODE + " = on"),
+        "call withNetworkFaults() on the test kit instead");
+  }
+
+  @Test
+  void settings_cannot_disable_the_test_mode_that_network_faults_need() {
+    assertStartIsRefused(
+        TidemarkTestKit.singleNode()
+            .withNetworkFaults()
+            .withSettings(id -> ArteryNetworkPartitions.TEST_MODE + " = off")
+            .onStart((id, system) -> {}),
+        "withNetworkFaults() needs that mode");
+  }
+
+  private static void assertStartIsRefused(TidemarkTestKit kit, String advice) {
+    try (kit) {
+      String message = assertThrows(IllegalArgumentException.class, kit::start).getMessage();
+      assertTrue(
+          message.contains(ArteryNetworkPartitions.TEST_MODE) && message.contains(advice), message);
+    }
+  }
+}

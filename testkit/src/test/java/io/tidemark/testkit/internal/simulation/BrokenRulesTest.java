@@ -1,0 +1,234 @@
+package io.tidemark.testkit.internal.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Query;
+import io.tidemark.machine.internal.CodecContext;
+import io.tidemark.machine.internal.MachineTypeAccess;
+import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.core.MachinesStatus;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineReply;
+import io.tidemark.machine.internal.core.model.SerializedThrowable;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.Test;
+
+/** The shipped runtime and codec, with applications that break a rule or change their code. */
+class BrokenRulesTest {
+  record Put(String item) implements Command<Object, String> {}
+
+  record Show() implements Query<Object, String> {}
+
+  record Take() implements Query<Cart, String> {}
+
+  record WasPut(String item) {}
+
+  record Cart(String owner, List<String> items) {}
+
+  private final VirtualTime time = new VirtualTime(1);
+  private final Map<Integer, MachineTypeLogic<?>> code = new HashMap<>();
+  private ModelCluster cluster;
+  private ModelCluster.Caller caller;
+
+  private static <S> MachineType<WasPut, S> type(S empty, BiFunction<S, String, S> next) {
+    return MachineType.<WasPut, S>of("cart", empty)
+        .onCommand(
+            Put.class, (s, it, e) -> e.persist(new WasPut(it.item())).thenReply(Object::toString))
+        .onQuery(Show.class, (s, it) -> s.toString())
+        .onEvent(WasPut.class, (s, it) -> next.apply(s, it.item()));
+  }
+
+  /** Starts or restarts all nodes. The first one leads. */
+  private void deploy(IntFunction<MachineType<?, ?>> types) {
+    ModelPartition.NODES.forEach(
+        it ->
+            code.put(
+                it,
+                MachineTypeAccess.logicOf(
+                    types.apply(it), new CodecContext(getClass().getClassLoader()))));
+    if (cluster == null) {
+      cluster = new ModelCluster(time, code::get);
+      cluster.heal();
+      caller = cluster.new Caller(-1);
+    } else {
+      pass();
+      ModelPartition.NODES.forEach(it -> cluster.node(it).log.compact());
+      ModelPartition.NODES.forEach(cluster::restart);
+    }
+    cluster.elect(1);
+    pass();
+  }
+
+  private void pass() {
+    long end = time.now() + 3_000 * VirtualTime.MS;
+    time.runUntil("time has passed", () -> time.now() >= end);
+  }
+
+  private List<MachineReply> send(String id, Object... calls) {
+    List<MachineReply> replies = new ArrayList<>();
+    for (Object it : calls) {
+      caller.call(
+          it instanceof Command ? Kind.COMMANDS : Kind.READ,
+          new MachineCall(id, "", code.get(1).encodeCall(it)),
+          (reply, position) -> replies.add(reply));
+    }
+    time.runUntil("the replies", () -> replies.size() == calls.length);
+    return replies;
+  }
+
+  private String ask(String id, Object call) {
+    MachineReply reply = send(id, call).get(0);
+    return reply.value() == null
+        ? reply.reason()
+        : (String) code.get(1).decodeReply(call, reply.value());
+  }
+
+  private MachinesStatus statusOn(int node) {
+    pass();
+    return (MachinesStatus) cluster.node(node).status.state();
+  }
+
+  private static void assertHas(String part, String text) {
+    assertTrue(text.contains(part), text);
+  }
+
+  /** Changes its list in place for tea, and for milk also throws. */
+  private static MachineType<WasPut, Cart> mutable() {
+    return type(
+            new Cart("", new ArrayList<>()),
+            (cart, it) ->
+                switch (it) {
+                  case "tea" -> cart.items().add(it) ? cart : null;
+                  case "milk" -> cart.items().add(it) ? null : cart;
+                  case "jam" -> new Cart(cart.owner(), new ArrayList<>(List.of(it)));
+                  default -> new Cart(it, cart.items());
+                })
+        .onQuery(Take.class, (cart, it) -> cart.items().remove(0));
+  }
+
+  @Test
+  void a_change_in_place_fails_and_reaches_no_machine_that_shares_the_list() {
+    deploy(node -> mutable());
+    ask("ben", new Put("Ben"));
+
+    assertHas("must be immutable", ask("ada", new Put("tea")));
+
+    assertEquals("Cart[owner=, items=[]]", ask("ada", new Show()));
+    assertEquals("Cart[owner=Ben, items=[]]", ask("ben", new Show()));
+    assertHas("must be immutable", statusOn(1).problems().get("ada"));
+  }
+
+  @Test
+  void a_change_in_place_is_undone_in_uncommitted_states_after_an_exception_and_in_a_query() {
+    deploy(node -> mutable());
+
+    List<MachineReply> replies =
+        send("ada", new Put("jam"), new Put("tea"), new Put("milk"), new Put("Ada"));
+
+    assertHas("must be immutable", replies.get(1).reason());
+    assertHas("must be immutable", replies.get(2).reason());
+    assertHas("must be immutable", ask("ada", new Take()));
+    assertEquals("Cart[owner=Ada, items=[jam]]", ask("ada", new Show()));
+    assertEquals(0, statusOn(2).divergences());
+  }
+
+  @Test
+  void a_replica_that_differs_after_one_event_reports_it_and_gets_the_leaders_state() {
+    deploy(node -> type("", (s, it) -> it + node));
+
+    assertEquals("tea1", ask("ada", new Put("tea")));
+
+    assertEquals(1, statusOn(2).divergences());
+    cluster.elect(2);
+    assertEquals(0, statusOn(2).unavailable());
+    assertEquals("tea1", ask("ada", new Show()));
+  }
+
+  @Test
+  void an_event_handler_with_other_results_needs_a_higher_version() {
+    deploy(node -> type("", String::concat));
+    ask("ada", new Put("tea"));
+    MachineType<?, ?> changed = type("", (s, it) -> s + it + ",");
+
+    deploy(node -> changed);
+    assertHas("withVersion", ask("ada", new Put("jam")));
+    assertEquals("jam,", ask("ben", new Put("jam")));
+    assertEquals(1, statusOn(1).unavailable());
+
+    deploy(node -> changed.withVersion(2));
+    assertEquals("tea,", ask("ada", new Show()));
+  }
+
+  @Test
+  void older_code_keeps_the_events_from_which_newer_code_computes_more() {
+    MachineType<?, ?> newer = type(0, (count, it) -> count + 1).withVersion(2);
+    deploy(node -> newer);
+    ask("deleted", new Put("tea"));
+    ask("busy", new Put("tea"));
+
+    deploy(node -> type(0, (count, it) -> it.length()));
+    assertEquals("0", ask("deleted", new Put("")));
+    assertEquals("5000", ask("busy", new Put("x".repeat(5_000))));
+
+    deploy(node -> newer);
+    assertEquals("2", ask("deleted", new Show()));
+    assertEquals("2", ask("busy", new Show()));
+  }
+
+  private static String priceOfTea() {
+    try {
+      return Optional.<String>empty().orElseThrow();
+    } catch (RuntimeException e) {
+      throw new IllegalStateException("no price", e);
+    }
+  }
+
+  @Test
+  void a_failure_keeps_its_stack_trace_and_its_causes() {
+    deploy(node -> type("", (s, it) -> priceOfTea()));
+
+    MachineReply reply = send("ada", new Put("tea")).get(0);
+
+    assertHas("priceOfTea(BrokenRulesTest.java:", reply.reason());
+    Throwable root = SerializedThrowable.toException(reply.thrown()).getCause();
+    assertHas("NoSuchElementException", root.getMessage());
+    assertEquals("priceOfTea", root.getStackTrace()[1].getMethodName());
+  }
+
+  record Hall(boolean[] sold) {
+    @Override
+    public String toString() {
+      return "sold: " + sold[7];
+    }
+  }
+
+  @Test
+  void a_change_in_place_fails_also_in_a_state_that_is_too_large_for_a_fingerprint() {
+    deploy(
+        node ->
+            type(
+                new Hall(new boolean[5_000]),
+                (hall, how) -> {
+                  boolean[] sold = how.equals("in a copy") ? hall.sold().clone() : hall.sold();
+                  sold[7] = true;
+                  return new Hall(sold);
+                }));
+
+    for (int i = 0; i < 10; i++) {
+      assertHas("must be immutable", ask("monday", new Put("in place")));
+    }
+
+    assertEquals("sold: true", ask("monday", new Put("in a copy")));
+    assertEquals("sold: false", ask("tuesday", new Show()));
+  }
+}

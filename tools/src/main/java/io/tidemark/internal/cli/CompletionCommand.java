@@ -1,0 +1,41 @@
+package io.tidemark.internal.cli;
+
+import io.tidemark.internal.cli.console.VersionProvider;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import picocli.AutoComplete;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Prints the script with which a shell completes commands and options. */
+@Command(
+    name = "completion",
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class,
+    description = {
+      "Prints a script that completes commands and options in Bash and Zsh.",
+      "Use it with: source <(tidemark completion)"
+    })
+final class CompletionCommand implements Callable<Integer> {
+  @CommandLine.Spec private CommandSpec spec;
+
+  @Override
+  public Integer call() throws IOException {
+    CommandSpec root = spec.root();
+    String home = System.getProperty("tidemark.home");
+    if (home != null) {
+      // The start script runs Kafka's tools and the simulator, so picocli does not know them yet.
+      for (String line : Files.readAllLines(Path.of(home, "tools/kafka/commands"))) {
+        root.addSubcommand(line.substring(0, line.indexOf(' ')), CommandSpec.create());
+      }
+      if (Files.isDirectory(Path.of(home, "simulator"))) {
+        root.addSubcommand("simulate", CommandSpec.create());
+      }
+    }
+    spec.commandLine().getOut().println(AutoComplete.bash(root.name(), root.commandLine()));
+    return 0;
+  }
+}

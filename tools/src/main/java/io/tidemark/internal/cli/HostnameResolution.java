@@ -1,0 +1,40 @@
+package io.tidemark.internal.cli;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+
+/** A new pod's name reaches DNS after the pod has started, and may have the old address before. */
+final class HostnameResolution {
+  private static final Duration LIMIT = Duration.ofMinutes(5);
+
+  private HostnameResolution() {}
+
+  /** Returns when the name has an address of this machine, or at once if it is an address. */
+  static void await(String host) throws InterruptedException {
+    if (host.matches("[0-9.]+|.*:.*") || isLocal(host)) {
+      return;
+    }
+    System.out.printf(
+        "The node waits up to %s min until its name %s has an address of this machine%n",
+        LIMIT.toMinutes(), host);
+    long began = System.nanoTime();
+    while (!isLocal(host)) {
+      if (System.nanoTime() - began > LIMIT.toNanos()) {
+        throw new IllegalStateException(
+            "--host %s has no address of this machine; check the name and DNS".formatted(host));
+      }
+      TimeUnit.MILLISECONDS.sleep(500);
+    }
+  }
+
+  private static boolean isLocal(String host) {
+    try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getByName(host))) {
+      return probe.isBound();
+    } catch (IOException notYet) {
+      return false;
+    }
+  }
+}

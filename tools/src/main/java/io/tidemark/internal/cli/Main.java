@@ -1,0 +1,101 @@
+package io.tidemark.internal.cli;
+
+import io.tidemark.internal.cli.admin.BackupCommand;
+import io.tidemark.internal.cli.admin.HistoryCommand;
+import io.tidemark.internal.cli.admin.MachineCommand;
+import io.tidemark.internal.cli.admin.RaiseFeatureLevelCommand;
+import io.tidemark.internal.cli.admin.ReleaseLockCommand;
+import io.tidemark.internal.cli.admin.RemoveMachineTypeCommand;
+import io.tidemark.internal.cli.admin.RestoreCommand;
+import io.tidemark.internal.cli.admin.SkipEventCommand;
+import io.tidemark.internal.cli.admin.StatusCommand;
+import io.tidemark.internal.cli.console.FailureFormatter;
+import io.tidemark.internal.cli.console.VersionProvider;
+import io.tidemark.internal.cli.demo.DemoCommand;
+import io.tidemark.internal.cli.log.LogCommand;
+import io.tidemark.internal.cli.quorum.QuorumCommand;
+import java.util.ServiceLoader;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+/** The command line, {@code bin/tidemark}. */
+@Command(
+    name = "tidemark",
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class,
+    description = "A replicated, partitioned, durable log that lives inside an Akka application.",
+    footer =
+        "%nbin/tidemark bench --help: benchmarks and chaos tests (only with the sources)."
+            + "%nbin/tidemark simulate --help: clusters in virtual time (only with the sources)."
+            + "%nbin/tidemark kafka-topics --help: one of Apache Kafka's own tools.",
+    subcommands = {
+      NodeCommand.class,
+      StatusCommand.class,
+      RaiseFeatureLevelCommand.class,
+      HistoryCommand.class,
+      SkipEventCommand.class,
+      MachineCommand.class,
+      ReleaseLockCommand.class,
+      RemoveMachineTypeCommand.class,
+      BackupCommand.class,
+      RestoreCommand.class,
+      DemoCommand.class,
+      LogCommand.class,
+      QuorumCommand.class,
+      CompletionCommand.class,
+      CommandLine.HelpCommand.class
+    })
+public final class Main implements Runnable {
+
+  /** Reports a wrong command line. */
+  public static final int USAGE = 2;
+
+  private static final String LOGGING = "logback.configurationFile";
+
+  @CommandLine.Spec private CommandLine.Model.CommandSpec spec;
+
+  private Main() {}
+
+  @Override
+  public void run() {
+    throw new CommandLine.ParameterException(spec.commandLine(), "a command is missing");
+  }
+
+  public static void main(String[] args) {
+    useOwnLogging();
+    System.exit(execute(args));
+  }
+
+  /** Under a name of its own: an application that embeds the library has its own logback.xml. */
+  static void useOwnLogging() {
+    if (System.getProperty(LOGGING) == null) {
+      System.setProperty(LOGGING, "tidemark-logback.xml");
+    }
+  }
+
+  public static int execute(String... args) {
+    CommandLine line = new CommandLine(new Main());
+    ServiceLoader.load(Subcommand.class).forEach(line::addSubcommand);
+    // IDs and names may begin with @.
+    line.setExpandAtFiles(false);
+    line.setParameterExceptionHandler(Main::usage);
+    line.setExecutionExceptionHandler(Main::failed);
+    return line.execute(args);
+  }
+
+  private static int usage(CommandLine.ParameterException e, String[] args) {
+    String command = e.getCommandLine().getCommandSpec().qualifiedName();
+    System.err.println(command + ": " + oneLine(e.getMessage()) + "; see " + command + " --help");
+    return USAGE;
+  }
+
+  private static int failed(Exception e, CommandLine line, CommandLine.ParseResult parsed) {
+    String command = line.getCommandSpec().qualifiedName();
+    System.err.println(command + ": " + oneLine(FailureFormatter.of(e)));
+    return 1;
+  }
+
+  private static String oneLine(String message) {
+    return message.replaceAll("\\s*\\R\\s*", " ");
+  }
+}

@@ -1,0 +1,331 @@
+package io.tidemark.internal.cli;
+
+import akka.Done;
+import akka.actor.CoordinatedShutdown;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Behaviors;
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.internal.cli.admin.BackupTaskClient;
+import io.tidemark.internal.cli.console.VersionProvider;
+import io.tidemark.internal.cli.local.ProcessCluster;
+import io.tidemark.internal.journal.directory.DirectoryIdentity;
+import io.tidemark.management.internal.monitor.NodeReporter;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.slf4j.LoggerFactory;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+
+/** Runs one node in the foreground until it gets a signal to stop. */
+@Command(
+    name = "node",
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class,
+    description = {
+      "Runs one node in the foreground. It ends in order on SIGTERM: its leaderships are handed"
+          + " over first.",
+      "The seeds are the nodes that vote for the controller, unless --config names other voters;"
+          + " give every node the same ones, in the same order."
+    })
+final class NodeCommand implements Callable<Integer> {
+  @CommandLine.Spec private CommandLine.Model.CommandSpec spec;
+
+  @Option(names = "--id", description = "The broker's id, from 0. Required with storage.")
+  private Integer id;
+
+  @Option(
+      names = "--dir",
+      description = "Where the node keeps everything; made when missing. Required with storage.")
+  private Path dir;
+
+  @Option(names = "--no-storage", description = "The node gets no replicas and no vote.")
+  private boolean noStorage;
+
+  @Option(names = "--port", required = true, description = "The port of its actor system.")
+  private int port;
+
+  @Option(names = "--host", description = "The address to listen on (default: ${DEFAULT-VALUE}).")
+  private String host = "127.0.0.1";
+
+  @Option(names = "--insecure", description = "Allows another address than loopback without TLS.")
+  private boolean insecure;
+
+  @Option(
+      names = "--seed",
+      required = true,
+      arity = "1..*",
+      description = "host:port of the nodes that form the cluster.")
+  private List<String> seeds;
+
+  @Option(names = "--rack", description = "Where the node stands, for spreading replicas.")
+  private String rack = "";
+
+  @Option(names = "--client-port", description = "The port for clients (default: a free one).")
+  private int clientPort;
+
+  @Option(names = "--kafka", description = "The port for Kafka's clients (default: none).")
+  private int kafka;
+
+  @Option(
+      names = "--http",
+      paramLabel = "PORT",
+      description = "The management port: /tidemark/, /alive, /ready and /metrics (default: none).")
+  private int http;
+
+  @Option(names = "--http-changes", description = "Allows changes through the management port.")
+  private boolean httpChanges;
+
+  @Option(
+      names = "--backup",
+      paramLabel = "URL",
+      description =
+          "Backs up continuously to a directory that all nodes share, or to s3://BUCKET/PREFIX.")
+  private String backup;
+
+  @Option(
+      names = "--restore-from",
+      paramLabel = "URL",
+      description = "A new cluster fills itself from this store. A cluster with data ignores it.")
+  private String restoreFrom;
+
+  @Option(
+      names = "--restore-time",
+      paramLabel = "TIME",
+      description = "Takes the last backup at or before it, such as 2030-01-31T09:30:00Z.")
+  private String restoreTime;
+
+  @Option(names = "--config", description = "Further settings, in HOCON.")
+  private Path config;
+
+  @Option(names = "--parent", hidden = true, description = "Ends with that process.")
+  private long parent;
+
+  @Override
+  public Integer call() throws InterruptedException, ExecutionException, IOException {
+    Config settings = settings();
+    endWithParent();
+    HostnameResolution.await(host);
+    checkPortIsFree("--port", port);
+    if (http != 0) {
+      checkPortIsFree("--http", http);
+    }
+    if (dir != null && Files.exists(dir.resolve(DirectoryIdentity.META))) {
+      // Now, because an extension may start the node and hide this error behind one of its own.
+      DirectoryIdentity.read(dir.toAbsolutePath());
+    }
+    String name = id == null ? "The node" : "Node " + id;
+    // On busy cores, the first line of the log can take a minute.
+    System.out.printf(
+        Locale.ROOT,
+        "%1$tT.%1$tL %2$s starts its actor system%n",
+        LocalTime.now(ZoneId.systemDefault()),
+        name);
+    while (runOnce(settings)) {
+      System.out.println(
+          name
+              + " starts again, because the other nodes gave it up, most of them are down, or its directory is outdated");
+    }
+    return 0;
+  }
+
+  /** Returns whether the node should join again. */
+  private boolean runOnce(Config settings) throws InterruptedException, ExecutionException {
+    ActorSystem<Void> system =
+        ActorSystem.create(Behaviors.empty(), ProcessCluster.SYSTEM, settings);
+    CompletableFuture<Done> terminated = system.getWhenTerminated().toCompletableFuture();
+    warnUntilShutdown(system);
+    AtomicBoolean strayed = new AtomicBoolean();
+    AtomicReference<String> refusal = new AtomicReference<>();
+    try {
+      Tidemark node = Tidemark.get(system);
+      node.joinCluster(
+          () -> {
+            strayed.set(true);
+            system.terminate();
+          });
+      // Not through the pool: the reason must be known before the system has ended.
+      Node.of(system)
+          .refused()
+          .thenAccept(
+              reason -> {
+                refusal.set(reason);
+                system.terminate();
+              });
+      // Also without a port of its own, a node reports to the dashboards of the others.
+      NodeReporter.get(system);
+      if (http != 0) {
+        NodeManagementServer.open(system);
+      }
+    } catch (RuntimeException e) {
+      // A slow start can be overtaken by the node's own wish to start again.
+      if (!wasDowned(system) && !strayed.get() && refusal.get() == null) {
+        // The error is one line; the actors' logs during shutdown would bury it.
+        ((LoggerContext) LoggerFactory.getILoggerFactory()).stop();
+        system.terminate();
+        terminated.get();
+        throw e;
+      }
+    }
+    terminated.get();
+    if (refusal.get() != null) {
+      throw new IllegalStateException(refusal.get());
+    }
+    return wasDowned(system) || strayed.get();
+  }
+
+  private static boolean wasDowned(ActorSystem<Void> system) {
+    return CoordinatedShutdown.get(system)
+        .getShutdownReason()
+        .filter(CoordinatedShutdown.clusterDowningReason()::equals)
+        .isPresent();
+  }
+
+  /** Akka warns of each node that stops at the same time, which is no reason for alarm. */
+  private static void warnUntilShutdown(ActorSystem<Void> system) {
+    Logger akka = ((LoggerContext) LoggerFactory.getILoggerFactory()).getLogger("akka");
+    Level usual = akka.getLevel();
+    CoordinatedShutdown.get(system)
+        .addTask(
+            CoordinatedShutdown.PhaseBeforeServiceUnbind(),
+            "tidemark-log-errors-only",
+            () -> {
+              akka.setLevel(Level.ERROR);
+              return CompletableFuture.completedFuture(Done.getInstance());
+            });
+    system.getWhenTerminated().thenRun(() -> akka.setLevel(usual));
+  }
+
+  private Config settings() {
+    Map<String, Object> own = new HashMap<>();
+    if (noStorage) {
+      own.put("tidemark.broker.storage", false);
+    } else if (id == null || dir == null) {
+      throw wrong(
+          (id == null ? "--id" : "--dir")
+              + " is missing; only a node with --no-storage needs none");
+    }
+    if (id != null) {
+      own.put("tidemark.broker.id", id);
+    }
+    if (dir != null) {
+      own.put("tidemark.storage.directory", dir.toAbsolutePath().toString());
+    }
+    own.put("tidemark.broker.rack", rack);
+    own.put("akka.remote.artery.canonical.port", checkPort("--port", port));
+    own.put("akka.remote.artery.canonical.hostname", host);
+    if (insecure) {
+      own.put("tidemark.security.insecure", true);
+    }
+    if (clientPort != 0) {
+      own.put("tidemark.ports.client", clientPort);
+    }
+    if (kafka != 0) {
+      own.put("tidemark.kafka.port", kafka);
+      own.put("tidemark.kafka.host", host);
+      own.put("tidemark.kafka.allow-insecure", insecure);
+    }
+    if (http != 0) {
+      own.putAll(NodeManagementServer.settings(host, checkPort("--http", http), httpChanges));
+    }
+    if (backup != null) {
+      own.put("tidemark.backup.url", BackupTaskClient.absolute(backup));
+    }
+    if (restoreFrom != null) {
+      own.put("tidemark.restore.from", BackupTaskClient.absolute(restoreFrom));
+    }
+    if (restoreTime != null) {
+      own.put("tidemark.restore.time", restoreTime);
+    }
+    seeds.forEach(this::checkSeed);
+    Config defaults =
+        ConfigFactory.parseMap(Map.of("tidemark.controller.voters", seeds))
+            .withFallback(ConfigFactory.parseResources("tidemark-quick-stop.conf"))
+            .withFallback(ConfigFactory.parseResources("tidemark-node.conf"));
+    try {
+      Config all =
+          ConfigFactory.parseMap(own)
+              .withFallback(further())
+              .withFallback(defaults)
+              .withFallback(ConfigFactory.defaultApplication());
+      // Resolved last, so that defaults follow the settings that they refer to.
+      Config resolved = ConfigFactory.load(all);
+      Tidemark.checkSettings(resolved);
+      return resolved;
+    } catch (ConfigException | IllegalArgumentException e) {
+      throw wrong(
+          e.getMessage()
+              .replace("set tidemark.security.insecure = on", "give --insecure to allow it"));
+    }
+  }
+
+  private Config further() {
+    if (config == null) {
+      return ConfigFactory.empty();
+    }
+    if (!Files.isReadable(config) || Files.isDirectory(config)) {
+      throw wrong("--config " + config + ": no such file");
+    }
+    return ConfigFactory.parseFile(config.toFile());
+  }
+
+  private int checkPort(String option, int port) {
+    if (port < 1 || port > 65_535) {
+      throw wrong(option + " " + port + "; allowed: 1 to 65535");
+    }
+    return port;
+  }
+
+  /** Before Akka finds out, with a page of stack traces. */
+  private void checkPortIsFree(String option, int port) {
+    try (ServerSocket probe = new ServerSocket(port, 1, InetAddress.getByName(host))) {
+      probe.getLocalPort();
+    } catch (IOException e) {
+      throw new IllegalStateException(
+          "cannot listen on %s:%s: %s; stop what uses it, or give another %s"
+              .formatted(host, port, e.getMessage(), option),
+          e);
+    }
+  }
+
+  private void checkSeed(String seed) {
+    if (!seed.matches("[^:@/]+:[0-9]{1,5}")) {
+      throw wrong("--seed " + seed + "; allowed: host:port");
+    }
+  }
+
+  private ParameterException wrong(String message) {
+    return new ParameterException(spec.commandLine(), message);
+  }
+
+  private void endWithParent() {
+    if (parent > 0) {
+      ProcessHandle.of(parent)
+          .ifPresentOrElse(
+              it -> it.onExit().thenRun(() -> Runtime.getRuntime().halt(1)),
+              () -> Runtime.getRuntime().halt(1));
+    }
+  }
+}

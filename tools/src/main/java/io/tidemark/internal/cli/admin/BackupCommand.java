@@ -1,0 +1,91 @@
+package io.tidemark.internal.cli.admin;
+
+import io.tidemark.common.Backup;
+import io.tidemark.common.BackupCheck;
+import io.tidemark.internal.cli.console.VersionProvider;
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Takes a backup now, or lists or checks those in a store. */
+@Command(
+    name = "backup",
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class,
+    description = {
+      "Takes a backup now, and waits until all of it is in the store. The nodes need --backup.",
+      "All but the list of the cluster's own store need a node with --http-changes.",
+      "If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
+    })
+public final class BackupCommand implements Callable<Integer> {
+  @CommandLine.Spec private CommandLine.Model.CommandSpec spec;
+  @CommandLine.Mixin private DashboardApiClient api;
+
+  @CommandLine.Parameters(
+      arity = "0..1",
+      paramLabel = "list|verify",
+      description = {
+        "list: prints the moments that can be restored.",
+        "verify: reads and checks all backups. Exit code 1 if an object is damaged or missing."
+      })
+  private String action = "";
+
+  @Option(
+      names = "--from",
+      paramLabel = "URL",
+      description = "The store to list or verify (default: the cluster's own).")
+  private String from = "";
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    BackupTaskClient tasks = new BackupTaskClient(api);
+    Map<String, String> store = Map.of("from", BackupTaskClient.absolute(from));
+    return switch (action) {
+      case "" -> take(tasks);
+      case "list" -> print(tasks.run(from.isEmpty() ? "GET" : "PUT", "backups", store).backups());
+      case "verify" -> print(tasks.run("PUT", "verify", store).check());
+      default -> throw wrong(action + "; allowed: list, verify, or nothing to take a backup");
+    };
+  }
+
+  private int take(BackupTaskClient tasks) throws IOException, InterruptedException {
+    if (!from.isEmpty()) {
+      throw wrong("--from needs list or verify; a backup goes to the store of node --backup");
+    }
+    Backup taken = tasks.run("PUT", "backup", Map.of()).backups().get(0);
+    System.out.println("The backup of " + taken.time() + " is complete");
+    return 0;
+  }
+
+  private static int print(List<Backup> backups) {
+    if (backups.isEmpty()) {
+      System.err.println("The store has no complete backup");
+    }
+    backups.forEach(it -> System.out.printf("%-24s  cluster %s%n", it.time(), it.clusterId()));
+    return 0;
+  }
+
+  private static int print(BackupCheck check) {
+    check.problems().forEach(it -> System.out.println(BackupTaskClient.printable(it)));
+    // A script that checks a mistyped directory must not report success.
+    boolean isSound = check.problems().isEmpty() && check.backups() > 0;
+    String verdict = check.problems().isEmpty() ? "the store has no backup" : "SOME ARE DAMAGED";
+    System.out.printf(
+        Locale.ROOT,
+        "Checked %,d backups, with %,d objects and %,.1f MB: %s%n",
+        check.backups(),
+        check.objects(),
+        check.bytes() / 1e6,
+        isSound ? "all can be restored" : verdict);
+    return isSound ? 0 : 1;
+  }
+
+  private CommandLine.ParameterException wrong(String message) {
+    return new CommandLine.ParameterException(spec.commandLine(), message);
+  }
+}

@@ -1,0 +1,126 @@
+package io.tidemark.internal.cli.admin;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tidemark.common.Backup;
+import io.tidemark.common.BackupCheck;
+import io.tidemark.internal.cli.console.ProgressBar;
+import java.io.IOException;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.net.URLEncoder;
+import java.net.UnknownHostException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/** Runs a task of the backup through a management port, and shows its progress until it is done. */
+public final class BackupTaskClient {
+  private static final long POLL_MS = 250;
+
+  /** Enough for the election of a controller, and for the restart of the node. */
+  private static final long PATIENCE_SECONDS = 120;
+
+  private final ObjectMapper mapper =
+      new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+  private final ProgressBar progress = ProgressBar.onStandardError();
+  private final DashboardApiClient api;
+  private boolean hasAnswered;
+
+  /**
+   * @param check null unless the task was a check
+   */
+  record Result(List<Backup> backups, BackupCheck check) {}
+
+  BackupTaskClient(DashboardApiClient api) {
+    this.api = api;
+  }
+
+  /** The nodes have other working directories, so they need a directory's absolute path. */
+  public static String absolute(String url) {
+    boolean isPath = !url.isEmpty() && !url.matches("[A-Za-z][A-Za-z0-9+.-]+:.*");
+    return isPath ? Path.of(url).toAbsolutePath().normalize().toString() : url;
+  }
+
+  Result run(String method, String call, Map<String, String> parameters)
+      throws IOException, InterruptedException {
+    Map<String, String> all = new TreeMap<>(parameters);
+    // Chosen here, so that a request whose answer was lost starts no second task.
+    all.put("task", UUID.randomUUID().toString());
+    List<Backup> backups = new ArrayList<>();
+    try {
+      while (true) {
+        JsonNode answer = ask(method, call + "?" + query(all));
+        backups.addAll(List.of(mapper.treeToValue(answer.get("backups"), Backup[].class)));
+        if (answer.get("done").asBoolean()) {
+          String step = answer.get("progress").get("step").asText();
+          if (step.startsWith("done, ")) {
+            progress.end();
+            System.err.println(printable(step));
+          }
+          return new Result(backups, mapper.treeToValue(answer.get("check"), BackupCheck.class));
+        }
+        show(answer.get("progress"));
+        all.put("after", answer.get("after").asText());
+        TimeUnit.MILLISECONDS.sleep(answer.get("backups").isEmpty() ? POLL_MS : 0);
+      }
+    } finally {
+      progress.end();
+    }
+  }
+
+  private void show(JsonNode it) {
+    long total = Math.max(1, it.get("total").asLong());
+    progress.show(
+        printable(it.get("step").asText()), Math.min(total, it.get("done").asLong()), total);
+  }
+
+  /** The names in a store are not ours, and must not send commands to the terminal. */
+  static String printable(String text) {
+    return text.replaceAll("\\p{Cc}", "?");
+  }
+
+  private static String query(Map<String, String> parameters) {
+    return parameters.entrySet().stream()
+        .filter(it -> !it.getValue().isEmpty())
+        .map(it -> it.getKey() + "=" + URLEncoder.encode(it.getValue(), UTF_8))
+        .collect(Collectors.joining("&"));
+  }
+
+  /** Waits for a controller, and for a node that has answered before. */
+  JsonNode ask(String method, String call) throws IOException, InterruptedException {
+    long start = System.nanoTime();
+    while (true) {
+      IOException failure;
+      try {
+        JsonNode answer = DashboardApiClient.fetch(method, api.uri(call), mapper, "done");
+        hasAnswered = true;
+        return answer;
+      } catch (DashboardApiClient.UnavailableException e) {
+        failure = e;
+      } catch (SocketException | SocketTimeoutException | UnknownHostException e) {
+        if (!hasAnswered) {
+          throw api.noAnswer(e);
+        }
+        failure = e;
+      }
+      long waited = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
+      if (waited >= PATIENCE_SECONDS) {
+        throw new IOException(
+            "%s has not served the request for %s s: %s. Repeat the command to continue, with any node"
+                .formatted(api.at(), waited, failure.getMessage()),
+            failure);
+      }
+      progress.show("seconds without an answer from the cluster", waited, PATIENCE_SECONDS);
+      TimeUnit.MILLISECONDS.sleep(POLL_MS);
+    }
+  }
+}

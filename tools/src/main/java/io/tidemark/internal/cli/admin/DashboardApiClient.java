@@ -1,0 +1,140 @@
+package io.tidemark.internal.cli.admin;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tidemark.management.internal.http.HeaderParameters;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+
+/** The option {@code --at}, and requests to the dashboard's API on that node. */
+final class DashboardApiClient {
+  /** Not an option, because other users of the machine can see those. */
+  private static final String PASSWORD = "TIDEMARK_PASSWORD";
+
+  private static final int TIMEOUT_MS = 10_000;
+
+  /** The lock of a silent holder alone takes 10 s. */
+  private static final int CALL_TIMEOUT_MS = 30_000;
+
+  @CommandLine.Spec(CommandLine.Spec.Target.MIXEE)
+  private CommandLine.Model.CommandSpec spec;
+
+  @Option(
+      names = "--at",
+      required = true,
+      paramLabel = "HOST:PORT",
+      description = "The management port of any node (node --http), or its URL.")
+  private String at;
+
+  /** The node cannot serve the request now, for example for lack of a controller. */
+  static final class UnavailableException extends IOException {
+    private UnavailableException(String message) {
+      super(message);
+    }
+  }
+
+  String at() {
+    return at;
+  }
+
+  /** Adds the address, and what to check, to a failure of the connection. */
+  IOException noAnswer(IOException cause) {
+    String reason = cause instanceof UnknownHostException ? "unknown host" : cause.getMessage();
+    return new IOException(
+        "no answer from %s: %s. Check that this is a node's management port (node --http)"
+            .formatted(at, reason),
+        cause);
+  }
+
+  /**
+   * @param call the path below /api/, with its query
+   */
+  URI uri(String call) {
+    Matcher parts =
+        Pattern.compile("(https?://)?([\\w.-]+|\\[[\\p{XDigit}:]+]):(\\d{1,5})(/[\\w.-]+)*/?")
+            .matcher(at);
+    if (!parts.matches() || Integer.parseInt(parts.group(3)) > 65_535) {
+      throw new CommandLine.ParameterException(
+          spec.commandLine(), "--at " + at + "; allowed: host:port");
+    }
+    return URI.create(
+        (parts.group(1) == null ? "http://" : "")
+            + at.replaceFirst("(/tidemark)?/?$", "/tidemark/api/")
+            + call);
+  }
+
+  /**
+   * @param field one that each good answer has
+   */
+  static JsonNode fetch(URI uri, ObjectMapper mapper, String field) throws IOException {
+    return fetch("GET", uri, mapper, field);
+  }
+
+  static JsonNode fetch(String method, URI uri, ObjectMapper mapper, String field)
+      throws IOException {
+    return fetch(method, uri, mapper, field, TIMEOUT_MS);
+  }
+
+  private static JsonNode fetch(
+      String method, URI uri, ObjectMapper mapper, String field, int timeoutMs) throws IOException {
+    Map<String, String> headers = new HashMap<>();
+    HttpURLConnection connection =
+        (HttpURLConnection)
+            HeaderParameters.moveToHeaders(uri, headers::put).toURL().openConnection();
+    headers.forEach(connection::setRequestProperty);
+    connection.setRequestMethod(method);
+    connection.setConnectTimeout(TIMEOUT_MS);
+    connection.setReadTimeout(timeoutMs);
+    String password = System.getenv(PASSWORD);
+    if (password != null) {
+      byte[] login = (":" + password).getBytes(StandardCharsets.UTF_8);
+      connection.setRequestProperty(
+          "Authorization", "Basic " + Base64.getEncoder().encodeToString(login));
+    }
+    int code = connection.getResponseCode();
+    try (InputStream body =
+        code == HttpURLConnection.HTTP_OK
+            ? connection.getInputStream()
+            : connection.getErrorStream()) {
+      if (code == HttpURLConnection.HTTP_UNAUTHORIZED) {
+        throw new IOException("it needs the dashboard's password in the variable " + PASSWORD);
+      }
+      boolean isJson = body != null && "application/json".equals(connection.getContentType());
+      JsonNode answer = isJson ? mapper.readTree(body) : mapper.createObjectNode();
+      if (!answer.has(field)) {
+        String error = answer.path("error").asText("an unknown answer with HTTP status " + code);
+        throw code == HttpURLConnection.HTTP_UNAVAILABLE
+            ? new UnavailableException(error)
+            : new IOException(error);
+      }
+      return answer;
+    }
+  }
+
+  /** Makes a call that may wait for machines, and returns one field of its answer. */
+  JsonNode call(String method, String call, String field) throws IOException {
+    try {
+      return fetch(method, uri(call), new ObjectMapper(), field, CALL_TIMEOUT_MS).get(field);
+    } catch (SocketException | SocketTimeoutException | UnknownHostException e) {
+      throw noAnswer(e);
+    }
+  }
+
+  static String encode(String text) {
+    return URLEncoder.encode(text, StandardCharsets.UTF_8);
+  }
+}

@@ -1,0 +1,79 @@
+package io.tidemark.internal.cli.admin;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tidemark.internal.cli.console.VersionProvider;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.time.Instant;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Prints an entity's events and durable state from the replicated journal. */
+@Command(
+    name = "history",
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class,
+    description = {
+      "Prints the events and the durable state of an entity, as its serializers wrote them.",
+      "If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
+    })
+public final class HistoryCommand implements Callable<Integer> {
+  @CommandLine.Mixin private DashboardApiClient api;
+
+  @CommandLine.Parameters(
+      paramLabel = "ID",
+      description = "The persistence ID, such as 'Account|7'.")
+  private String id;
+
+  @Option(names = "--from", paramLabel = "N", description = "The first sequence number.")
+  private long from = 1;
+
+  @Option(names = "--json", description = "Prints one line of JSON for each event.")
+  private boolean json;
+
+  @Override
+  public Integer call() throws IOException {
+    ObjectMapper mapper = new ObjectMapper();
+    JsonNode page;
+    long next = from;
+    long deletedTo = 0;
+    do {
+      String call = "entity?id=%s&from=%s".formatted(URLEncoder.encode(id, UTF_8), next);
+      page = DashboardApiClient.fetch(api.uri(call), mapper, "events");
+      page.get("events").forEach(it -> print("", it));
+      next = page.get("next").asLong();
+      deletedTo = Math.max(deletedTo, page.get("deletedTo").asLong());
+    } while (next > 0 && !System.out.checkError());
+    if (page.hasNonNull("state")) {
+      print("durable state ", page.get("state"));
+    }
+    System.err.printf(
+        "%s: the highest sequence number is %s%s%n",
+        id,
+        page.get("highest").asLong(),
+        deletedTo > 0 ? "; events up to %s are deleted".formatted(deletedTo) : "");
+    return 0;
+  }
+
+  private void print(String prefix, JsonNode it) {
+    if (json) {
+      System.out.println(it);
+      return;
+    }
+    // An event may have any characters, also those that control a terminal.
+    String line =
+        "%s%s  %s  %s %s"
+            .formatted(
+                prefix,
+                it.get("sequenceNr").asLong(),
+                Instant.ofEpochMilli(it.get("timeMs").asLong()),
+                it.get("type").asText(),
+                it.get("value").asText());
+    System.out.println(line.replaceAll("\\p{Cc}", " "));
+  }
+}

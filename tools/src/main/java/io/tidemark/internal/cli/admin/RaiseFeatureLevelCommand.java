@@ -1,0 +1,40 @@
+package io.tidemark.internal.cli.admin;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tidemark.internal.cli.console.VersionProvider;
+import java.io.IOException;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+/** Ends an upgrade. */
+@Command(
+    name = "raise-level",
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class,
+    description = {
+      "Raises the cluster's feature level after an upgrade, to the highest one that all nodes support."
+          + " This cannot be undone: versions without that level no longer start.",
+      "The node must allow changes (node --http-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
+    })
+public final class RaiseFeatureLevelCommand implements Callable<Integer> {
+  @CommandLine.Mixin private DashboardApiClient api;
+
+  @Override
+  public Integer call() throws IOException {
+    JsonNode answer;
+    try {
+      answer = DashboardApiClient.fetch("PUT", api.uri("level"), new ObjectMapper(), "level");
+    } catch (SocketException | SocketTimeoutException | UnknownHostException e) {
+      throw api.noAnswer(e);
+    }
+    System.out.println(
+        "The cluster is at feature level %s, the highest one that all nodes support"
+            .formatted(answer.get("level").asInt()));
+    return 0;
+  }
+}

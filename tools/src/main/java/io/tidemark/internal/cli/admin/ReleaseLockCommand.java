@@ -1,0 +1,36 @@
+package io.tidemark.internal.cli.admin;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tidemark.internal.cli.console.VersionProvider;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+/** Takes a lock from its holder, which takes up to 10 s. */
+@Command(
+    name = "release-lock",
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class,
+    description = {
+      "Takes a lock from its holder, which takes up to 10 s.",
+      "The node must allow changes (node --http-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
+    })
+public final class ReleaseLockCommand implements Callable<Integer> {
+  @CommandLine.Mixin private DashboardApiClient api;
+
+  @CommandLine.Parameters(paramLabel = "LOCK", description = "The name of the lock.")
+  private String name;
+
+  @Override
+  public Integer call() throws IOException {
+    JsonNode released =
+        api.call("DELETE", "lock?name=" + DashboardApiClient.encode(name), "released");
+    if (released.isEmpty()) {
+      System.err.printf("Lock '%s' has no holder%n", name);
+      return 1;
+    }
+    System.out.printf("Took lock '%s' from its holder %s%n", name, released.get(0));
+    return 0;
+  }
+}

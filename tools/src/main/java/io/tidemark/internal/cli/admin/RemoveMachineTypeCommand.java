@@ -1,0 +1,32 @@
+package io.tidemark.internal.cli.admin;
+
+import io.tidemark.internal.cli.console.VersionProvider;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+/** Deletes all machines of a type that no node runs, for good. */
+@Command(
+    name = "remove-type",
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class,
+    description = {
+      "Deletes all machines of a type that no node runs, for good.",
+      "The node must allow changes (node --http-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
+    })
+public final class RemoveMachineTypeCommand implements Callable<Integer> {
+  @CommandLine.Mixin private DashboardApiClient api;
+
+  @CommandLine.Parameters(
+      paramLabel = "TYPE",
+      description = "The name of the type; map.NAME for a map.")
+  private String name;
+
+  @Override
+  public Integer call() throws IOException {
+    api.call("DELETE", "type?type=" + DashboardApiClient.encode(name), "done");
+    System.out.printf("Removed machine type '%s'%n", name);
+    return 0;
+  }
+}

@@ -1,0 +1,157 @@
+package io.tidemark.internal.cli.admin;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tidemark.common.Backup;
+import io.tidemark.internal.cli.console.VersionProvider;
+import java.io.IOException;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Restores a cluster, or one topic, from a backup. */
+@Command(
+    name = "restore",
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class,
+    description = {
+      "Fills an empty cluster of any size from a backup, or restores one topic under a new name."
+          + " It never overwrites data. The node needs --http-changes.",
+      "The nodes continue if this command is interrupted. Repeat it to wait for them again.",
+      "If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
+    })
+public final class RestoreCommand implements Callable<Integer> {
+  @CommandLine.Spec private CommandLine.Model.CommandSpec spec;
+  @CommandLine.Mixin private DashboardApiClient api;
+
+  @Option(
+      names = "--from",
+      paramLabel = "URL",
+      description = "A directory that all nodes can read, or s3://BUCKET/PREFIX.")
+  private String from = "";
+
+  @Option(
+      names = "--time",
+      paramLabel = "TIME",
+      description =
+          "Takes the last backup at or before it, such as 2030-01-31T09:30:00Z (default: the latest).")
+  private String time = "";
+
+  @Option(
+      names = "--cluster",
+      paramLabel = "ID",
+      description = "Chooses a cluster, if 'backup list' shows several.")
+  private UUID cluster;
+
+  @Option(
+      names = "--topic",
+      paramLabel = "NAME",
+      description = "Restores only this topic, by default from the cluster's own store.")
+  private String topic = "";
+
+  @Option(names = "--as", paramLabel = "NAME", description = "The new name of that topic.")
+  private String as = "";
+
+  @Option(
+      names = "--finish",
+      description =
+          "After a restore: lets retention, compaction and the expiry of groups run. Also ends a rehearsal.")
+  private boolean finish;
+
+  @Option(
+      names = "--cancel",
+      description =
+          "Stops the running restore. A half restored cluster then needs empty directories.")
+  private boolean cancel;
+
+  @Option(
+      names = "--accept-loss",
+      description =
+          "Instead of a restore: lost partitions continue with what is left, which may be nothing.")
+  private boolean acceptLoss;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    Map<String, String> parameters =
+        Map.of(
+            "from",
+            BackupTaskClient.absolute(from),
+            "time",
+            time.isEmpty() ? "" : Long.toString(timeMs()),
+            "cluster",
+            cluster == null ? "" : cluster.toString(),
+            "topic",
+            topic,
+            "as",
+            as);
+    if (acceptLoss) {
+      require(
+          !finish && parameters.values().stream().allMatch(String::isEmpty),
+          "--accept-loss takes only --at");
+      acceptLoss();
+      return 0;
+    }
+    if (cancel) {
+      require(
+          !finish && parameters.values().stream().allMatch(String::isEmpty),
+          "--cancel takes only --at");
+      new BackupTaskClient(api).run("PUT", "cancel-restore", Map.of());
+      System.out.println("No restore runs any more");
+      return 0;
+    }
+    if (finish) {
+      require(
+          parameters.values().stream().allMatch(String::isEmpty),
+          "--finish comes after a restore, and takes only --at");
+      new BackupTaskClient(api).ask("DELETE", "restore");
+      System.out.println("Retention, compaction and the expiry of groups run again");
+      return 0;
+    }
+    require(topic.isEmpty() == as.isEmpty(), "--topic and --as need each other");
+    require(!from.isEmpty() || !topic.isEmpty(), "--from is missing");
+    Backup used = new BackupTaskClient(api).run("PUT", "restore", parameters).backups().get(0);
+    System.out.printf(
+        "Restored %s as it was at %s%n"
+            + "Retention and compaction wait, so that you can check old records. Then run:%n"
+            + "  tidemark restore --at %s --finish%n",
+        topic.isEmpty() ? "the cluster" : "topic '%s' under the name '%s',".formatted(topic, as),
+        used.time(),
+        api.at());
+    return 0;
+  }
+
+  private void acceptLoss() throws IOException, InterruptedException {
+    Set<String> accepted = new TreeSet<>();
+    JsonNode answer;
+    do {
+      answer = new BackupTaskClient(api).ask("PUT", "loss");
+      answer.get("partitions").forEach(it -> accepted.add(it.asText()));
+    } while (!answer.get("done").asBoolean());
+    System.out.println("Partitions that continue without their lost records: " + accepted.size());
+    accepted.forEach(it -> System.out.println("  " + it));
+  }
+
+  /** A time without a zone could silently restore the wrong hour. */
+  private long timeMs() {
+    try {
+      return Math.max(0, OffsetDateTime.parse(time).toInstant().toEpochMilli());
+    } catch (DateTimeParseException | ArithmeticException e) {
+      throw new CommandLine.ParameterException(
+          spec.commandLine(),
+          "--time %s; allowed: a time with its zone, such as 2030-01-31T09:30:00Z or 2030-01-31T10:30+01:00"
+              .formatted(time));
+    }
+  }
+
+  private void require(boolean holds, String message) {
+    if (!holds) {
+      throw new CommandLine.ParameterException(spec.commandLine(), message);
+    }
+  }
+}

@@ -1,0 +1,56 @@
+package io.tidemark.internal.cli.admin;
+
+import io.tidemark.internal.cli.console.VersionProvider;
+import io.tidemark.internal.protocol.TopicName;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+/** Lets an outbox or a projection pass the event at which it fails. */
+@Command(
+    name = "skip-event",
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class,
+    description = {
+      "Lets an outbox or a projection pass the event at which it fails. 'status' names the event.",
+      "The node must allow changes (node --http-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
+    })
+public final class SkipEventCommand implements Callable<Integer> {
+  @CommandLine.Mixin private DashboardApiClient api;
+
+  @CommandLine.Option(
+      names = "--topic",
+      paramLabel = "TOPIC",
+      description = "The topic of the journal or of the machines (default: ${DEFAULT-VALUE}).")
+  private String topic = TopicName.JOURNAL;
+
+  @CommandLine.Parameters(
+      index = "0",
+      paramLabel = "READER",
+      description = "outbox/NAME or projection/NAME.")
+  private String reader;
+
+  @CommandLine.Parameters(
+      index = "1",
+      paramLabel = "ID",
+      description = "The persistence ID, or the machine's ID.")
+  private String id;
+
+  @CommandLine.Parameters(index = "2", paramLabel = "N", description = "The sequence number.")
+  private long number;
+
+  @Override
+  public Integer call() throws IOException {
+    String call =
+        "skip?topic=%s&reader=%s&id=%s&number=%s"
+            .formatted(
+                DashboardApiClient.encode(topic),
+                DashboardApiClient.encode(reader),
+                DashboardApiClient.encode(id),
+                number);
+    api.call("PUT", call, "skipped");
+    System.out.printf("%s skips event %s of %s at its next retry%n", reader, number, id);
+    return 0;
+  }
+}

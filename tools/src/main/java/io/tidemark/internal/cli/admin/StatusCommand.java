@@ -1,0 +1,76 @@
+package io.tidemark.internal.cli.admin;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tidemark.internal.cli.console.ProgressBar;
+import io.tidemark.internal.cli.console.VersionProvider;
+import io.tidemark.management.internal.status.diagnosis.Status;
+import java.io.IOException;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Prints the first sentence of the dashboard, the problems, and what to do about them. */
+@Command(
+    name = "status",
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class,
+    description = {
+      "Says whether a cluster is healthy, what is wrong, and what to do.",
+      "If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD.",
+      "Exit code 0: healthy. 1: not healthy. 2: wrong arguments. 3: the node gives no status."
+    })
+public final class StatusCommand implements Callable<Integer> {
+  private static final int NO_STATUS = 3;
+  private static final String CLEAR_SCREEN = "\033[H\033[2J";
+
+  @CommandLine.Mixin private DashboardApiClient api;
+
+  @Option(names = "--json", description = "Prints one line of JSON, with the field 'healthy'.")
+  private boolean json;
+
+  @Option(names = "--watch", description = "Refreshes every second, until Ctrl-C.")
+  private boolean watch;
+
+  private record Outcome(int exitCode, String text) {}
+
+  @Override
+  public Integer call() throws InterruptedException {
+    URI uri = api.uri("status");
+    ObjectMapper mapper =
+        new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+    String clear = watch && !json && ProgressBar.hasTerminal() ? CLEAR_SCREEN : "";
+    while (true) {
+      Outcome outcome = ask(uri, mapper);
+      System.out.println(clear + outcome.text());
+      if (!watch || System.out.checkError()) {
+        return outcome.exitCode();
+      }
+      TimeUnit.SECONDS.sleep(1);
+    }
+  }
+
+  private Outcome ask(URI uri, ObjectMapper mapper) {
+    try {
+      JsonNode answer = DashboardApiClient.fetch(uri, mapper, "problems");
+      Status status = mapper.treeToValue(answer, Status.class);
+      return new Outcome(
+          status.healthy() ? 0 : 1, json ? answer.toString() : StatusFormatter.of(status));
+    } catch (IOException e) {
+      String reason = e instanceof UnknownHostException ? "unknown host" : e.getMessage();
+      String text =
+          "No status from %s: %s. Check that this is a node's management port (node --http), or ask another node"
+              .formatted(api.at(), reason);
+      return new Outcome(
+          NO_STATUS,
+          json
+              ? mapper.createObjectNode().put("healthy", false).put("summary", text).toString()
+              : text);
+    }
+  }
+}

@@ -1,0 +1,129 @@
+package io.tidemark.internal.cli.admin;
+
+import io.tidemark.management.internal.status.MachineSummary;
+import io.tidemark.management.internal.status.NodeReport;
+import io.tidemark.management.internal.status.QuantityFormatter;
+import io.tidemark.management.internal.status.Severity;
+import io.tidemark.management.internal.status.diagnosis.Problem;
+import io.tidemark.management.internal.status.diagnosis.Status;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/** A cluster's status for a terminal. */
+final class StatusFormatter {
+  private static final int EVENTS = 8;
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("MMM d HH:mm:ss", Locale.ROOT).withZone(ZoneId.systemDefault());
+
+  private StatusFormatter() {}
+
+  static String of(Status status) {
+    List<String> lines = new ArrayList<>(List.of(status.summary(), ""));
+    for (Problem problem : status.problems()) {
+      lines.add("%-9s %s".formatted(problem.severity(), problem.text()));
+      lines.add("%-9s What to do: %s".formatted("", problem.advice()));
+      lines.add("");
+    }
+    // Nodes without storage have long ids.
+    int width =
+        status.nodes().stream()
+            .mapToInt(it -> String.valueOf(it.id()).length())
+            .reduce(5, Math::max);
+    String row = "%-" + width + "s %-12s %-11s %6s %14s %11s  %-14s  %s";
+    lines.add(
+        row.formatted(
+            "node", "state", "quorum", "leads", "in sync", "free disk", "version", "address"));
+    for (Status.Node node : status.nodes()) {
+      String vote = node.voter() ? "voter" : "-";
+      lines.add(
+          row.formatted(
+              node.id(),
+              node.state().name().toLowerCase(Locale.ROOT),
+              node.controller() ? "controller" : vote,
+              node.leaders(),
+              node.inSync() + " of " + node.replicas(),
+              free(node.disk()),
+              node.version(),
+              node.address() + modeOf(node)));
+    }
+    lines.add("");
+    lines.add(levelOf(status));
+    lines.add("");
+    for (MachineSummary it : status.machines()) {
+      lines.add(
+          String.format(
+              Locale.ROOT,
+              "Machine type '%s': %,d machines, %,d timers, %,d pending, %,d parked; %d of %d partitions led, %d of %d replicas loaded",
+              it.type(),
+              it.machines(),
+              it.timers(),
+              it.pending(),
+              it.parked(),
+              it.led(),
+              it.partitions(),
+              it.loaded(),
+              it.replicas()));
+    }
+    if (!status.machines().isEmpty()) {
+      lines.add("");
+    }
+    lines.add(backupLine(status.backup()));
+    lines.add("");
+    lines.add("Last events, as node %s saw them:".formatted(status.reportedBy()));
+    status.events().stream()
+        .limit(EVENTS)
+        .forEach(
+            it ->
+                lines.add(
+                    "%s %s %s"
+                        .formatted(
+                            TIME.format(Instant.ofEpochMilli(it.timeMs())),
+                            it.severity() == Severity.INFO ? " " : "!",
+                            it.text())));
+    // Clients choose the names of groups, and must not send commands to the terminal with them.
+    return lines.stream()
+        .map(it -> it.replaceAll("\\p{Cc}", "?"))
+        .collect(Collectors.joining(System.lineSeparator()));
+  }
+
+  private static String backupLine(Status.LastBackup it) {
+    if (it == null) {
+      return "Backups are off; 'node --backup URL' switches them on";
+    }
+    String age = QuantityFormatter.duration(it.ageMs());
+    return it.lastCompleteMs() == 0
+        ? "No backup has completed yet; backups have been on for " + age
+        : "Last complete backup: %s, %s ago"
+            .formatted(TIME.format(Instant.ofEpochMilli(it.lastCompleteMs())), age);
+  }
+
+  private static String levelOf(Status status) {
+    String level = "Feature level " + status.featureLevel();
+    if (status.commonLevel() > status.featureLevel()) {
+      return "%s. All nodes support level %s: run 'tidemark raise-level' when you need no roll-back"
+          .formatted(level, status.commonLevel());
+    }
+    return status.nodes().stream().anyMatch(it -> it.maxLevel() > status.featureLevel())
+        ? level + ". Only some nodes support a higher one"
+        : level;
+  }
+
+  private static String modeOf(Status.Node node) {
+    return switch (node.mode()) {
+      case ACTIVE -> "";
+      case DRAINING -> " (draining)";
+      case NO_STORAGE -> " (no storage)";
+    };
+  }
+
+  private static String free(NodeReport.Disk disk) {
+    return disk == null || disk.sizeBytes() == 0
+        ? "-"
+        : String.format(Locale.ROOT, "%.1f GiB", disk.freeBytes() / (double) (1 << 30));
+  }
+}

@@ -1,0 +1,37 @@
+package io.tidemark.internal.cli.console;
+
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+
+/** Describes a failure for a person at the command line. */
+public final class FailureFormatter {
+  private FailureFormatter() {}
+
+  /** The innermost cause says most. */
+  public static String of(Throwable failure) {
+    Throwable cause = failure;
+    while (cause.getCause() != null
+        && cause.getMessage() != null
+        && cause.getMessage().startsWith(cause.getCause().getClass().getName())) {
+      cause = cause.getCause();
+    }
+    if (cause instanceof FileSystemException file) {
+      return file.getFile() + ": " + reasonOf(file);
+    }
+    return cause.getMessage() == null ? cause.toString() : cause.getMessage();
+  }
+
+  /** The message of such an exception is often the file's name alone. */
+  private static String reasonOf(FileSystemException failure) {
+    if (failure instanceof NoSuchFileException) {
+      return "no such file or directory";
+    } else if (failure instanceof AccessDeniedException) {
+      return "permission denied";
+    } else if (failure instanceof FileAlreadyExistsException) {
+      return "exists, and is not a directory";
+    }
+    return failure.getReason() == null ? failure.toString() : failure.getReason();
+  }
+}

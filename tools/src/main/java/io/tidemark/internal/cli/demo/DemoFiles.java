@@ -1,0 +1,45 @@
+package io.tidemark.internal.cli.demo;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Where the demo's input comes from, and where its nodes keep their data. */
+final class DemoFiles {
+  private static final List<String> SOURCES = List.of(".java", ".xml", ".md", ".conf");
+
+  private DemoFiles() {}
+
+  /** The sources beside the command; in the archive of a release, its documentation. */
+  static List<Path> ownSources() throws IOException {
+    String home = System.getProperty("tidemark.home");
+    if (home == null) {
+      return List.of();
+    }
+    return sourcesIn(Path.of(home));
+  }
+
+  static List<Path> sourcesIn(Path home) throws IOException {
+    try (Stream<Path> all = Files.walk(home)) {
+      return all.filter(Files::isRegularFile)
+          .filter(file -> SOURCES.stream().anyMatch(end -> file.toString().endsWith(end)))
+          .filter(file -> !("/" + home.relativize(file)).contains("/target/"))
+          .sorted()
+          .toList();
+    }
+  }
+
+  static boolean isEmptyOrNew(Path dir) throws IOException {
+    if (!Files.exists(dir)) {
+      return true;
+    }
+    if (!Files.isDirectory(dir)) {
+      return false;
+    }
+    try (Stream<Path> entries = Files.list(dir)) {
+      return entries.findAny().isEmpty();
+    }
+  }
+}

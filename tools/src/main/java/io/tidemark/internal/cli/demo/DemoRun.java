@@ -1,0 +1,377 @@
+package io.tidemark.internal.cli.demo;
+
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
+import static io.tidemark.internal.cli.local.BlockingRequests.awaitQuietly;
+
+import akka.Done;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerException;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.cli.console.ProgressBar;
+import io.tidemark.internal.cli.local.ProcessCluster;
+import io.tidemark.internal.cli.local.TemporaryDirectories;
+import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.internal.processes.NodeProcesses;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** One run of the demo, from starting the nodes to removing what they left. */
+final class DemoRun {
+  private static final String TOPIC = "demo";
+  private static final int REPLICAS = 3;
+  private static final int MAX_RECORD_BYTES = 1 << 20;
+  private static final int MAX_WAITING_BYTES = 32 << 20;
+  private static final long POLL_MILLIS = 50;
+
+  /** How much is lost in the middle. */
+  enum Fault {
+    NONE,
+    /** The node that leads most partitions. */
+    BUSIEST,
+    /** The node with the controller and the shard coordinator. */
+    CONTROLLER,
+    /** Kills all nodes together. */
+    ALL
+  }
+
+  /**
+   * The arguments of the demo.
+   *
+   * @param main the class that starts a node
+   */
+  record Plan(
+      List<Path> files,
+      int nodes,
+      int partitions,
+      Acks acks,
+      Fault fault,
+      boolean watch,
+      Class<?> main) {}
+
+  private final Plan plan;
+  private final Path dir;
+  private final boolean temporary;
+  private final ProgressBar progress = ProgressBar.onStandardError();
+  private final AtomicBoolean cleaned = new AtomicBoolean();
+  private final CompletableFuture<Integer> killed = new CompletableFuture<>();
+  private NodeProcesses nodes;
+  private ProcessCluster cluster;
+  private TidemarkClient client;
+  private DemoLedger ledger;
+  private long rejected;
+  private DemoWatchMode watchMode;
+
+  DemoRun(Plan plan, Path dir) throws IOException {
+    this.plan = plan;
+    this.temporary = dir == null;
+    this.dir = temporary ? Files.createTempDirectory("tidemark-demo") : dir.toAbsolutePath();
+  }
+
+  DemoResult run() throws Exception {
+    Thread cleaner = new Thread(this::cleanUp, "demo-clean-up");
+    Runtime.getRuntime().addShutdownHook(cleaner);
+    try {
+      return replicateAndCheck();
+    } catch (Exception e) {
+      if (cleaned.get()) {
+        // Interrupted: the process ends when everything is cleaned up, and this is no news.
+        new CountDownLatch(1).await();
+      }
+      keepLogs();
+      throw e;
+    } finally {
+      cleanUp();
+    }
+  }
+
+  private DemoResult replicateAndCheck() throws Exception {
+    int records = countRecords();
+    ledger = new DemoLedger(records, plan.partitions());
+    nodes =
+        new NodeProcesses(
+            dir, plan.nodes(), new NodeProcesses.Launch(plan.main(), DemoRun::jvmOptionsOf));
+    if (plan.watch()) {
+      nodes.withHttp();
+    }
+    progress.show("nodes up", 0, plan.nodes());
+    cluster = new ProcessCluster(nodes, progress);
+    client = cluster.client();
+    cluster.awaitNodes();
+    await(
+        client.createTopic(TOPIC, plan.partitions(), REPLICAS, Map.of("min-insync-replicas", "2")));
+    TopicDescription before = cluster.awaitInSync("topic ready", TOPIC);
+    if (plan.watch()) {
+      watchMode = new DemoWatchMode(nodes.httpOf(victim() == 2 ? 3 : 2), progress);
+    }
+    send(records);
+    int killedBroker = killed.get(1, TimeUnit.MINUTES);
+    if (killedBroker > 0) {
+      nodes.start(killedBroker);
+    }
+    boolean restored = true;
+    TopicDescription after;
+    try {
+      after = cluster.awaitInSync("replicas in sync", TOPIC);
+    } catch (IllegalStateException e) {
+      progress.report(e.getMessage());
+      restored = false;
+      after = await(client.describeTopic(TOPIC));
+    }
+    DemoVerifier check = new DemoVerifier(client, after, ledger);
+    check.run(progress);
+    progress.end();
+    if (plan.watch()) {
+      watchMode.linger();
+    }
+    return result(before, after, check, killedBroker, restored);
+  }
+
+  /** The first node stands for election first, so that it is the one with everything to lose. */
+  private static List<String> jvmOptionsOf(int id) {
+    // In so short a life, the optimizing compiler takes more time than it saves.
+    List<String> options =
+        new ArrayList<>(List.of("-Xms128m", "-Xmx512m", "-XX:TieredStopAtLevel=1"));
+    // Most of the demo's time goes into starting JVMs. Only Linux knows the huge pages.
+    options.addAll(List.of("-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages"));
+    options.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
+    options.add("-Dtidemark.controller.election-timeout=" + (id == 1 ? 250 : 500) + "ms");
+    // Java refuses to start with two.
+    if (!NodeProcesses.namesCollector(System.getenv("JDK_JAVA_OPTIONS"))) {
+      options.add("-XX:+UseSerialGC");
+    }
+    return options;
+  }
+
+  private DemoResult result(
+      TopicDescription before,
+      TopicDescription after,
+      DemoVerifier check,
+      int killedBroker,
+      boolean restored)
+      throws IOException {
+    boolean ok =
+        check.lost() == 0
+            && check.duplicated() == 0
+            && check.reordered() == 0
+            && check.strange() == 0
+            && ledger.failures() == 0
+            && ledger.acked() == ledger.sent()
+            && restored
+            && check.replicasIdentical();
+    if (!ok) {
+      keepLogs();
+    }
+    return new DemoResult(
+        new DemoResult.Figures(
+            plan.nodes(),
+            plan.partitions(),
+            ledger.sent() + rejected,
+            ledger.acked(),
+            check.read(),
+            check.lost(),
+            check.duplicated(),
+            check.reordered(),
+            rejected,
+            killedBroker,
+            ledger.longestStallMillis(),
+            restored,
+            check.replicasIdentical(),
+            ledger.recordsPerSecond(),
+            ok),
+        before.partitions(),
+        after.partitions(),
+        check.truncated(),
+        check.strange(),
+        ledger.longestStall(),
+        ledger.firstFailure());
+  }
+
+  /** Those that fit; the others are named while they are sent. */
+  private int countRecords() throws IOException {
+    int count = 0;
+    for (Path file : plan.files()) {
+      try (ByteLineReader lines = new ByteLineReader(file, MAX_RECORD_BYTES)) {
+        while (lines.next() != null) {
+          count += lines.length() <= MAX_RECORD_BYTES ? 1 : 0;
+        }
+      }
+    }
+    return count;
+  }
+
+  private void send(int records) throws Exception {
+    Semaphore room = new Semaphore(MAX_WAITING_BYTES);
+    Producer<ByteBuffer, byte[]> producer =
+        Producer.create(
+            ProducerSettings.create(client, Serializer.byteBuffer(), Serializer.bytes())
+                .withAcks(plan.acks()));
+    injectFaultAt(records / 2);
+    for (Path file : plan.files()) {
+      try (ByteLineReader lines = new ByteLineReader(file, MAX_RECORD_BYTES)) {
+        byte[] value;
+        for (long number = 1; (value = lines.next()) != null; number++) {
+          if (lines.length() > MAX_RECORD_BYTES) {
+            rejected++;
+            progress.report(
+                String.format(
+                    Locale.ROOT,
+                    "%s:%d: rejected, a record of %,d bytes is above the maximum of %,d",
+                    file,
+                    number,
+                    lines.length(),
+                    MAX_RECORD_BYTES));
+          } else {
+            send(producer, value, room, records);
+          }
+        }
+      }
+    }
+    CompletableFuture<Done> flushed = producer.flush().toCompletableFuture();
+    while (!flushed.isDone()) {
+      progress.show("acknowledged", ledger.acked(), records);
+      awaitQuietly(flushed, POLL_MILLIS * 4);
+    }
+    producer.close();
+    injectFaultAt(0);
+    progress.show("acknowledged", ledger.acked(), records);
+  }
+
+  private void send(
+      Producer<ByteBuffer, byte[]> producer, byte[] value, Semaphore room, int records)
+      throws InterruptedException {
+    if (plan.watch()) {
+      watchMode.pace(ledger.sent(), records);
+    }
+    int cost = Math.min(value.length + 100, MAX_WAITING_BYTES);
+    while (!room.tryAcquire(cost, POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+      progress.show("acknowledged", ledger.acked(), records);
+    }
+    int record = ledger.sending(value, System.nanoTime());
+    if (record % 1_000 == 0) {
+      progress.show("acknowledged", ledger.acked(), records);
+    }
+    producer
+        .send(
+            new ProducerRecord<>(
+                TOPIC, ledger.partitionOf(record), DemoVerifier.keyOf(record), value))
+        .whenComplete(
+            (written, failure) -> {
+              room.release(cost);
+              settled(record, failure, records);
+            });
+  }
+
+  private void settled(int record, Throwable failure, int records) {
+    if (failure == null) {
+      ledger.acknowledged(record, System.nanoTime());
+      if (ledger.acked() >= records / 2) {
+        injectFaultAt(0);
+      }
+      return;
+    }
+    Throwable cause = failure instanceof CompletionException c ? c.getCause() : failure;
+    ledger.failed(record, cause.getMessage(), System.nanoTime());
+    if (cause instanceof ProducerException refused
+        && refused.error() == ErrorCode.MESSAGE_TOO_LARGE) {
+      progress.report(cause.getMessage());
+    }
+  }
+
+  /** Once, when nothing more has to be acknowledged before it. */
+  private void injectFaultAt(int acknowledgedFirst) {
+    if (acknowledgedFirst > 0 || !breaking.compareAndSet(false, true)) {
+      return;
+    }
+    Thread breaker = new Thread(this::injectFault, "demo-fault");
+    breaker.setDaemon(true);
+    breaker.start();
+  }
+
+  private final AtomicBoolean breaking = new AtomicBoolean();
+
+  private void injectFault() {
+    try {
+      switch (plan.fault()) {
+        case NONE -> killed.complete(-1);
+        case ALL -> {
+          progress.report("killing all nodes");
+          ledger.killing(System.nanoTime());
+          nodes.killAll();
+          nodes.startAll();
+          killed.complete(0);
+        }
+        default -> {
+          int victim = victim();
+          progress.report("killing node " + victim);
+          ledger.killing(System.nanoTime());
+          nodes.kill(victim);
+          killed.complete(victim);
+        }
+      }
+    } catch (Exception e) {
+      killed.completeExceptionally(e);
+    }
+  }
+
+  private int victim() throws Exception {
+    TopicDescription topic = await(client.describeTopic(TOPIC));
+    if (plan.fault() == Fault.CONTROLLER) {
+      return topic.controllerId();
+    }
+    Map<Integer, Integer> led = new HashMap<>();
+    topic.partitions().forEach(partition -> led.merge(partition.leader(), 1, Integer::sum));
+    return led.entrySet().stream().max(Map.Entry.comparingByValue()).orElseThrow().getKey();
+  }
+
+  private void keepLogs() throws IOException {
+    if (!temporary || nodes == null) {
+      return;
+    }
+    Path kept = Files.createTempDirectory("tidemark-demo-logs");
+    for (int id = 1; id <= nodes.count(); id++) {
+      if (Files.exists(nodes.logOf(id))) {
+        Files.copy(nodes.logOf(id), kept.resolve("node-" + id + ".log"));
+      }
+    }
+    progress.report("the nodes' logs are kept in " + kept);
+  }
+
+  private void cleanUp() {
+    if (!cleaned.compareAndSet(false, true)) {
+      return;
+    }
+    if (cluster != null) {
+      cluster.system().terminate();
+    }
+    if (nodes != null && temporary) {
+      nodes.discard();
+    } else if (nodes != null) {
+      nodes.close();
+    }
+    if (temporary) {
+      try {
+        TemporaryDirectories.delete(dir);
+      } catch (IOException e) {
+        progress.report("cannot remove " + dir + ": " + e);
+      }
+    }
+  }
+}

@@ -1,0 +1,118 @@
+package io.tidemark.internal.cli.demo;
+
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
+
+import io.tidemark.client.PartitionReader;
+import io.tidemark.client.ReplicaDescription;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.internal.cli.console.ProgressBar;
+import io.tidemark.internal.cli.local.ReplicaContentComparison;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import java.nio.ByteBuffer;
+import java.util.BitSet;
+
+/** Reads everything back and compares it with the ledger, and the replicas with each other. */
+final class DemoVerifier {
+  private final TidemarkClient client;
+  private final TopicDescription topic;
+  private final DemoLedger ledger;
+  private long read;
+  private long lost;
+  private long duplicated;
+  private long reordered;
+  private long strange;
+  private long truncated;
+  private boolean identical = true;
+
+  DemoVerifier(TidemarkClient client, TopicDescription topic, DemoLedger ledger) {
+    this.client = client;
+    this.topic = topic;
+    this.ledger = ledger;
+  }
+
+  void run(ProgressBar progress) throws Exception {
+    for (int partition = 0; partition < topic.partitions().size(); partition++) {
+      progress.show("reading back", partition, topic.partitions().size());
+      PartitionReader reader = await(client.reader(topic.topic(), partition));
+      long end = await(reader.latest());
+      compare(partition, reader, end);
+      reader.close();
+      compareReplicas(partition, end);
+    }
+  }
+
+  private void compare(int partition, PartitionReader reader, long end) throws Exception {
+    BitSet expected = ledger.acknowledgedOf(partition);
+    BitSet seen = new BitSet();
+    long last = -1;
+    for (long next = 0; next < end; ) {
+      PartitionReader.Batches response = await(reader.fetch(next));
+      for (RecordBatch batch : RecordBatches.list(response.records().duplicate())) {
+        batch.validate();
+        for (Record record : batch.records()) {
+          long number = record.key() == null ? -1 : record.key().getLong(record.key().position());
+          byte[] value = new byte[record.value().remaining()];
+          record.value().duplicate().get(value);
+          if (!ledger.isRecord(number, partition, value)) {
+            strange++;
+          } else if (seen.get((int) number)) {
+            duplicated++;
+          } else {
+            read++;
+            seen.set((int) number);
+            reordered += number < last ? 1 : 0;
+            last = number;
+          }
+        }
+        next = batch.nextOffset();
+      }
+    }
+    expected.andNot(seen);
+    lost += expected.cardinality();
+  }
+
+  private void compareReplicas(int partition, long end) throws Exception {
+    for (int broker : topic.partitions().get(partition).replicas()) {
+      ReplicaDescription replica = await(client.admin().describeReplica(topic, partition, broker));
+      truncated += replica.truncatedRecords();
+    }
+    identical &= ReplicaContentComparison.isIdentical(client, topic, partition, end);
+  }
+
+  static ByteBuffer keyOf(int record) {
+    return ByteBuffer.allocate(Long.BYTES).putLong(0, record);
+  }
+
+  long read() {
+    return read;
+  }
+
+  /** Acknowledged, and not there. */
+  long lost() {
+    return lost;
+  }
+
+  long duplicated() {
+    return duplicated;
+  }
+
+  long reordered() {
+    return reordered;
+  }
+
+  /** Read, but never sent. */
+  long strange() {
+    return strange;
+  }
+
+  long truncated() {
+    return truncated;
+  }
+
+  boolean replicasIdentical() {
+    return identical;
+  }
+}

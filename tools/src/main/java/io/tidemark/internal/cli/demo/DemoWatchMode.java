@@ -1,0 +1,48 @@
+package io.tidemark.internal.cli.demo;
+
+import io.tidemark.internal.cli.console.ProgressBar;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+
+/** For {@code demo --watch}: opens the dashboard, and slows the demo down for those who look. */
+final class DemoWatchMode {
+  /** The node dies after half of this, and starts again at its end. */
+  private static final long WRITING_NANOS = TimeUnit.SECONDS.toNanos(24);
+
+  private static final long LAST_LOOK_SECONDS = 8;
+
+  private final long start = System.nanoTime();
+
+  /**
+   * @param address the management port of a node that survives
+   */
+  DemoWatchMode(String address, ProgressBar progress) {
+
+    String url = "http://" + address + "/tidemark/";
+    progress.report("watch it at " + url);
+    String opener = System.getProperty("os.name").startsWith("Mac") ? "open" : "xdg-open";
+    try {
+      new ProcessBuilder(System.getenv().getOrDefault("BROWSER", opener), url)
+          .redirectErrorStream(true)
+          .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+          .start();
+    } catch (IOException e) {
+      progress.report("no browser was found; open that address yourself");
+    }
+  }
+
+  /** Waits until it is time for this record. */
+  void pace(long record, int records) throws InterruptedException {
+    TimeUnit.NANOSECONDS.sleep(start + WRITING_NANOS / records * record - System.nanoTime());
+  }
+
+  /** Keeps the cluster for a last look. */
+  void linger() throws InterruptedException {
+    if (!ProgressBar.hasTerminal()) {
+      TimeUnit.SECONDS.sleep(LAST_LOOK_SECONDS);
+    } else {
+      System.console()
+          .readLine("The cluster still runs. Press Enter to end it and see the result. ");
+    }
+  }
+}

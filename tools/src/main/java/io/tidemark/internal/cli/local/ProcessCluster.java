@@ -1,0 +1,178 @@
+package io.tidemark.internal.cli.local;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Behaviors;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.cli.console.ProgressBar;
+import io.tidemark.testkit.internal.processes.NodeProcesses;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+
+/** A cluster of {@link NodeProcesses}, and a client of it in this process. */
+public final class ProcessCluster {
+  /** The name of actor systems: all nodes of a cluster have it in common, and their clients too. */
+  public static final String SYSTEM = "tidemark";
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final long POLL_MILLIS = 50;
+
+  private final NodeProcesses nodes;
+  private final ProgressBar progress;
+  private final ActorSystem<Void> system;
+  private final TidemarkClient client;
+
+  /** Starts the nodes. */
+  public ProcessCluster(NodeProcesses nodes, ProgressBar progress) throws IOException {
+    this(nodes, progress, ConfigFactory.empty());
+  }
+
+  /** The same with further settings of the client. */
+  public ProcessCluster(NodeProcesses nodes, ProgressBar progress, Config settings)
+      throws IOException {
+    this.nodes = nodes;
+    this.progress = progress;
+    nodes.startAll();
+    this.system =
+        ActorSystem.create(
+            Behaviors.empty(),
+            SYSTEM,
+            settings
+                .withFallback(ConfigFactory.parseResources("tidemark-client.conf"))
+                .withFallback(ConfigFactory.load())
+                .resolve());
+    this.client = TidemarkClient.connect(system, nodes.clientAddresses());
+  }
+
+  public TidemarkClient client() {
+    return client;
+  }
+
+  public ActorSystem<Void> system() {
+    return system;
+  }
+
+  public NodeProcesses nodes() {
+    return nodes;
+  }
+
+  /** Waits until all nodes are members. */
+  public void awaitNodes() throws Exception {
+    awaitTopic(
+        "nodes up", null, topic -> topic.unfenced().size() == nodes.count() && nodes.acceptHttp());
+  }
+
+  /** Waits until every replica has been started on its own node, and is in sync. */
+  public TopicDescription awaitInSync(String what, String topic) throws Exception {
+    return awaitInSync(what, topic, TIMEOUT);
+  }
+
+  /** The same, where a lot has to be copied. */
+  public TopicDescription awaitInSync(String what, String topic, Duration timeout)
+      throws Exception {
+    Set<List<Integer>> started = new HashSet<>();
+    return awaitTopic(what, topic, timeout, found -> isRunning(found, started));
+  }
+
+  /**
+   * Waits until a broker tells what is wanted; fails when a node ends by itself.
+   *
+   * @param topic null for the cluster alone
+   */
+  public TopicDescription awaitTopic(
+      String what, String topic, Predicate<TopicDescription> condition) throws Exception {
+    return awaitTopic(what, topic, TIMEOUT, condition);
+  }
+
+  private TopicDescription awaitTopic(
+      String what, String topic, Duration timeout, Predicate<TopicDescription> condition)
+      throws Exception {
+    long until = System.nanoTime() + timeout.toNanos();
+    while (System.nanoTime() < until) {
+      checkNodes();
+      CompletableFuture<TopicDescription> asked = client.describeTopic(topic).toCompletableFuture();
+      BlockingRequests.awaitQuietly(asked, POLL_MILLIS * 4);
+      if (asked.isDone() && !asked.isCompletedExceptionally()) {
+        TopicDescription found = asked.join();
+        if (topic == null) {
+          progress.show(what, found.unfenced().size(), nodes.count());
+        } else {
+          progress.show(what, wholePartitions(found), found.partitions().size());
+        }
+        if (condition.test(found)) {
+          return found;
+        }
+      }
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+    }
+    throw new IllegalStateException(what + ": not within " + timeout.toSeconds() + " s");
+  }
+
+  /**
+   * @throws IllegalStateException when a node has exited by itself
+   */
+  public void checkNodes() {
+    OptionalInt ended = nodes.exitedNode();
+    if (ended.isPresent()) {
+      throw new IllegalStateException("node " + ended.getAsInt() + " ended by itself");
+    }
+  }
+
+  /**
+   * @param started partition and broker of each replica that has answered: on a machine with much
+   *     else to do, hardly ever all of them answer in time, one behind the other
+   */
+  private boolean isRunning(TopicDescription topic, Set<List<Integer>> started) {
+    if (topic.unfenced().size() < nodes.count()
+        || topic.partitions().isEmpty()
+        || wholePartitions(topic) < topic.partitions().size()) {
+      return false;
+    }
+    for (int partition = 0; partition < topic.partitions().size(); partition++) {
+      for (int broker : topic.partitions().get(partition).replicas()) {
+        List<Integer> replica = List.of(partition, broker);
+        if (!started.contains(replica) && !answers(topic, partition, broker)) {
+          return false;
+        }
+        started.add(replica);
+      }
+    }
+    return true;
+  }
+
+  private boolean answers(TopicDescription topic, int partition, int broker) {
+    try {
+      return client
+              .admin()
+              .describeReplica(topic, partition, broker)
+              .toCompletableFuture()
+              .get(POLL_MILLIS * 20, TimeUnit.MILLISECONDS)
+              .leaderEpoch()
+          >= 0;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    } catch (ExecutionException | TimeoutException e) {
+      return false;
+    }
+  }
+
+  private static long wholePartitions(TopicDescription topic) {
+    return topic.partitions().stream()
+        .filter(partition -> partition.leader() != PartitionState.NO_LEADER)
+        .filter(partition -> partition.isr().size() == partition.replicas().size())
+        .count();
+  }
+}

@@ -1,0 +1,103 @@
+package io.tidemark.internal.cli.local;
+
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
+
+import io.tidemark.client.PartitionReader;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Compares a partition's replicas, byte for byte, offsets and epochs included. Replicas of a
+ * compacted topic remove records at different times, so there it compares the last value of each
+ * key. It needs memory for all keys then, and a topic without aborted transactions.
+ */
+public final class ReplicaContentComparison {
+  private static final long CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(60);
+
+  private ReplicaContentComparison() {}
+
+  /**
+   * @param end the offset up to which they are compared
+   */
+  public static boolean isIdentical(
+      TidemarkClient client, TopicDescription topic, int partition, long end) throws Exception {
+    Set<Object> contents = new HashSet<>();
+    boolean isCompacted =
+        await(client.admin().describeTopicConfigs(topic.topic()))
+            .getOrDefault("cleanup-policy", "")
+            .contains("compact");
+    for (int broker : topic.partitions().get(partition).replicas()) {
+      PartitionReader reader = await(client.replicaReader(topic.topic(), partition, broker));
+      contents.add(isCompacted ? valuesOf(reader, end) : contentOf(reader, end));
+      reader.close();
+    }
+    return contents.size() == 1;
+  }
+
+  private static String contentOf(PartitionReader reader, long end) throws Exception {
+    MessageDigest digest = sha256();
+    long next = read(reader, end, batch -> digest.update(batch.buffer().duplicate()));
+    return next < end
+        ? "incomplete at offset " + next
+        : HexFormat.of().formatHex(digest.digest()) + " up to " + next;
+  }
+
+  private static Object valuesOf(PartitionReader reader, long end) throws Exception {
+    Map<String, String> values = new HashMap<>();
+    long next =
+        read(
+            reader,
+            end,
+            batch ->
+                batch.records().stream()
+                    .filter(it -> !batch.isControl() && it.key() != null && it.offset() < end)
+                    .forEach(
+                        it ->
+                            values.compute(
+                                hashOf(it.key()),
+                                (key, old) ->
+                                    it.value() == null ? null : it.offset() + hashOf(it.value()))));
+    return next < end ? "incomplete at offset " + next : values;
+  }
+
+  private static String hashOf(ByteBuffer bytes) {
+    MessageDigest digest = sha256();
+    digest.update(bytes);
+    return HexFormat.of().formatHex(digest.digest());
+  }
+
+  /** Returns the offset that it has reached. */
+  private static long read(PartitionReader reader, long end, Consumer<RecordBatch> each)
+      throws Exception {
+    long until = System.nanoTime() + CATCH_UP_NANOS;
+    long next = 0;
+    while (next < end && System.nanoTime() <= until) {
+      PartitionReader.Batches response = await(reader.fetch(next));
+      for (RecordBatch batch : RecordBatches.list(response.records().duplicate())) {
+        each.accept(batch);
+        next = batch.nextOffset();
+      }
+    }
+    return next;
+  }
+
+  private static MessageDigest sha256() {
+    try {
+      return MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java has SHA-256", e);
+    }
+  }
+}

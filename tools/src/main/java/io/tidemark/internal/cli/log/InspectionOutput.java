@@ -1,0 +1,77 @@
+package io.tidemark.internal.cli.log;
+
+import io.tidemark.internal.inspect.InspectedEntry;
+import io.tidemark.internal.inspect.InspectedSnapshot;
+import io.tidemark.internal.inspect.LogInspectionReport;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordReader;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** How the log tools tell what they find, in this order for each directory. */
+interface InspectionOutput {
+  /** What is wanted. */
+  enum Task {
+    LIST,
+    DUMP,
+    VERIFY
+  }
+
+  /**
+   * Which entries of a dump.
+   *
+   * @param byOffset whether only entries with batches in the range of offsets are wanted
+   * @param records whether the records in the batches are wanted
+   */
+  record Range(
+      long from, long to, boolean byOffset, long fromOffset, long toOffset, boolean records) {
+    static final Range ALL = new Range(1, Long.MAX_VALUE, false, 0, Long.MAX_VALUE, false);
+
+    boolean touches(RecordBatch batch) {
+      return batch.lastOffset() >= fromOffset && batch.baseOffset() <= toOffset;
+    }
+
+    /** The batch's records that are wanted, one at a time: all together can be very large. */
+    Stream<Record> recordsOf(RecordBatch batch) {
+      return Stream.iterate(batch.reader(), RecordReader::next, reader -> reader)
+          .filter(it -> it.offset() >= fromOffset && it.offset() <= toOffset)
+          .map(RecordReader::record);
+    }
+  }
+
+  /**
+   * The amount that was checked: persistence ids, entries, bytes of segments, in how many
+   * nanoseconds.
+   *
+   * @param unsupported the number of directories that were not read because of their feature level
+   */
+  record Total(int logs, long entries, long bytes, long nanos, int damages, int unsupported) {}
+
+  /** A directory and whose it is; {@code use} says whether it may change meanwhile. */
+  void directory(String path, Map<String, Object> identity, String use, PartitionNames names);
+
+  /** A dump of this persistence id follows. */
+  void dump(String persistenceId);
+
+  void snapshot(InspectedSnapshot snapshot);
+
+  /**
+   * @param batches those of the entry's that were asked for
+   * @param range whether their records are wanted too, and which
+   */
+  void entry(InspectedEntry entry, List<RecordBatch> batches, Range range);
+
+  /** The result of this task for a persistence id. */
+  void report(LogInspectionReport report, Task task);
+
+  /** A directory, or a folder of one, that cannot be read as a whole. */
+  void unreadable(String path, String why);
+
+  /** A directory that was not read, because this build does not support its feature level. */
+  void unsupported(String path, String why);
+
+  /** The sum of what was checked. */
+  void total(Total total);
+}

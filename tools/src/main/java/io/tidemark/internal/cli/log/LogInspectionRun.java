@@ -1,0 +1,159 @@
+package io.tidemark.internal.cli.log;
+
+import io.tidemark.internal.cli.console.FailureFormatter;
+import io.tidemark.internal.cli.console.ProgressBar;
+import io.tidemark.internal.cli.log.InspectionOutput.Range;
+import io.tidemark.internal.cli.log.InspectionOutput.Task;
+import io.tidemark.internal.cli.log.InspectionOutput.Total;
+import io.tidemark.internal.inspect.InspectedEntry;
+import io.tidemark.internal.inspect.InspectedSnapshot;
+import io.tidemark.internal.inspect.LogInspectionReport;
+import io.tidemark.internal.inspect.StorageInspection;
+import io.tidemark.internal.record.RecordBatch;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** One run of a log tool over directories; what is damaged in one does not end it. */
+final class LogInspectionRun {
+  private static final long MIB = 1 << 20;
+
+  private final Task task;
+  private final Range range;
+  private final List<String> ids;
+  private final InspectionOutput out;
+  private final ProgressBar progress;
+  private final Set<String> found = new HashSet<>();
+  private int logs;
+  private long entries;
+  private long bytes;
+  private long done;
+  private long all;
+  private int damages;
+  private int unsupported;
+
+  /**
+   * @param ids which persistence ids, empty for all
+   */
+  LogInspectionRun(
+      Task task, Range range, List<String> ids, InspectionOutput out, ProgressBar progress) {
+    this.task = task;
+    this.range = range;
+    this.ids = ids;
+    this.out = out;
+    this.progress = progress;
+  }
+
+  /** Whether a directory has the persistence id. */
+  boolean found(String id) {
+    return found.contains(id);
+  }
+
+  /** Returns whether all directories were read, and nothing is damaged. */
+  boolean over(List<Path> directories) throws IOException {
+    long start = System.nanoTime();
+    for (Path directory : new LinkedHashSet<>(directories)) {
+      try {
+        over(directory);
+      } catch (IOException e) {
+        damages++;
+        out.unreadable(directory.toString(), FailureFormatter.of(e));
+      }
+    }
+    progress.end();
+    if (task == Task.VERIFY) {
+      out.total(new Total(logs, entries, bytes, System.nanoTime() - start, damages, unsupported));
+    }
+    return damages == 0 && unsupported == 0;
+  }
+
+  private void over(Path directory) throws IOException {
+    Optional<String> refusal = StorageInspection.levelRefusal(directory);
+    if (refusal.isPresent()) {
+      unsupported++;
+      out.unsupported(directory.toString(), refusal.get());
+      return;
+    }
+    StorageInspection storage = StorageInspection.open(directory);
+    String use = storage.use();
+    if (!use.equals("closed")) {
+      progress.report(
+          directory
+              + (use.equals("in use")
+                  ? ": in use; what is written meanwhile may be missing"
+                  : ": was not closed by its last user; its next start may cut what is"
+                      + " unfinished"));
+    }
+    out.directory(directory.toString(), storage.identity(), use, PartitionNames.in(storage));
+    for (String folder : storage.namelessFolders()) {
+      damages++;
+      out.unreadable(folder, "the persistence id is not known: the file 'id' is missing or wrong");
+    }
+    for (Map.Entry<Path, Long> file : storage.damagedWriteAhead().entrySet()) {
+      damages++;
+      out.unreadable(
+          file.getKey().toString(),
+          "damaged at position " + file.getValue() + "; after a power loss no node starts with it");
+    }
+    List<String> selected =
+        storage.persistenceIds().stream().filter(id -> ids.isEmpty() || ids.contains(id)).toList();
+    if (task == Task.VERIFY) {
+      for (String id : selected) {
+        all += storage.bytes(id);
+      }
+    }
+    for (String id : selected) {
+      inspect(storage, id);
+    }
+  }
+
+  private void inspect(StorageInspection storage, String id) throws IOException {
+    found.add(id);
+    if (task == Task.DUMP) {
+      out.dump(id);
+    }
+    LogInspectionReport report = storage.inspect(id, listener());
+    logs++;
+    entries += report.entries();
+    bytes += report.bytes();
+    damages += report.damages().size();
+    out.report(report, task);
+  }
+
+  private StorageInspection.Listener listener() {
+    return new StorageInspection.Listener() {
+      @Override
+      public void snapshot(InspectedSnapshot snapshot) {
+        if (task == Task.DUMP && !range.byOffset()) {
+          out.snapshot(snapshot);
+        }
+      }
+
+      @Override
+      public void entry(InspectedEntry entry) {
+        if (task == Task.DUMP
+            && entry.sequenceNr() >= range.from()
+            && entry.sequenceNr() <= range.to()) {
+          List<RecordBatch> batches = entry.batches().stream().filter(range::touches).toList();
+          if (!range.byOffset() || !batches.isEmpty()) {
+            out.entry(entry, batches, range);
+          }
+        }
+      }
+
+      @Override
+      public void read(long more) {
+        done += more;
+        if (task == Task.VERIFY) {
+          // A segment that is looked at twice must not fill the bar beyond its end.
+          progress.show("MiB checked", Math.min(done, all) / MIB, all / MIB);
+        }
+      }
+    };
+  }
+}

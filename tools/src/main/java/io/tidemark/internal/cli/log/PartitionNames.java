@@ -1,0 +1,72 @@
+package io.tidemark.internal.cli.log;
+
+import io.tidemark.internal.inspect.StorageInspection;
+import io.tidemark.internal.metadata.MetadataRecordCodec;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
+import io.tidemark.internal.record.CorruptRecordException;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Readable names for the logs of a node. The files have the topics' ids only; the node's copy of
+ * the cluster's metadata has their names.
+ */
+final class PartitionNames {
+  private static final Pattern REPLICA = Pattern.compile("([0-9a-f-]{36})-([0-9]{1,9})@[0-9]+");
+  private static final String METADATA = "cluster metadata";
+
+  private final Map<UUID, String> topics = new HashMap<>();
+
+  /** Of a damaged log, the names before the damage: its own report says more. */
+  static PartitionNames in(StorageInspection storage) throws IOException {
+    PartitionNames names = new PartitionNames();
+    for (String id : storage.persistenceIds()) {
+      if (id.startsWith(PartitionId.METADATA + "@")) {
+        try {
+          storage.batches(id, names::read);
+        } catch (CorruptRecordException e) {
+          return names;
+        }
+      }
+    }
+    return names;
+  }
+
+  /** Damaged records and those of a later release give no names; the log's report says more. */
+  private void read(RecordBatch batch) {
+    if (batch.isControl()) {
+      return;
+    }
+    try {
+      for (Record record : batch.records()) {
+        byte[] bytes = new byte[record.value().remaining()];
+        record.value().duplicate().get(bytes);
+        if (MetadataRecordCodec.decode(bytes) instanceof TopicCreated topic) {
+          topics.put(topic.topicId(), topic.name());
+        }
+      }
+    } catch (CorruptRecordException | IllegalArgumentException e) {
+      return;
+    }
+  }
+
+  /** {@code orders-0}; empty for a log of another kind, or of a topic that is not known. */
+  Optional<String> of(String persistenceId) {
+    Matcher replica = REPLICA.matcher(persistenceId);
+    if (!replica.matches()) {
+      return Optional.empty();
+    }
+    UUID topic = UUID.fromString(replica.group(1));
+    return topic.equals(PartitionId.METADATA.topicId())
+        ? Optional.of(METADATA)
+        : Optional.ofNullable(topics.get(topic)).map(name -> name + "-" + replica.group(2));
+  }
+}

@@ -1,0 +1,66 @@
+package io.tidemark.internal.cli.quorum;
+
+import io.tidemark.internal.cli.console.VersionProvider;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.quorum.EpochLimits;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+
+/** Mends the part that a node's directory has in the controller quorum. */
+@Command(
+    name = "quorum",
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class,
+    description = "Repairs a node's part in the controller quorum while the node is stopped.",
+    subcommands = {QuorumCommand.Repair.class, QuorumRecoverCommand.class, QuorumForkCommand.class})
+public final class QuorumCommand implements Runnable {
+  @CommandLine.Spec private CommandSpec spec;
+
+  @Override
+  public void run() {
+    throw new ParameterException(spec.commandLine(), "repair, recover or fork is missing");
+  }
+
+  @Command(
+      name = "repair",
+      mixinStandardHelpOptions = true,
+      versionProvider = VersionProvider.class,
+      description = {
+        "Replaces a damaged quorum epoch in the storage directory of a stopped node.",
+        "",
+        "A damaged message can leave a node with an epoch that no election can have reached. The"
+            + " node then warns that its quorum epoch is damaged, and takes no part in the quorum."
+            + " This command gives it an epoch that the other voters accept, and in which it has"
+            + " not voted. Records, voters and topics stay as they are. A sound epoch is not"
+            + " changed.",
+        "",
+        "Repair each node that gives this warning. They need not be stopped at the same time."
+      })
+  static final class Repair implements Callable<Integer> {
+    @CommandLine.Mixin private StoppedNodeDirectory node;
+
+    @Override
+    public Integer call() throws Exception {
+      try (StoredQuorumLog log = node.openQuorumLog()) {
+        LogState state = log.state();
+        int before = state.vote().epoch();
+        if (EpochLimits.isDamaged(state)) {
+          int after = EpochLimits.repaired(state);
+          log.write(new LogEvent.VoteRecorded(new LogEvent.QuorumVote(after, -1, -1, null)));
+          System.out.println(
+              "%s: replaced the damaged quorum epoch %s by %s; the node can be started"
+                  .formatted(node.directory(), before, after));
+        } else {
+          System.out.println(
+              "%s: quorum epoch %s is sound; nothing was changed"
+                  .formatted(node.directory(), before));
+        }
+      }
+      return 0;
+    }
+  }
+}

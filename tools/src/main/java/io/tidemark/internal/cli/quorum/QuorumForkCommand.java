@@ -1,0 +1,179 @@
+package io.tidemark.internal.cli.quorum;
+
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.cluster.internal.replica.ReplicaSharding;
+import io.tidemark.internal.archive.ArchiveListing;
+import io.tidemark.internal.archive.CoveringObjects;
+import io.tidemark.internal.archive.ObjectRewrite;
+import io.tidemark.internal.archive.format.LogRange;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.archive.store.ObjectStore;
+import io.tidemark.internal.archive.store.ObjectStores;
+import io.tidemark.internal.cli.admin.BackupTaskClient;
+import io.tidemark.internal.cli.console.VersionProvider;
+import io.tidemark.internal.controller.recovery.ForcedQuorumRecovery;
+import io.tidemark.internal.inspect.StorageInspection;
+import io.tidemark.internal.journal.directory.StorageDirectory;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.actor.PartitionReplica;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+
+/**
+ * A {@link ForcedQuorumRecovery} under a new cluster ID. The copies may be of different times, so
+ * they cannot simply go on as a quorum.
+ */
+@CommandLine.Command(
+    name = "fork",
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class,
+    description = {
+      "Makes copies of storage directories a cluster of their own, with a new ID and its own folder in the store.",
+      "",
+      "Give it all copies on this machine. It prints the command for those on other machines."
+    })
+final class QuorumForkCommand implements Callable<Integer> {
+  /**
+   * @param tiered the logs whose first records are only in the store
+   */
+  private record CopiedDirectory(
+      StoppedNodeDirectory node,
+      UUID cluster,
+      LogState metadata,
+      Map<PartitionId, LogState> tiered) {}
+
+  @CommandLine.Spec private CommandLine.Model.CommandSpec spec;
+
+  @CommandLine.Parameters(
+      paramLabel = "DIR",
+      arity = "1..*",
+      description = "The copied directories.")
+  private List<Path> directories;
+
+  @CommandLine.Option(
+      names = "--into",
+      paramLabel = "ID",
+      description = "Adds them to the cluster that an earlier call has made.")
+  private UUID into;
+
+  @CommandLine.Option(
+      names = "--backup",
+      paramLabel = "URL",
+      description = "The store. Old records of tiered topics are copied to the new folder.")
+  private String backup;
+
+  @CommandLine.Option(
+      names = "--force",
+      description = "Changes the directories. This cannot be undone.")
+  private boolean force;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    List<CopiedDirectory> copies = new ArrayList<>();
+    for (Path directory : directories) {
+      CopiedDirectory copy = read(StoppedNodeDirectory.of(spec, directory));
+      copies.add(copy);
+      copy.node()
+          .check(
+              copy.cluster().equals(copies.get(0).cluster()),
+              "belongs to another cluster than " + directories.get(0));
+    }
+    if (!force) {
+      System.out.printf(
+          "Nothing was changed. With --force, %s leave cluster %s for good.%n",
+          directories, copies.get(0).cluster());
+      return 0;
+    }
+    UUID cluster = into == null ? UUID.randomUUID() : into;
+    copies.forEach(it -> copyObjects(it, cluster));
+    // The newest comes last, so that an interrupted command can be repeated.
+    copies.sort(
+        Comparator.<CopiedDirectory>comparingInt(it -> it.metadata().lastEpoch())
+            .thenComparingLong(it -> it.metadata().endOffset()));
+    // With --into, a node learns the generation at its first start.
+    long generation =
+        into == null ? ForcedQuorumRecovery.nextGeneration(0, Instant.now().toEpochMilli()) : 0;
+    for (int i = 0; i < copies.size(); i++) {
+      try (StoredQuorumLog log = copies.get(i).node().openQuorumLog()) {
+        MetadataImage image = log.image();
+        StorageDirectory directory = log.storage().directory();
+        // The others lose their votes with their IDs, and recognise the survivor by its ID.
+        boolean survives = into == null && i == copies.size() - 1;
+        directory.fork(survives ? directory.directoryId() : UUID.randomUUID(), cluster, generation);
+        if (survives) {
+          log.recover(ForcedQuorumRecovery.forked(image, cluster));
+        }
+      }
+    }
+    System.out.printf(
+        "%s now belong to cluster %s.%nFor each other copy, run: tidemark quorum fork --force --into %2$s DIR%nThen start all nodes, with their own addresses in tidemark.controller.voters.%nTimers, calls, jobs and outboxes wait until you run 'tidemark restore --finish' there.%n",
+        directories, cluster);
+    return 0;
+  }
+
+  private CopiedDirectory read(StoppedNodeDirectory node) throws IOException, InterruptedException {
+    try (StoredQuorumLog log = node.openQuorumLog()) {
+      MetadataImage image = log.image();
+      int id = log.storage().directory().identity().brokerId().orElseThrow();
+      node.check(image.brokers().containsKey(id), "its node has no metadata of a cluster yet");
+      node.check(!image.clusterId().equals(into), "already belongs to that cluster");
+      StorageInspection files = StorageInspection.open(node.directory());
+      Map<PartitionId, LogState> tiered = new HashMap<>();
+      for (PartitionId partition : ReplicaSharding.storedOn(id, files.persistenceIds())) {
+        files
+            .state(PartitionReplica.persistenceId(partition, id))
+            .filter(it -> it.hasRemotePart() && image.partition(partition) != null)
+            .ifPresent(it -> tiered.put(partition, it));
+      }
+      node.check(
+          tiered.isEmpty() || backup != null,
+          "some of its records are only in the store; give its URL with --backup");
+      return new CopiedDirectory(node, image.clusterId(), log.state(), tiered);
+    }
+  }
+
+  /** Not the later objects: the original has other records at those offsets. */
+  private void copyObjects(CopiedDirectory copy, UUID cluster) {
+    if (copy.tiered().isEmpty()) {
+      return;
+    }
+    try (ObjectStore store =
+        ObjectStores.open(BackupTaskClient.absolute(backup), ConfigFactory.load())) {
+
+      copy.tiered()
+          .forEach(
+              (id, log) -> {
+                var from = PartitionFolder.of(store, copy.cluster(), id.topicId(), id.partition());
+                var to = PartitionFolder.of(store, cluster, id.topicId(), id.partition());
+                Set<ObjectName> copied = Set.copyOf(to.list(0, Integer.MAX_VALUE));
+                ArchiveListing listing = ArchiveListing.list(from);
+                CoveringObjects cover = listing.cover(LogRange.of(log, log.localStartOffset()));
+                copy.node()
+                    .check(
+                        cover.isComplete(),
+                        "%s lacks some of its records; check the URL, or take a newer copy"
+                            .formatted(store.urlOf(from.path())));
+                // The marks say that the original's retention has deleted the first records since.
+                Stream.concat(
+                        listing.names().stream().filter(it -> it.bytes() == 0),
+                        cover.upTo(cover.end()).stream())
+                    .filter(it -> !copied.contains(it))
+                    .forEach(it -> ObjectRewrite.copy(it, from, to));
+              });
+    }
+  }
+}

@@ -1,0 +1,112 @@
+package io.tidemark.internal.cli.quorum;
+
+import io.tidemark.cluster.internal.replica.ReplicaSharding;
+import io.tidemark.internal.cli.console.VersionProvider;
+import io.tidemark.internal.controller.recovery.ForcedQuorumRecovery;
+import io.tidemark.internal.journal.directory.StorageDirectory;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+
+/** Runs a {@link ForcedQuorumRecovery} on the directory of a stopped node. */
+@CommandLine.Command(
+    name = "recover",
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class,
+    description = {
+      "Makes a stopped node the only voter, when most voters are lost for good.",
+      "",
+      "Without --force, it only shows what it would do, and what may be lost. Run it so on each"
+          + " node that is left. Then run it with --force on ONE node: that with the highest epoch,"
+          + " and then the highest offset.",
+      "",
+      "Afterwards, start all nodes. Empty nodes may replace the lost ones."
+    })
+final class QuorumRecoverCommand implements Callable<Integer> {
+  private static final int MAX_NAMES = 20;
+
+  @CommandLine.Mixin private StoppedNodeDirectory node;
+
+  @CommandLine.Option(
+      names = "--force",
+      description = "Changes the directory. This cannot be undone.")
+  private boolean force;
+
+  @Override
+  public Integer call() throws Exception {
+    try (StoredQuorumLog log = node.openQuorumLog()) {
+      LogState state = log.state();
+      MetadataImage image = log.image();
+      StorageDirectory directory = log.storage().directory();
+      int id = directory.identity().brokerId().orElseThrow();
+      RegisteredBroker self = image.brokers().get(id);
+      node.check(self != null, "its node has no metadata of a cluster yet; choose another node");
+
+      System.out.println(
+          "Node %s has the metadata up to epoch %s, offset %s. Its voters are %s."
+              .formatted(
+                  id,
+                  state.lastEpoch(),
+                  state.endOffset(),
+                  state.voters().stream().map(Voter::id).toList()));
+      describeRisks(id, image, log.storage().persistenceIds());
+      if (!force) {
+        System.out.println(
+            "Nothing was changed. With --force, node %s becomes the only voter.".formatted(id));
+        return 0;
+      }
+      long generation =
+          ForcedQuorumRecovery.nextGeneration(
+              directory.identity().generation(), Instant.now().toEpochMilli());
+      // First, because the new epochs must never appear in the old generation.
+      directory.recordGeneration(generation);
+      log.recover(image);
+      System.out.println(
+          "Node %s is the only voter of generation %s. Start it, and then all other nodes."
+              .formatted(id, generation));
+    }
+    return 0;
+  }
+
+  private static void describeRisks(int id, MetadataImage image, List<String> logs) {
+    System.out.println("Later changes of topics, ACLs and settings are lost, if there were any.");
+    System.out.println("Each partition continues with the longest log that its replicas report.");
+    List<String> whole = new ArrayList<>();
+    List<String> behind = new ArrayList<>();
+    List<String> elsewhere = new ArrayList<>();
+    image
+        .partitions()
+        .forEach(
+            (partition, state) -> {
+              boolean isComplete = state.isr().contains(id) || state.elr().contains(id);
+              List<String> incomplete = state.replicas().contains(id) ? behind : elsewhere;
+              (isComplete ? whole : incomplete)
+                  .add(image.nameOf(partition) + " on nodes " + state.replicas());
+            });
+    System.out.println(
+        "Partitions that were in sync here, as far as this node knows: " + whole.size());
+    list("Partitions that were not in sync here, and may lose their last records", behind);
+    list(
+        "Partitions without a replica here, which stay offline if their nodes are lost", elsewhere);
+    list(
+        "Logs of unknown topics, which stay on the disk",
+        ReplicaSharding.storedOn(id, logs).stream()
+            .filter(it -> !image.topicsById().containsKey(it.topicId()) && !image.isDeleted(it))
+            .map(image::nameOf)
+            .toList());
+  }
+
+  private static void list(String title, List<String> names) {
+    System.out.println(title + ": " + names.size());
+    names.stream().sorted().limit(MAX_NAMES).forEach(name -> System.out.println("  " + name));
+    if (names.size() > MAX_NAMES) {
+      System.out.println("  and %s more".formatted(names.size() - MAX_NAMES));
+    }
+  }
+}

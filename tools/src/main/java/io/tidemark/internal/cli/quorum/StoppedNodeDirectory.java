@@ -1,0 +1,47 @@
+package io.tidemark.internal.cli.quorum;
+
+import io.tidemark.internal.inspect.StorageInspection;
+import io.tidemark.internal.journal.directory.DirectoryIdentity;
+import java.io.IOException;
+import java.nio.file.Path;
+import picocli.CommandLine;
+
+/** The argument of the commands that change the directory of a stopped node. */
+final class StoppedNodeDirectory {
+  @CommandLine.Spec(CommandLine.Spec.Target.MIXEE)
+  private CommandLine.Model.CommandSpec spec;
+
+  @CommandLine.Parameters(
+      paramLabel = "DIR",
+      description = "The node's storage directory (tidemark.storage.directory).")
+  private Path directory;
+
+  /** For a command with several directories. */
+  static StoppedNodeDirectory of(CommandLine.Model.CommandSpec spec, Path directory) {
+    StoppedNodeDirectory node = new StoppedNodeDirectory();
+    node.spec = spec;
+    node.directory = directory;
+    return node;
+  }
+
+  Path directory() {
+    return directory;
+  }
+
+  StoredQuorumLog openQuorumLog() throws IOException {
+    check(StorageInspection.isStorage(directory), "not a storage directory of a node");
+    StorageInspection storage = StorageInspection.open(directory);
+    check(!storage.use().equals("in use"), "in use; stop its node first");
+    int broker = DirectoryIdentity.read(directory).brokerId().orElse(-1);
+    check(
+        storage.persistenceIds().contains(StoredQuorumLog.idOf(broker)),
+        "its node was never part of a quorum");
+    return new StoredQuorumLog(directory, broker);
+  }
+
+  void check(boolean holds, String message) {
+    if (!holds) {
+      throw new CommandLine.ParameterException(spec.commandLine(), directory + ": " + message);
+    }
+  }
+}

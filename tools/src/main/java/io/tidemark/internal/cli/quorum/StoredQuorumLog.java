@@ -1,0 +1,151 @@
+package io.tidemark.internal.cli.quorum;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.Terminated;
+import akka.actor.typed.javadsl.Behaviors;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.internal.controller.recovery.ForcedQuorumRecovery;
+import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.journal.directory.DirectoryIdentity;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.log.actor.PartitionLog;
+import io.tidemark.internal.log.read.BatchReader;
+import io.tidemark.internal.metadata.MetadataBatchCodec;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.MetadataSnapshotCodec;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.actor.PartitionReplica;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+
+/**
+ * The metadata log in the directory of a stopped node.
+ *
+ * <p>It opens the directory as the node would: with its lock, its recovery and its journal. So it
+ * cannot run beside the node, and it leaves what a node can read.
+ */
+public final class StoredQuorumLog implements AutoCloseable {
+  private static final int READ_BYTES = 1 << 20;
+
+  private final Path directory;
+  private final String id;
+  private final ActorSystem<PartitionLog.Notice> system;
+  private final CompletableFuture<LogState> failed = new CompletableFuture<>();
+  private volatile CompletableFuture<LogState> state = new CompletableFuture<>();
+  private volatile ActorRef<PartitionLog.Command> log;
+
+  StoredQuorumLog(Path directory, int broker) {
+    this.directory = directory;
+    this.id = idOf(broker);
+    Config own =
+        ConfigFactory.parseMap(
+            Map.of(
+                "tidemark.storage.directory",
+                directory.toString(),
+                "akka.actor.provider",
+                "local",
+                "akka.logger-startup-timeout",
+                "60 s"));
+    this.system = ActorSystem.create(behavior(), "quorum", own.withFallback(ConfigFactory.load()));
+  }
+
+  /** The persistence id of a broker's metadata log. */
+  public static String idOf(int broker) {
+    return PartitionReplica.persistenceId(PartitionId.METADATA, broker);
+  }
+
+  private Behavior<PartitionLog.Notice> behavior() {
+    return Behaviors.setup(
+        context -> {
+          log =
+              context.spawn(
+                  PartitionLog.create(
+                      id,
+                      "tidemark.journal.quorum",
+                      "tidemark.log-snapshot-store",
+                      context.getSelf()),
+                  "log");
+          context.watch(log);
+          return Behaviors.receive(PartitionLog.Notice.class)
+              .onMessage(PartitionLog.Recovered.class, it -> reached(it.state()))
+              .onMessage(PartitionLog.Persisted.class, it -> reached(it.state()))
+              .onSignal(
+                  Terminated.class,
+                  ended -> {
+                    failed.completeExceptionally(
+                        new IOException("the controller quorum's log cannot be read or written"));
+                    return Behaviors.same();
+                  })
+              .build();
+        });
+  }
+
+  private Behavior<PartitionLog.Notice> reached(LogState next) {
+    state.complete(next);
+    return Behaviors.same();
+  }
+
+  /** Waits until the log is recovered, and the last event is durable. */
+  LogState state() throws IOException, InterruptedException {
+    try {
+      return state.applyToEither(failed, it -> it).get();
+    } catch (ExecutionException e) {
+      throw new IOException(directory + ": " + e.getCause().getMessage(), e.getCause());
+    }
+  }
+
+  void write(LogEvent event) throws IOException, InterruptedException {
+    state();
+    state = new CompletableFuture<>();
+    log.tell(new PartitionLog.Persist(event));
+    state();
+  }
+
+  /** Makes this node the only voter. Its directory must have the new generation already. */
+  void recover(MetadataImage image) throws IOException, InterruptedException {
+    DirectoryIdentity own = storage().directory().identity();
+    int broker = own.brokerId().orElseThrow();
+    Voter survivor = new Voter(broker, own.directoryId(), image.brokers().get(broker).address());
+    write(new LogEvent.SnapshotInstalled(ForcedQuorumRecovery.snapshot(state(), image, survivor)));
+  }
+
+  /** The metadata of all records, committed or not. */
+  MetadataImage image() throws IOException, InterruptedException {
+    LogState now = state();
+    LogSnapshot snapshot = now.snapshot();
+    MetadataImage image =
+        snapshot.endOffset() == 0
+            ? MetadataImage.EMPTY
+            : MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset());
+    BatchReader reader = new BatchReader(storage().eventReader(), id);
+    while (image.nextOffset() < now.endOffset()) {
+      ByteBuffer batches = reader.read(now, image.nextOffset(), now.endOffset(), READ_BYTES);
+      if (!batches.hasRemaining()) {
+        throw new IOException(
+            "%s: the metadata log lacks offset %s".formatted(directory, image.nextOffset()));
+      }
+      image = MetadataBatchCodec.change(image, batches, now.endOffset()).after();
+    }
+    return image;
+  }
+
+  LocalStorage storage() {
+    return LocalStorage.get(system);
+  }
+
+  @Override
+  public void close() {
+    system.terminate();
+    system.getWhenTerminated().toCompletableFuture().join();
+  }
+}

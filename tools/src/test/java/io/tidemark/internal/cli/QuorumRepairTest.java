@@ -1,0 +1,70 @@
+package io.tidemark.internal.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.internal.cli.quorum.StoredQuorumLog;
+import io.tidemark.internal.journal.directory.StorageDirectory;
+import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
+import io.tidemark.internal.log.LogEvent.QuorumVote;
+import io.tidemark.internal.log.LogEvent.VoteRecorded;
+import io.tidemark.testkit.StoppedNodeLog;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.OptionalInt;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class QuorumRepairTest {
+  @TempDir private Path directory;
+  private String commandOutput;
+
+  @BeforeEach
+  void writeWithADamagedEpoch() throws Exception {
+    StorageDirectory.open(directory, OptionalInt.of(1)).close();
+    QuorumVote damaged = new QuorumVote(Integer.MAX_VALUE - 1, 2, -1, null);
+    StoppedNodeLog log = new StoppedNodeLog(directory);
+    log.change(StoredQuorumLog.idOf(1), empty -> new LeaderEpochStarted(7, 0));
+    log.change(StoredQuorumLog.idOf(1), state -> new VoteRecorded(damaged));
+  }
+
+  private int repair() {
+    PrintStream out = System.out;
+    PrintStream err = System.err;
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    PrintStream both = new PrintStream(output, true, StandardCharsets.UTF_8);
+    System.setOut(both);
+    System.setErr(both);
+    try {
+      return Main.execute("quorum", "repair", directory.toString());
+    } finally {
+      System.setOut(out);
+      System.setErr(err);
+      commandOutput = output.toString(StandardCharsets.UTF_8);
+    }
+  }
+
+  @Test
+  void a_damaged_epoch_is_replaced_once_and_a_sound_one_stays() {
+    assertEquals(0, repair(), commandOutput);
+    assertTrue(
+        commandOutput.contains("replaced the damaged quorum epoch 2147483646 by 1048583"),
+        commandOutput);
+
+    assertEquals(0, repair(), commandOutput);
+    assertTrue(
+        commandOutput.contains("quorum epoch 1048583 is sound; nothing was changed"),
+        commandOutput);
+  }
+
+  @Test
+  void nothing_is_repaired_while_a_node_uses_the_directory() throws Exception {
+    try (StorageDirectory node = StorageDirectory.open(directory, OptionalInt.of(1))) {
+      assertEquals(Main.USAGE, repair(), node + commandOutput);
+      assertTrue(commandOutput.contains("in use; stop its node first"), commandOutput);
+    }
+  }
+}
