@@ -55,11 +55,11 @@ class DispatchTest {
           new Exemption(
               "EntityStream JournalRecord",
               "they name no writer",
-              "EventsDeleted Part SnapshotPart SnapshotRange"),
+              "EventsDeleted LargeValuePart SnapshotPart SnapshotRange"),
           new Exemption(
               "TidemarkJournal JournalRecord",
               "they name no writer, and have no events",
-              "EventsDeleted Part SnapshotPart SnapshotRange"),
+              "EventsDeleted LargeValuePart SnapshotPart SnapshotRange"),
           new Exemption(
               "EventStore JournalRecord",
               "they have no events",
@@ -67,13 +67,13 @@ class DispatchTest {
           new Exemption(
               "ProjectionAndOutboxOffsets JournalRecord",
               "they have neither whole events nor offsets",
-              "EventsDeleted Part SnapshotPart SnapshotRange"),
+              "EventsDeleted LargeValuePart SnapshotPart SnapshotRange"),
           new Exemption(
               "EventReplay JournalRecord",
               "they neither give nor delete events",
-              "Part SnapshotPart SnapshotRange State"),
+              "LargeValuePart SnapshotPart SnapshotRange State"),
           new Exemption(
-              "LogEntry JournalRecord", "they have no tags", "EventsDeleted SnapshotRange"),
+              "ScannedRecord JournalRecord", "they have no tags", "EventsDeleted SnapshotRange"),
           new Exemption(
               "ControllerReplicaCore QuorumEffect",
               "QuorumMessageFilter sends the others",
@@ -112,7 +112,7 @@ class DispatchTest {
               "GroupRegistry GroupRequest",
               "refused: GroupCoordinator handles the others",
               "ClassicHeartbeat CommitInTransaction DeleteGroup DeleteOffsets DescribeGroup"
-                  + " JoinGroup OfPrincipal SyncGroup WriteMarker ConsumerHeartbeat PatternMatched"
+                  + " JoinGroup WithPrincipal SyncGroup WriteMarker ConsumerHeartbeat PatternMatched"
                   + " DescribeProducers RemoveMember ReserveMemberId"),
           new Exemption(
               "QuorumLeader ReplicaRequest",
@@ -204,7 +204,7 @@ class DispatchTest {
           new Exemption(
               "RequestGate GroupRequest",
               "the others name no topics",
-              "ClassicHeartbeat DeleteGroup DescribeGroup FetchOffsets Leave ListGroups OfPrincipal"
+              "ClassicHeartbeat DeleteGroup DescribeGroup FetchOffsets Leave ListGroups WithPrincipal"
                   + " DescribeProducers RemoveMember ReserveMemberId SyncGroup WriteMarker"),
           new Exemption(
               "StandbyLeader CoordinatorEffect",

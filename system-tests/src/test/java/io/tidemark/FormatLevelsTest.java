@@ -13,8 +13,8 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.Formats.Part;
 import io.tidemark.cluster.internal.journal.JournalCommand;
 import io.tidemark.cluster.internal.journal.JournalRecord;
-import io.tidemark.cluster.internal.journal.Scan;
 import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.ScanRequest;
 import io.tidemark.internal.coordinator.group.record.GroupRecord;
 import io.tidemark.internal.coordinator.transaction.TransactionRecord;
 import io.tidemark.internal.log.LogEvent;
@@ -92,7 +92,7 @@ class FormatLevelsTest {
           LogEvent.class,
           JournalCommand.class,
           JournalRecord.class,
-          Scan.class,
+          ScanRequest.class,
           ScanPage.class,
           NodeReport.class);
 

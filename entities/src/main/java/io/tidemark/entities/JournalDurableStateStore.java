@@ -15,11 +15,11 @@ import akka.persistence.query.typed.javadsl.DurableStateStoreBySliceQuery;
 import akka.persistence.state.javadsl.DurableStateUpdateStore;
 import akka.persistence.state.javadsl.GetObjectResult;
 import akka.stream.javadsl.Source;
+import io.tidemark.cluster.internal.journal.IndexKey;
 import io.tidemark.cluster.internal.journal.JournalRecord.State;
-import io.tidemark.cluster.internal.journal.LogEntry;
 import io.tidemark.cluster.internal.journal.ScanFilter;
+import io.tidemark.cluster.internal.journal.ScannedRecord;
 import io.tidemark.cluster.internal.journal.StreamId;
-import io.tidemark.cluster.internal.journal.Term;
 import io.tidemark.entities.internal.journal.DurableStateOperations;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.journal.PayloadSerialization;
@@ -89,14 +89,17 @@ final class JournalDurableStateStore
   private Source<DurableStateChange<Object>, NotUsed> byTag(
       String tag, Offset from, QueryMode reach) {
     return select(
-        ScanFilter.of(Term.tag(StreamId.Kind.STATE, tag)), from, reach, it -> it.tag().equals(tag));
+        ScanFilter.of(IndexKey.tag(StreamId.Kind.STATE, tag)),
+        from,
+        reach,
+        it -> it.tag().equals(tag));
   }
 
   @Override
   public Source<DurableStateChange<Object>, NotUsed> currentChangesBySlices(
       String entityType, int minSlice, int maxSlice, Offset offset) {
     return select(
-        ScanFilter.of(Term.type(StreamId.Kind.STATE, entityType)).inSlices(minSlice, maxSlice),
+        ScanFilter.of(IndexKey.type(StreamId.Kind.STATE, entityType)).inSlices(minSlice, maxSlice),
         offset,
         QueryMode.CURRENT,
         it -> true);
@@ -106,7 +109,7 @@ final class JournalDurableStateStore
   public Source<DurableStateChange<Object>, NotUsed> changesBySlices(
       String entityType, int minSlice, int maxSlice, Offset offset) {
     return select(
-        ScanFilter.of(Term.type(StreamId.Kind.STATE, entityType)).inSlices(minSlice, maxSlice),
+        ScanFilter.of(IndexKey.type(StreamId.Kind.STATE, entityType)).inSlices(minSlice, maxSlice),
         offset,
         QueryMode.LIVE,
         it -> true);
@@ -131,7 +134,7 @@ final class JournalDurableStateStore
   }
 
   private List<Function<Offset, DurableStateChange<Object>>> changeOf(
-      LogEntry entry, Optional<State> found) {
+      ScannedRecord entry, Optional<State> found) {
     if (found.isEmpty()) {
       return List.of();
     }

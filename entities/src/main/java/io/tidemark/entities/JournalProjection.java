@@ -11,7 +11,7 @@ import akka.persistence.query.typed.EventEnvelope;
 import akka.stream.javadsl.Source;
 import io.tidemark.cluster.internal.journal.JournalRecord.State;
 import io.tidemark.cluster.internal.journal.JournalTopic;
-import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.SerializedPayload;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.JournalException;
@@ -176,8 +176,8 @@ public final class JournalProjection {
   /** The revision fences an instance on another node. */
   private CompletionStage<Saved> save(long revision, JournalOffset offset) {
     JournalOffsetSerializer codec = new JournalOffsetSerializer();
-    Payload bytes =
-        new Payload(
+    SerializedPayload bytes =
+        new SerializedPayload(
             codec.identifier(), codec.manifest(offset), ByteBuffer.wrap(codec.toBinary(offset)));
     long now = System.currentTimeMillis();
     return stores

@@ -21,11 +21,11 @@ import akka.persistence.query.typed.javadsl.EventsBySliceQuery;
 import akka.persistence.query.typed.javadsl.LoadEventQuery;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
+import io.tidemark.cluster.internal.journal.IndexKey;
 import io.tidemark.cluster.internal.journal.JournalRecord;
 import io.tidemark.cluster.internal.journal.ScanFilter;
 import io.tidemark.cluster.internal.journal.StoredEvent;
 import io.tidemark.cluster.internal.journal.StreamId;
-import io.tidemark.cluster.internal.journal.Term;
 import io.tidemark.entities.internal.journal.EventEnvelopeFactory;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.query.FromSnapshotsQuery;
@@ -136,7 +136,7 @@ public final class JournalQueries
 
   private Source<EventEnvelope, NotUsed> byTag(String tag, Offset offset, QueryMode reach) {
     return select(
-            ScanFilter.of(Term.tag(StreamId.Kind.EVENTS, tag)),
+            ScanFilter.of(IndexKey.tag(StreamId.Kind.EVENTS, tag)),
             offset,
             reach,
             it -> it.tags().contains(tag))
@@ -147,7 +147,7 @@ public final class JournalQueries
   public <E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> currentEventsBySlices(
       String entityType, int minSlice, int maxSlice, Offset offset) {
     return select(
-        ScanFilter.of(Term.type(StreamId.Kind.EVENTS, entityType)).inSlices(minSlice, maxSlice),
+        ScanFilter.of(IndexKey.type(StreamId.Kind.EVENTS, entityType)).inSlices(minSlice, maxSlice),
         offset,
         QueryMode.CURRENT,
         it -> true);
@@ -157,7 +157,7 @@ public final class JournalQueries
   public <E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> eventsBySlices(
       String entityType, int minSlice, int maxSlice, Offset offset) {
     return select(
-        ScanFilter.of(Term.type(StreamId.Kind.EVENTS, entityType)).inSlices(minSlice, maxSlice),
+        ScanFilter.of(IndexKey.type(StreamId.Kind.EVENTS, entityType)).inSlices(minSlice, maxSlice),
         offset,
         QueryMode.LIVE,
         it -> true);
@@ -237,8 +237,8 @@ public final class JournalQueries
 
   private static ScanFilter withSnapshots(String entityType) {
     return ScanFilter.of(
-        Term.type(StreamId.Kind.EVENTS, entityType),
-        Term.type(StreamId.Kind.SNAPSHOTS, entityType));
+        IndexKey.type(StreamId.Kind.EVENTS, entityType),
+        IndexKey.type(StreamId.Kind.SNAPSHOTS, entityType));
   }
 
   private <S, E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> fromSnapshot(

@@ -17,7 +17,7 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.Transactional;
 import io.tidemark.client.internal.FailureCauses;
-import io.tidemark.cluster.internal.journal.JournalCommand.Hold;
+import io.tidemark.cluster.internal.journal.JournalCommand.SetCompactionLimit;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
@@ -219,7 +219,9 @@ public final class Outbox {
     return ApplicationDispatcher.pool(log.system())
         .deliver(
             deleteGroup(log, REMOVE_ATTEMPTS)
-                .thenCompose(deleted -> new CompactionLimitUpdater(log).holdAll(Hold.RELEASE)));
+                .thenCompose(
+                    deleted ->
+                        new CompactionLimitUpdater(log).holdAll(SetCompactionLimit.RELEASE)));
   }
 
   private static CompletionStage<Done> deleteGroup(OutboxLog log, int attempts) {

@@ -8,7 +8,7 @@ import akka.stream.javadsl.Source;
 import io.tidemark.cluster.internal.journal.JournalRecord;
 import io.tidemark.cluster.internal.journal.JournalReplicaStatus;
 import io.tidemark.cluster.internal.journal.JournalTopic;
-import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.SerializedPayload;
 import io.tidemark.cluster.internal.journal.StoredEvent;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.cluster.internal.journal.store.EventStore;
@@ -31,7 +31,8 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class JournalRestartTest {
   private static final int ENTITIES = Integer.getInteger("tidemark.journal.entities", 20_000);
-  private static final Payload EVENT = new Payload(4, "", ByteBuffer.allocate(100));
+  private static final SerializedPayload EVENT =
+      new SerializedPayload(4, "", ByteBuffer.allocate(100));
 
   private static CompletionStage<Void> write(EventStore store, int entity) {
     var event = new StoredEvent(1, 0, "writer", "", List.of(), EVENT, Optional.empty());
@@ -56,7 +57,7 @@ class JournalRestartTest {
           .toCompletableFuture()
           .join();
       // Its size alone makes its partition write a checkpoint.
-      Payload large = new Payload(4, "", ByteBuffer.allocate(17 << 20));
+      SerializedPayload large = new SerializedPayload(4, "", ByteBuffer.allocate(17 << 20));
       result(
           new SnapshotStore(before.journal())
               .save("E|1", new SnapshotStore.Snapshot(1, 0, large, Optional.empty())));

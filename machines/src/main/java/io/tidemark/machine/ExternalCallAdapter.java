@@ -6,7 +6,7 @@ import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
 import io.tidemark.machine.internal.core.model.MachineLogic.CallLimit;
 import io.tidemark.machine.internal.core.model.MachineLogic.ExternalCallAction;
 import io.tidemark.machine.internal.core.model.Payload;
-import io.tidemark.machine.internal.core.model.Result;
+import io.tidemark.machine.internal.core.model.ResultCommand;
 import java.lang.ref.WeakReference;
 import java.util.HashMap;
 import java.util.List;
@@ -66,7 +66,7 @@ final class ExternalCallAdapter {
     return requests.decode(request);
   }
 
-  RequestWithReply decode(Result result) {
+  RequestWithReply decode(ResultCommand result) {
     Object call = decode(result.request());
     return new RequestWithReply(call, repliesTo(call).decode(result.reply()));
   }

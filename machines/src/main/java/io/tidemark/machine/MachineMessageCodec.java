@@ -4,7 +4,7 @@ import io.tidemark.machine.internal.CodecContext;
 import io.tidemark.machine.internal.MachineTypeLogic;
 import io.tidemark.machine.internal.MachineTypeLogic.RequestWithReply;
 import io.tidemark.machine.internal.core.model.MachineLogic.Message;
-import io.tidemark.machine.internal.core.model.Result;
+import io.tidemark.machine.internal.core.model.ResultCommand;
 import io.tidemark.machine.internal.core.model.UnreadablePayloadException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,7 +32,7 @@ final class MachineMessageCodec {
     return new Message(type.name(), send.id(), to.encodeCall(send.command()), wantsResult);
   }
 
-  RequestWithReply decode(Result result) {
+  RequestWithReply decode(ResultCommand result) {
     MachineTypeLogic<?> from =
         codec.started().getOrDefault(result.source(), unstarted.get(result.source()));
     if (from == null) {

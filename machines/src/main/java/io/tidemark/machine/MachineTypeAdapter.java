@@ -9,7 +9,7 @@ import io.tidemark.machine.internal.codec.schema.StructuralEquality;
 import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
 import io.tidemark.machine.internal.core.model.MachineSettings;
 import io.tidemark.machine.internal.core.model.Payload;
-import io.tidemark.machine.internal.core.model.Result;
+import io.tidemark.machine.internal.core.model.ResultCommand;
 import io.tidemark.machine.internal.reflect.StateFingerprint;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -118,13 +118,15 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
 
   @Override
   public Object decodeCall(Payload call) {
-    return Result.isOne(call) ? decode(Result.of(call)) : calls.decode(call);
+    return ResultCommand.isOne(call) ? decode(ResultCommand.of(call)) : calls.decode(call);
   }
 
   /** Code without the handler cannot read the result, so a replica that has it may lead. */
-  private RequestWithReply decode(Result result) {
+  private RequestWithReply decode(ResultCommand result) {
     RequestWithReply it =
-        result.source().equals(Result.OUTSIDE) ? outside.decode(result) : messages.decode(result);
+        result.source().equals(ResultCommand.OUTSIDE)
+            ? outside.decode(result)
+            : messages.decode(result);
     find(handlers.results(), "Result", it.request());
     return it;
   }

@@ -14,7 +14,7 @@ import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.internal.protocol.metadata.Retention;
+import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.machine.internal.CodecContext;
 import io.tidemark.machine.internal.ExternalCallExecutor;
 import io.tidemark.machine.internal.MachineTypeLogic;
@@ -178,7 +178,7 @@ public final class Machines implements Extension {
                 String.valueOf(TOMBSTONE_RETENTION.toMillis()),
                 TopicConfig.MAX_COMPACTION_LAG,
                 String.valueOf(ERASED_WITHIN.toMillis())),
-            new Retention(
+            new DeclaredRetention(
                 logic.settings().version(),
                 type.storage().eventRetention().toMillis(),
                 logic.settings().idempotencyMs()));

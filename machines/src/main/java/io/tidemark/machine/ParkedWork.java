@@ -5,7 +5,7 @@ import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
 import io.tidemark.machine.internal.RuntimeRequestSender;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineCall.Operation;
-import io.tidemark.machine.internal.core.model.Parked;
+import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machine.internal.core.model.Payload;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,12 +46,12 @@ public final class ParkedWork {
         .thenApply(
             lists ->
                 lists.stream()
-                    .flatMap(it -> Parked.decode(it).stream())
+                    .flatMap(it -> ParkedWorkEntry.decode(it).stream())
                     .map(ParkedWork::timerOf)
                     .toList());
   }
 
-  private static ParkedWorkItem timerOf(Parked it) {
+  private static ParkedWorkItem timerOf(ParkedWorkEntry it) {
     return new ParkedWorkItem(it.id(), it.key(), it.command(), it.attempts(), it.reason());
   }
 

@@ -8,7 +8,7 @@ import io.tidemark.machine.internal.CodecContext;
 import io.tidemark.machine.internal.MachineTypeAccess;
 import io.tidemark.machine.internal.MachineTypeLogic;
 import io.tidemark.machine.internal.core.model.Payload;
-import io.tidemark.machine.internal.core.model.Result;
+import io.tidemark.machine.internal.core.model.ResultCommand;
 import org.junit.jupiter.api.Test;
 
 class ResultsTest {
@@ -26,7 +26,8 @@ class ResultsTest {
     CodecContext node = new CodecContext(getClass().getClassLoader());
     MachineTypeLogic<String> order = MachineTypeAccess.logicOf(ORDER, node);
     Payload stored =
-        new Result(0, "wallet", payload("Debit", "{\"amount\":5}"), payload("", "7")).toCommand();
+        new ResultCommand(0, "wallet", payload("Debit", "{\"amount\":5}"), payload("", "7"))
+            .toCommand();
     assertUnreadable(() -> order.decodeCall(stored), "'wallet'", "Machines.init");
 
     MachineTypeAccess.logicOf(WALLET, node);

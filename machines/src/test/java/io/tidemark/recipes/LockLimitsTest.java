@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import io.tidemark.internal.memory.CapacityLimit;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
-import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.machine.internal.CodecContext;
@@ -39,7 +39,7 @@ class LockLimitsTest {
             new Class<?>[] {type},
             (proxy, method, args) ->
                 switch (method.getName()) {
-                  case "hosting" -> Hosting.NONE;
+                  case "hosting" -> StateMachineHosts.NONE;
                   case "version" -> 1;
                   case "peers" -> List.of();
                   case "memory" -> memory.open((MemoryCategory) args[0], "locks");

@@ -23,7 +23,7 @@ import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FailoverHistory;
 import io.tidemark.cluster.internal.FreePorts;
-import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.SerializedPayload;
 import io.tidemark.cluster.internal.journal.StoredEvent;
 import io.tidemark.cluster.internal.journal.store.EventStore;
 import io.tidemark.cluster.internal.node.Node;
@@ -252,7 +252,7 @@ class DashboardApiTest {
     MeterRegistry registry = new SimpleMeterRegistry();
     new TidemarkMetrics(node).bindTo(registry);
     EventStore store = new EventStore(Node.of(node.system()).journal());
-    Payload paid = new Payload(1, "Paid", UTF_8.encode("{}"));
+    SerializedPayload paid = new SerializedPayload(1, "Paid", UTF_8.encode("{}"));
     List<StoredEvent> events =
         LongStream.rangeClosed(1, 150)
             .mapToObj(it -> new StoredEvent(it, it, "", "", List.of(), paid, Optional.empty()))

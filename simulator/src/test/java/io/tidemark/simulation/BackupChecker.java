@@ -8,7 +8,7 @@ import io.tidemark.internal.archive.MemoryStore;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.catalog.BackupCatalog;
 import io.tidemark.internal.catalog.BackupCatalogProvider;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
@@ -58,7 +58,7 @@ public final class BackupChecker implements Workload {
   private String movedTo = "";
   private final Map<Long, List<Moment>> byTime = new HashMap<>();
   private final Map<Backup, Moment> written = new HashMap<>();
-  private final Map<Backup, Cut> cuts = new HashMap<>();
+  private final Map<Backup, BackupManifest> cuts = new HashMap<>();
   private long lastInstant = -1;
 
   /** When all clocks that date the backups jump a week ahead, in ms. */
@@ -184,7 +184,7 @@ public final class BackupChecker implements Workload {
     List<Backup> kept = kept();
     for (Backup backup : kept) {
       if (!written.containsKey(backup)) {
-        Cut cut = catalog(false).read(backup);
+        BackupManifest cut = catalog(false).read(backup);
         // A cut without partitions asks no leader.
         List<Moment> moments =
             cut.partitions().isEmpty()
@@ -238,7 +238,7 @@ public final class BackupChecker implements Workload {
                     .forEach((id, part) -> sim.archive.mayDeleteBelow(id, part.range().start())));
   }
 
-  private static boolean isStateAt(Moment moment, Cut cut) {
+  private static boolean isStateAt(Moment moment, BackupManifest cut) {
     return cut.partitions().keySet().equals(moment.ends().keySet())
         && moment.ends().keySet().stream()
             .filter(id -> !cut.older().containsKey(id))

@@ -12,8 +12,8 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateContext;
-import io.tidemark.internal.stream.IndexCheckpoint;
 import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.stream.StreamIndexCheckpoint;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.SeededRandom;
 import java.io.ByteArrayInputStream;
@@ -89,7 +89,7 @@ public final class JournalChecker implements Workload {
             0));
   }
 
-  private void store(SimulatedLog log, IndexCheckpoint checkpoint) {
+  private void store(SimulatedLog log, StreamIndexCheckpoint checkpoint) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try {
       checkpoint.write(out);
@@ -101,13 +101,13 @@ public final class JournalChecker implements Workload {
     }
   }
 
-  private IndexCheckpoint restore(byte[] bytes) {
+  private StreamIndexCheckpoint restore(byte[] bytes) {
     if (bytes == null) {
       return null;
     }
     try {
-      IndexCheckpoint checkpoint =
-          IndexCheckpoint.read(new ByteArrayInputStream(bytes), bytes.length);
+      StreamIndexCheckpoint checkpoint =
+          StreamIndexCheckpoint.read(new ByteArrayInputStream(bytes), bytes.length);
       sim.coverage.count("checkpoint-read");
       return checkpoint;
     } catch (IOException damaged) {

@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidemark.cluster.internal.journal.JournalRecord;
 import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotPart;
 import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotRange;
-import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.SerializedPayload;
 import io.tidemark.cluster.internal.journal.StoredEvent;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.internal.record.Record;
@@ -118,11 +118,11 @@ public final class JournalHistory {
   /** Returns the new highest number. */
   private long apply(StreamId id, Record record, long highest, SortedMap<Long, String> items) {
     JournalRecord value = JournalRecord.decode(record.value());
-    if (value instanceof JournalRecord.Large large) {
+    if (value instanceof JournalRecord.LargeValueCommit large) {
       String all = String.join("", parts.get(id.key()).tailMap(large.firstPart()).values());
       value = JournalRecord.decode(ISO_8859_1.encode(all));
     }
-    if (value instanceof JournalRecord.Part part) {
+    if (value instanceof JournalRecord.LargeValuePart part) {
       parts
           .computeIfAbsent(id.key(), key -> new TreeMap<>())
           .put(record.offset(), ISO_8859_1.decode(part.bytes()).toString());
@@ -175,7 +175,7 @@ public final class JournalHistory {
     items.put(number, text);
   }
 
-  static String textOf(Payload payload) {
+  static String textOf(SerializedPayload payload) {
     return UTF_8.decode(payload.bytes().duplicate()).toString().strip();
   }
 

@@ -2,13 +2,13 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
+import io.tidemark.cluster.internal.journal.IndexKey;
 import io.tidemark.cluster.internal.journal.JournalCommand;
 import io.tidemark.cluster.internal.journal.LogPosition;
-import io.tidemark.cluster.internal.journal.Scan;
 import io.tidemark.cluster.internal.journal.ScanFilter;
 import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.ScanRequest;
 import io.tidemark.cluster.internal.journal.StreamId;
-import io.tidemark.cluster.internal.journal.Term;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.SeededRandom;
@@ -50,7 +50,7 @@ public final class JournalTailReader {
   }
 
   public CompletableFuture<?> hold() {
-    return port.run(0, new JournalCommand.Hold("outbox", position.offset()))
+    return port.run(0, new JournalCommand.SetCompactionLimit("outbox", position.offset()))
         .thenRun(() -> heldSince = heldSince < 0 ? history().end() : heldSince)
         .toCompletableFuture();
   }
@@ -63,9 +63,9 @@ public final class JournalTailReader {
   public void read() {
     if (!reads && !hasReadAll()) {
       reads = true;
-      Scan scan =
-          new Scan(
-              ScanFilter.of(Term.all(StreamId.Kind.EVENTS)), position, Long.MAX_VALUE, 1 << 20);
+      ScanRequest scan =
+          new ScanRequest(
+              ScanFilter.of(IndexKey.all(StreamId.Kind.EVENTS)), position, Long.MAX_VALUE, 1 << 20);
       port.scan(SessionRequest.Kind.READ, 0, scan)
           .whenComplete(
               (page, failure) -> {

@@ -29,7 +29,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
-import io.tidemark.internal.protocol.metadata.StoreWriter;
+import io.tidemark.internal.protocol.metadata.StoreOwnership;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
@@ -256,7 +256,7 @@ public class MutationPoints {
     return monotonicMs;
   }
 
-  public long storeProcess(long own, StoreWriter writer) {
+  public long storeProcess(long own, StoreOwnership writer) {
     return own;
   }
 

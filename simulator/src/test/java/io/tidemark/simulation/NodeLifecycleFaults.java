@@ -6,7 +6,7 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.internal.controller.placement.ReassignmentPlanner;
 import io.tidemark.internal.controller.recovery.ForcedQuorumRecovery;
 import io.tidemark.internal.log.LogEvent;
-import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.log.Voter;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -249,7 +249,7 @@ public final class NodeLifecycleFaults implements Workload {
     image = imageOf(log);
     Voter voter =
         new Voter(survivor.id, survivor.directory(), image.brokers().get(survivor.id).address());
-    LogSnapshot snapshot = ForcedQuorumRecovery.snapshot(log.state(), image, voter);
+    QuorumLogSnapshot snapshot = ForcedQuorumRecovery.snapshot(log.state(), image, voter);
     MetadataImage recovered = MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset());
     for (PartitionId id : image.partitions().keySet()) {
       PartitionState state = sim.rules.afterRecovery(image.partition(id), recovered.partition(id));
@@ -260,7 +260,8 @@ public final class NodeLifecycleFaults implements Workload {
     survivor.generation = ForcedQuorumRecovery.nextGeneration(survivor.generation, sim.now / MS);
     log.begin(
         new LogEvent.SnapshotInstalled(
-            new LogSnapshot(snapshot.endOffset(), snapshot.epoch(), snapshot.voters(), content)));
+            new QuorumLogSnapshot(
+                snapshot.endOffset(), snapshot.epoch(), snapshot.voters(), content)));
     log.complete();
     log.flush();
     sim.invariants.recovered(log, MetadataSnapshotCodec.load(content, snapshot.endOffset()));
@@ -268,7 +269,7 @@ public final class NodeLifecycleFaults implements Workload {
   }
 
   private MetadataImage imageOf(SimulatedLog log) {
-    LogSnapshot snapshot = log.state().snapshot();
+    QuorumLogSnapshot snapshot = log.state().snapshot();
     MetadataImage image =
         snapshot.endOffset() == 0
             ? MetadataImage.EMPTY

@@ -2,7 +2,7 @@ package io.tidemark.simulation;
 
 import io.tidemark.internal.log.LogEvent.LogTruncated;
 import io.tidemark.internal.log.LogEvent.VotersRecorded;
-import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.log.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.quorum.model.QuorumEffect;
@@ -160,7 +160,7 @@ final class QuorumChecker {
     sets.add(next);
   }
 
-  private void isCommitted(SimulatedQuorumMember member, LogSnapshot snapshot) {
+  private void isCommitted(SimulatedQuorumMember member, QuorumLogSnapshot snapshot) {
     long end = snapshot.endOffset();
     if (end < member.seenHighWatermark || end > oracle.end()) {
       throw violation(member, "loads a %s, committed is %s".formatted(snapshot, oracle.end()));

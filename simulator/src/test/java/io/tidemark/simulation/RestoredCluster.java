@@ -7,7 +7,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.ArchiveListing;
 import io.tidemark.internal.archive.CoveringObjects;
 import io.tidemark.internal.archive.format.PartitionFolder;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.coordinator.transaction.TransactionRecord;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
@@ -32,7 +32,7 @@ import java.util.TreeMap;
  * Invariant 27. Another cluster, with faults of its own, restores a backup of a simulation. Its
  * invariants begin with what was committed at that instant. Then its clients go on.
  */
-public record RestoredCluster(Simulation source, Cut cut, BackupChecker.Moment moment) {
+public record RestoredCluster(Simulation source, BackupManifest cut, BackupChecker.Moment moment) {
 
   /** Any kept backup that has the clients' topics; null for none. */
   static RestoredCluster of(Simulation source) {
@@ -45,7 +45,7 @@ public record RestoredCluster(Simulation source, Cut cut, BackupChecker.Moment m
   }
 
   public static RestoredCluster of(Simulation source, Backup backup) {
-    Cut cut = source.backups.catalog(false).read(backup);
+    BackupManifest cut = source.backups.catalog(false).read(backup);
     // The oracles know only states that the cluster has had.
     return cut.older().isEmpty()
             && source.shape.topics().stream()

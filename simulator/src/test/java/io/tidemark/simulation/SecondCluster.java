@@ -7,7 +7,7 @@ import io.tidemark.internal.catalog.FencingTokenFolder;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.NodeIdentity;
-import io.tidemark.internal.protocol.metadata.StoreWriter;
+import io.tidemark.internal.protocol.metadata.StoreOwnership;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.simulation.engine.CoverageCounters;
 import io.tidemark.simulation.engine.InvariantViolation;
@@ -55,7 +55,7 @@ public final class SecondCluster {
 
   private String changed;
 
-  private StoreWriter.Mark mark;
+  private StoreOwnership.FencingToken mark;
   private long markedAt;
 
   SecondCluster(Simulation sim, Simulation.Setup setup, boolean isWanted) {
@@ -171,7 +171,7 @@ public final class SecondCluster {
     second.clients.after(300 * MS, "a tester deletes records", () -> deleteRecords(second));
   }
 
-  private StoreWriter.Mark topMark() {
+  private StoreOwnership.FencingToken topMark() {
     return new FencingTokenFolder(sim.archive.store, sim.invariants.image().clusterId())
         .list()
         .top();

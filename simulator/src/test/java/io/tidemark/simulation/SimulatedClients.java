@@ -11,8 +11,8 @@ import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateInternalTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
-import io.tidemark.internal.protocol.metadata.Hosting;
-import io.tidemark.internal.protocol.metadata.Retention;
+import io.tidemark.internal.protocol.metadata.DeclaredRetention;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
@@ -98,7 +98,7 @@ public final class SimulatedClients {
   private void declare(CreateTopic topic) {
     MetadataImage image = sim.invariants.image();
     image.brokers().values().stream()
-        .map(it -> new Hosting.Host(it.id(), it.incarnation(), Retention.NONE))
+        .map(it -> new StateMachineHosts.Host(it.id(), it.incarnation(), DeclaredRetention.NONE))
         .filter(it -> !image.hostsOf(topic.name()).contains(it))
         .forEach(it -> askController(new ControllerRequest.HostState(topic, it), response -> {}));
     after(300 * MS, "are all hosts known?", () -> declare(topic));

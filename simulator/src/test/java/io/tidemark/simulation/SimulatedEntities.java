@@ -7,7 +7,7 @@ import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.cluster.internal.journal.JournalPartitions;
 import io.tidemark.cluster.internal.journal.JournalRecord;
 import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotRange;
-import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.SerializedPayload;
 import io.tidemark.cluster.internal.journal.StoredEvent;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.cluster.internal.journal.StreamId.Kind;
@@ -116,8 +116,8 @@ public final class SimulatedEntities {
     return "<" + name + ++texts + ">";
   }
 
-  private static Payload payload(String text) {
-    return new Payload(1, "", UTF_8.encode(text));
+  private static SerializedPayload payload(String text) {
+    return new SerializedPayload(1, "", UTF_8.encode(text));
   }
 
   private EntityIncarnation actor(String id) {

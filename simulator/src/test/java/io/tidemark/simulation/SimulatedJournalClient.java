@@ -8,8 +8,8 @@ import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.cluster.internal.journal.JournalCommand;
 import io.tidemark.cluster.internal.journal.JournalPartitions;
 import io.tidemark.cluster.internal.journal.JournalTopic;
-import io.tidemark.cluster.internal.journal.Scan;
 import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.ScanRequest;
 import io.tidemark.cluster.internal.journal.store.CommandDeadlines;
 import io.tidemark.cluster.internal.journal.store.StreamReadCore;
 import io.tidemark.common.ErrorCode;
@@ -98,7 +98,7 @@ public final class SimulatedJournalClient
   }
 
   @Override
-  public CompletionStage<ScanPage> scan(Kind kind, int partition, Scan scan) {
+  public CompletionStage<ScanPage> scan(Kind kind, int partition, ScanRequest scan) {
     return call(kind, partition, scan.encode(), kind == Kind.WATCH ? scan.from().offset() : 0)
         .thenApply(ScanPage::decode);
   }

@@ -6,8 +6,8 @@ import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ClientMessageCodec;
+import io.tidemark.internal.wire.DataMessageCodec;
 import io.tidemark.internal.wire.ReplicaMessage;
-import io.tidemark.internal.wire.WireMessages;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 record ClientPortRequests(FieldValues values, Class<?> leaf, ByteBuffer batches) {
   /** The records that implement a sealed type, or the record itself. */
   static List<Class<?>> leavesOf(Class<?> type) {
-    if (type == GroupRequest.OfPrincipal.class) {
+    if (type == GroupRequest.WithPrincipal.class) {
       // It has no name on the wire.
       return List.of();
     }
@@ -46,9 +46,9 @@ record ClientPortRequests(FieldValues values, Class<?> leaf, ByteBuffer batches)
       return call(ClientMessageCodec.kindOf(message).code(), ClientMessageCodec.write(message));
     }
     var ask = new ReplicaMessage.Ask(1, (ReplicaRequest<?>) request, null);
-    ByteBuffer body = ByteBuffer.allocate(100_000 + WireMessages.tailOf(ask).remaining());
-    WireMessages.writeHead(ask, body, ClientMessageCodec.NO_REFS);
-    return call(WireMessages.kindOf(ask), body.put(WireMessages.tailOf(ask)).flip());
+    ByteBuffer body = ByteBuffer.allocate(100_000 + DataMessageCodec.tailOf(ask).remaining());
+    DataMessageCodec.writeHead(ask, body, ClientMessageCodec.NO_REFS);
+    return call(DataMessageCodec.kindOf(ask), body.put(DataMessageCodec.tailOf(ask)).flip());
   }
 
   static byte[] call(int kind, ByteBuffer body) {

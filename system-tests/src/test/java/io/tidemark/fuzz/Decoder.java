@@ -12,7 +12,7 @@ import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.record.RecordReader;
 import io.tidemark.internal.record.RecordTooLargeException;
 import io.tidemark.internal.wire.ClientMessageCodec;
-import io.tidemark.internal.wire.WireMessages;
+import io.tidemark.internal.wire.DataMessageCodec;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.BufferUnderflowException;
@@ -106,7 +106,7 @@ public enum Decoder {
   private static void dataMessage(byte[] bytes) {
     ByteBuffer in = ByteBuffer.wrap(bytes);
     try {
-      WireMessages.read(in.get(), in, ClientMessageCodec.NO_REFS);
+      DataMessageCodec.read(in.get(), in, ClientMessageCodec.NO_REFS);
     } catch (BufferUnderflowException e) {
       throw new IllegalArgumentException("the message ends too early", e);
     }

@@ -25,10 +25,10 @@ import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ClockReading;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.group.GroupRequest;
-import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
-import io.tidemark.internal.protocol.metadata.Retention;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.protocol.replica.CoordinatorRequest;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
@@ -118,7 +118,7 @@ class RandomDecisionsTest {
       ask(
           new ControllerRequest.HostState(
               new ControllerRequest.CreateTopic(newId(), name, 2, brokers, Map.of()),
-              new Hosting.Host(1, new UUID(1, 1), Retention.NONE)));
+              new StateMachineHosts.Host(1, new UUID(1, 1), DeclaredRetention.NONE)));
     }
     ask(new ControllerRequest.CreateTopic(newId(), "plain", 4, brokers, Map.of()));
     assertEquals(5, image.topicsByName().size());

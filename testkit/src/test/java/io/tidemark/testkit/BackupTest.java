@@ -14,7 +14,7 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.RestoreOptions;
 import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.client.TopicPartition;
-import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.SerializedPayload;
 import io.tidemark.cluster.internal.journal.StoredEvent;
 import io.tidemark.cluster.internal.journal.store.EventStore;
 import io.tidemark.cluster.internal.node.Node;
@@ -123,7 +123,7 @@ class BackupTest {
 
   /** Fails unless the entity has exactly the events before this one. */
   private static void persist(TidemarkTestKit kit, long sequenceNr) {
-    Payload payload = new Payload(4, "", ByteBuffer.allocate(1));
+    SerializedPayload payload = new SerializedPayload(4, "", ByteBuffer.allocate(1));
     var event = new StoredEvent(sequenceNr, 0, "writer", "", List.of(), payload, Optional.empty());
     await(
         journal(kit)

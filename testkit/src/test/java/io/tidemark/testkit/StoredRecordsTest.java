@@ -6,7 +6,7 @@ import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.client.TidemarkAdmin;
-import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.SerializedPayload;
 import io.tidemark.cluster.internal.journal.StoredEvent;
 import io.tidemark.cluster.internal.journal.store.EventStore;
 import io.tidemark.cluster.internal.node.Node;
@@ -71,7 +71,8 @@ class StoredRecordsTest {
       TidemarkAdmin admin = kit.client().admin();
       var people = Machines.get(kit.node(1)).init(PERSON);
       EventStore journal = new EventStore(Node.of(kit.node(1)).journal());
-      Payload payload = new Payload(4, "", StandardCharsets.UTF_8.encode("ENTITY"));
+      SerializedPayload payload =
+          new SerializedPayload(4, "", StandardCharsets.UTF_8.encode("ENTITY"));
       var event = new StoredEvent(1, 0, "writer", "", List.of(), payload, Optional.empty());
       List<String> texts = List.of("RECORD", "VALUE", "MACHINE", "ENTITY", "NEIGHBOUR");
       kit.createTopic("letters", 1);

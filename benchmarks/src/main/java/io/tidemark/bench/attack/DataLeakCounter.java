@@ -3,8 +3,8 @@ package io.tidemark.bench.attack;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.wire.ClientMessageCodec;
+import io.tidemark.internal.wire.DataMessageCodec;
 import io.tidemark.internal.wire.ReplicaMessage;
-import io.tidemark.internal.wire.WireMessages;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.LongAdder;
@@ -46,7 +46,7 @@ public final class DataLeakCounter {
       answers.increment();
       frame.getInt();
       if (ClientMessageCodec.isData(kind)
-          && WireMessages.read(kind, frame, ClientMessageCodec.NO_REFS)
+          && DataMessageCodec.read(kind, frame, ClientMessageCodec.NO_REFS)
               instanceof ReplicaMessage.Reply reply
           && reply.response() instanceof FetchResponse fetched) {
         RecordBatches.list(fetched.records())

@@ -7,8 +7,8 @@ import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ClientMessageCodec;
+import io.tidemark.internal.wire.DataMessageCodec;
 import io.tidemark.internal.wire.ReplicaMessage;
-import io.tidemark.internal.wire.WireMessages;
 import io.tidemark.internal.wire.WireSerializer;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -61,10 +61,10 @@ final class ExtremeRequestGenerator {
 
   static byte[] frameOf(ReplicaRequest<?> request) {
     ReplicaMessage.Ask ask = new ReplicaMessage.Ask(1, request, null);
-    ByteBuffer tail = WireMessages.tailOf(ask);
+    ByteBuffer tail = DataMessageCodec.tailOf(ask);
     ByteBuffer body = ByteBuffer.allocate(WireSerializer.OVERHEAD_BYTES + tail.remaining());
-    WireMessages.writeHead(ask, body.putInt(0), ClientMessageCodec.NO_REFS);
-    return HostileSocket.frame(WireMessages.kindOf(ask), body.put(tail).flip());
+    DataMessageCodec.writeHead(ask, body.putInt(0), ClientMessageCodec.NO_REFS);
+    return HostileSocket.frame(DataMessageCodec.kindOf(ask), body.put(tail).flip());
   }
 
   private static byte[] frameOf(BrokerMessage request) {

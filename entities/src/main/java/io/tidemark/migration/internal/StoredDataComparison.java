@@ -1,7 +1,7 @@
 package io.tidemark.migration.internal;
 
 import io.tidemark.cluster.internal.journal.JournalRecord.State;
-import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.SerializedPayload;
 import io.tidemark.cluster.internal.journal.StoredEvent;
 import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
 import io.tidemark.entities.internal.journal.PayloadSerialization;
@@ -86,7 +86,7 @@ final class StoredDataComparison {
   }
 
   /** A column of JSON changes the bytes, and so may a plugin that serializes again. */
-  private boolean isSame(String id, Payload wanted, Payload found) {
+  private boolean isSame(String id, SerializedPayload wanted, SerializedPayload found) {
     if (wanted.equals(found)) {
       return true;
     }

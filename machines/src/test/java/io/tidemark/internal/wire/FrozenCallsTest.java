@@ -5,8 +5,8 @@ import static org.junit.platform.commons.support.ReflectionSupport.findMethod;
 import static org.junit.platform.commons.support.ReflectionSupport.invokeMethod;
 
 import io.tidemark.cluster.internal.journal.JournalCommand;
-import io.tidemark.cluster.internal.journal.Scan;
 import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.ScanRequest;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.machine.internal.core.messaging.Delivery;
 import io.tidemark.machine.internal.core.model.MachineCall;
@@ -35,7 +35,7 @@ class FrozenCallsTest {
     Stream.of(
             MachineCall.class,
             Delivery.class,
-            Scan.class,
+            ScanRequest.class,
             ScanPage.class,
             JournalCommand.Result.class,
             NodeIdentity.class)
@@ -43,8 +43,9 @@ class FrozenCallsTest {
     Stream.of(JournalCommand.class.getPermittedSubclasses())
         .flatMap(
             kind ->
-                kind == JournalCommand.Before.class
-                    ? Stream.of(new JournalCommand.Before(1, new JournalCommand.Recover("key")))
+                kind == JournalCommand.WithDeadline.class
+                    ? Stream.of(
+                        new JournalCommand.WithDeadline(1, new JournalCommand.Recover("key")))
                     : samples.all(kind))
         .forEach(it -> add(JournalCommand.class, it));
     lines.sort(null);

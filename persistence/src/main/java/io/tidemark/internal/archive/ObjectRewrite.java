@@ -3,8 +3,8 @@ package io.tidemark.internal.archive;
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.format.ObjectName.End;
+import io.tidemark.internal.archive.format.ObjectTrailer;
 import io.tidemark.internal.archive.format.PartitionFolder;
-import io.tidemark.internal.archive.format.Trailer;
 import io.tidemark.internal.log.LogEvent.RemotePartInstalled;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.log.producer.AbortedTransactionIndex;
@@ -27,7 +27,7 @@ public final class ObjectRewrite {
   private final long from;
   private final List<End> ends = new ArrayList<>();
   private final List<ByteBuffer> content = new ArrayList<>();
-  private final List<Trailer.Range> ranges = new ArrayList<>();
+  private final List<ObjectTrailer.Range> ranges = new ArrayList<>();
   private final Map<Long, AbortedTransactionIndex.Entry> abortedByMarker = new TreeMap<>();
 
   /** The batches of the unfinished range. */
@@ -142,7 +142,7 @@ public final class ObjectRewrite {
     ByteBuffer range = RecordBatches.join(batches).slice();
     long latest = batches.stream().mapToLong(RecordBatch::maxTimestamp).reduce(0, Math::max);
     ranges.add(
-        new Trailer.Range(
+        new ObjectTrailer.Range(
             next, latest, bytes, rangeBytes, Crc32cCombiner.of(range, 0, rangeBytes)));
     content.add(range);
     bytes += rangeBytes;
@@ -154,7 +154,7 @@ public final class ObjectRewrite {
   void writeTo(PartitionFolder folder) {
     finishRange();
     content.add(
-        new Trailer(
+        new ObjectTrailer(
                 ranges,
                 AbortedTransactionIndex.of(List.copyOf(abortedByMarker.values())),
                 last.trailer().tombstonesRemovedBelow(),

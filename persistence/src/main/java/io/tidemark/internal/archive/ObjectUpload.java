@@ -2,8 +2,8 @@ package io.tidemark.internal.archive;
 
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.ObjectTrailer;
 import io.tidemark.internal.archive.format.PartitionFolder;
-import io.tidemark.internal.archive.format.Trailer;
 import io.tidemark.internal.log.LogEvent.RemotePartInstalled;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.BatchSource;
@@ -46,7 +46,7 @@ public record ObjectUpload(
             ? limit
             : Math.min(limit, log.endOffsetFor(log.epochs().epochAt(from)).endOffset());
     List<ByteBuffer> content = new ArrayList<>();
-    List<Trailer.Range> ranges = new ArrayList<>();
+    List<ObjectTrailer.Range> ranges = new ArrayList<>();
     ProducerStates producers = before;
     long next = from;
     int bytes = 0;
@@ -72,7 +72,8 @@ public record ObjectUpload(
       }
       int size = read.limit();
       ranges.add(
-          new Trailer.Range(next, maxTimestamp, bytes, size, Crc32cCombiner.of(read, 0, size)));
+          new ObjectTrailer.Range(
+              next, maxTimestamp, bytes, size, Crc32cCombiner.of(read, 0, size)));
       content.add(read);
       bytes += size;
     }
@@ -82,12 +83,12 @@ public record ObjectUpload(
             // Below the log's start, a cleaned batch lacks records that older backups need.
             base != null ? from : RecordBatch.at(content.get(0), 0).baseOffset(),
             log.epochs().epochAt(next - 1),
-            ranges.stream().mapToLong(Trailer.Range::maxTimestamp).max().orElseThrow(),
+            ranges.stream().mapToLong(ObjectTrailer.Range::maxTimestamp).max().orElseThrow(),
             Math.max(0, wallClockMs),
             bytes,
             base);
-    Trailer trailer =
-        new Trailer(
+    ObjectTrailer trailer =
+        new ObjectTrailer(
             List.copyOf(ranges),
             AbortedTransactionIndex.of(log.transactions().aborted().overlapping(from, next)),
             log.cleaning().range().tombstonesRemovedBelow(),

@@ -12,7 +12,7 @@ import io.tidemark.internal.log.LogEvent.SnapshotInstalled;
 import io.tidemark.internal.log.LogEvent.SnapshotTaken;
 import io.tidemark.internal.log.LogEvent.VoteRecorded;
 import io.tidemark.internal.log.LogEvent.VotersRecorded;
-import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.log.Voter;
 import io.tidemark.internal.record.CorruptRecordException;
 import io.tidemark.internal.record.ParsedBatches;
@@ -104,7 +104,7 @@ final class LogEventDescriber {
     }
   }
 
-  private void snapshot(LogSnapshot snapshot) {
+  private void snapshot(QuorumLogSnapshot snapshot) {
     with("endOffset", snapshot.endOffset()).with("epoch", snapshot.epoch());
     with("contentBytes", snapshot.content().remaining()).voters(snapshot.voters());
   }

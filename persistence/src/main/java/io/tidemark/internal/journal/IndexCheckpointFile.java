@@ -1,7 +1,7 @@
 package io.tidemark.internal.journal;
 
 import io.tidemark.internal.journal.files.DurableFiles;
-import io.tidemark.internal.stream.IndexCheckpoint;
+import io.tidemark.internal.stream.StreamIndexCheckpoint;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,9 +26,9 @@ public record IndexCheckpointFile(Path path) {
   }
 
   /** Empty if there is none, or if it cannot be read. */
-  public Optional<IndexCheckpoint> read() {
+  public Optional<StreamIndexCheckpoint> read() {
     try (InputStream in = Files.newInputStream(path)) {
-      return Optional.of(IndexCheckpoint.read(in, Files.size(path)));
+      return Optional.of(StreamIndexCheckpoint.read(in, Files.size(path)));
     } catch (NoSuchFileException e) {
       return Optional.empty();
     } catch (IOException e) {
@@ -38,7 +38,7 @@ public record IndexCheckpointFile(Path path) {
   }
 
   /** Replaces the file atomically. After a failure, the older checkpoint stays. */
-  public void write(IndexCheckpoint checkpoint, BackgroundFailures failures) {
+  public void write(StreamIndexCheckpoint checkpoint, BackgroundFailures failures) {
     Path next = DurableFiles.next(path);
     try {
       try (FileChannel channel = DurableFiles.openOrCreate(next)) {

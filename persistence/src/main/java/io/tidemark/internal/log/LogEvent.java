@@ -136,12 +136,12 @@ public sealed interface LogEvent {
    *
    * @param startOffset not above the snapshot's end offset
    */
-  record SnapshotTaken(LogSnapshot snapshot, long startOffset) implements LogEvent {}
+  record SnapshotTaken(QuorumLogSnapshot snapshot, long startOffset) implements LogEvent {}
 
   /**
    * All records were removed. The log starts again at the end of a snapshot from another member.
    */
-  record SnapshotInstalled(LogSnapshot snapshot) implements LogEvent {}
+  record SnapshotInstalled(QuorumLogSnapshot snapshot) implements LogEvent {}
 
   /** A quorum member's vote; see {@link QuorumVote}. */
   record VoteRecorded(QuorumVote vote) implements LogEvent {}

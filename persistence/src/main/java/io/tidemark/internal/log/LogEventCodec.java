@@ -229,9 +229,9 @@ public final class LogEventCodec {
       case VOTERS -> new VotersRecorded(VoterCodec.getVoters(in));
       case SNAPSHOT_TAKEN -> {
         long start = in.getLong();
-        yield new SnapshotTaken(LogSnapshot.get(in), start);
+        yield new SnapshotTaken(QuorumLogSnapshot.get(in), start);
       }
-      case SNAPSHOT_INSTALLED -> new SnapshotInstalled(LogSnapshot.get(in));
+      case SNAPSHOT_INSTALLED -> new SnapshotInstalled(QuorumLogSnapshot.get(in));
       default -> throw NewerFormatException.ofKind("log event", kind);
     };
   }

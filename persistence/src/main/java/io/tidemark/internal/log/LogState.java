@@ -104,7 +104,7 @@ public record LogState(
   }
 
   /** The snapshot that replaces the records before the log's start. */
-  public LogSnapshot snapshot() {
+  public QuorumLogSnapshot snapshot() {
     return quorum.snapshot();
   }
 
@@ -249,7 +249,7 @@ public record LogState(
     } else if (event instanceof SnapshotTaken taken) {
       return snapshotTaken(taken, seq);
     } else if (event instanceof SnapshotInstalled installed) {
-      LogSnapshot snapshot = installed.snapshot();
+      QuorumLogSnapshot snapshot = installed.snapshot();
       long start = snapshot.endOffset();
       QuorumLogState part =
           quorum.with(VoterSets.of(snapshot.voters())).with(snapshot, snapshot.epoch());
@@ -359,7 +359,7 @@ public record LogState(
   }
 
   private LogState snapshotTaken(SnapshotTaken event, long seq) {
-    LogSnapshot snapshot = event.snapshot();
+    QuorumLogSnapshot snapshot = event.snapshot();
     long start = event.startOffset();
     boolean holds =
         startOffset <= start && start <= snapshot.endOffset() && snapshot.endOffset() <= endOffset;

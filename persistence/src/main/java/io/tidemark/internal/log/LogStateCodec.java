@@ -208,7 +208,7 @@ public final class LogStateCodec {
       long offset = in.getLong();
       sets.add(new VoterSets.Entry(offset, VoterCodec.getVoters(in)));
     }
-    return new QuorumLogState(vote, new VoterSets(sets), LogSnapshot.get(in), in.getInt());
+    return new QuorumLogState(vote, new VoterSets(sets), QuorumLogSnapshot.get(in), in.getInt());
   }
 
   private static LogLayout layout(ByteBuffer in) {

@@ -9,9 +9,9 @@ import io.tidemark.internal.log.LogEvent.QuorumVote;
  * @param startEpoch the leader epoch of the record before the log's start; −1 when there is none
  */
 public record QuorumLogState(
-    QuorumVote vote, VoterSets voterSets, LogSnapshot snapshot, int startEpoch) {
+    QuorumVote vote, VoterSets voterSets, QuorumLogSnapshot snapshot, int startEpoch) {
   public static final QuorumLogState NONE =
-      new QuorumLogState(QuorumVote.NONE, VoterSets.NONE, LogSnapshot.NONE, -1);
+      new QuorumLogState(QuorumVote.NONE, VoterSets.NONE, QuorumLogSnapshot.NONE, -1);
 
   QuorumLogState with(QuorumVote newVote) {
     return new QuorumLogState(newVote, voterSets, snapshot, startEpoch);
@@ -21,7 +21,7 @@ public record QuorumLogState(
     return sets == voterSets ? this : new QuorumLogState(vote, sets, snapshot, startEpoch);
   }
 
-  QuorumLogState with(LogSnapshot newSnapshot, int newStartEpoch) {
+  QuorumLogState with(QuorumLogSnapshot newSnapshot, int newStartEpoch) {
     return new QuorumLogState(vote, voterSets, newSnapshot, newStartEpoch);
   }
 }

@@ -27,7 +27,7 @@ public record StreamPage(long offset, long next, long minOffset, ByteBuffer batc
       for (Record it : parsed.records()) {
         ByteBuffer key = records.isEmpty() ? it.key() : records.get(0).key();
         records.add(new Record(at, it.timestamp(), key, it.value(), it.headers()));
-        at = StreamLink.in(it.headers()).previous();
+        at = StreamLinkHeader.in(it.headers()).previous();
       }
     }
     return records;

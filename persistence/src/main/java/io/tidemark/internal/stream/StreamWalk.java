@@ -59,7 +59,7 @@ public record StreamWalk(
     long next = offset;
     while (next >= 0 && page.count() < MAX_RECORDS && cursor.readBytes < MAX_READ_BYTES) {
       Record record = cursor.recordAt(next);
-      StreamLink link = record == null ? null : StreamLink.in(record.headers());
+      StreamLinkHeader link = record == null ? null : StreamLinkHeader.in(record.headers());
       if (link == null || link.previous() >= next || key != null && !key.equals(record.key())) {
         return null;
       }

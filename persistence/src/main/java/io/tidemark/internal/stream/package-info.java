@@ -1,6 +1,6 @@
 /**
  * Streams: the records of one key in a compacted log, each with the offset of the one before it. An
  * index has the last record of each stream, and a walk reads back from there. Start with {@code
- * StreamLink}.
+ * StreamLinkHeader}.
  */
 package io.tidemark.internal.stream;

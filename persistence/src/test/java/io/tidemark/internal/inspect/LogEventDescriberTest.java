@@ -16,7 +16,7 @@ import io.tidemark.internal.log.LogEvent.SnapshotInstalled;
 import io.tidemark.internal.log.LogEvent.SnapshotTaken;
 import io.tidemark.internal.log.LogEvent.VoteRecorded;
 import io.tidemark.internal.log.LogEvent.VotersRecorded;
-import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.log.Voter;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.log.producer.EarlierProducers;
@@ -33,8 +33,8 @@ import org.junit.jupiter.api.Test;
 class LogEventDescriberTest {
   private static final UUID DIRECTORY = new UUID(0, 5);
   private static final List<Voter> VOTERS = List.of(new Voter(1, DIRECTORY, "host:1"));
-  private static final LogSnapshot SNAPSHOT =
-      new LogSnapshot(40, 3, VOTERS, ByteBuffer.allocate(7));
+  private static final QuorumLogSnapshot SNAPSHOT =
+      new QuorumLogSnapshot(40, 3, VOTERS, ByteBuffer.allocate(7));
   private static final List<LogEvent> ALL =
       List.of(
           new BatchesAppended(ByteBuffer.allocate(0), 8),

@@ -3,8 +3,8 @@ package io.tidemark.internal.journal;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.internal.journal.log.LogCheckpoint;
 import io.tidemark.internal.journal.log.LogFixture;
-import io.tidemark.internal.journal.log.LogMarks;
 import io.tidemark.internal.journal.snapshot.SnapshotFiles;
 import io.tidemark.internal.journal.snapshot.SnapshotFiles.Content;
 import io.tidemark.internal.journal.snapshot.SnapshotFiles.Key;
@@ -53,10 +53,10 @@ public class FileVersionTest {
 
   @Test
   void marks_of_a_later_release_are_not_damaged() throws IOException {
-    new LogMarks(1, 2, 3, 4).write(directory);
-    makeNewer(directory.resolve(LogMarks.FILE), 36, 36);
+    new LogCheckpoint(1, 2, 3, 4).write(directory);
+    makeNewer(directory.resolve(LogCheckpoint.FILE), 36, 36);
 
-    assertReportedAsNewer(() -> LogMarks.read("a", directory));
+    assertReportedAsNewer(() -> LogCheckpoint.read("a", directory));
   }
 
   @Test

@@ -63,8 +63,8 @@ class FrozenStorageTest {
           new SnapshotTaken(snapshot(6), 6),
           new LogStartAdvanced(7));
 
-  private static LogSnapshot snapshot(long end) {
-    return new LogSnapshot(end, 1, VOTERS, ByteBuffer.wrap(new byte[] {6, 7}));
+  private static QuorumLogSnapshot snapshot(long end) {
+    return new QuorumLogSnapshot(end, 1, VOTERS, ByteBuffer.wrap(new byte[] {6, 7}));
   }
 
   @TempDir Path directory;

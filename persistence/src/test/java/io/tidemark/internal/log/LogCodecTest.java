@@ -108,8 +108,8 @@ class LogCodecTest {
           + "00000002"
           + "2a2b";
 
-  private static LogSnapshot snapshot() {
-    return new LogSnapshot(
+  private static QuorumLogSnapshot snapshot() {
+    return new QuorumLogSnapshot(
         12, 7, List.of(new Voter(1, DIRECTORY, "a:1")), ByteBuffer.wrap(new byte[] {0x2a, 0x2b}));
   }
 

@@ -66,7 +66,7 @@ class QuorumLogStateTest {
   @Test
   void a_snapshot_and_the_logs_new_start_are_one_event() {
     records(10, 10);
-    LogSnapshot snapshot = new LogSnapshot(8, 1, ONE, ByteBuffer.wrap(new byte[] {1}));
+    QuorumLogSnapshot snapshot = new QuorumLogSnapshot(8, 1, ONE, ByteBuffer.wrap(new byte[] {1}));
 
     log = log.apply(new SnapshotTaken(snapshot, 5));
 
@@ -79,12 +79,14 @@ class QuorumLogStateTest {
   @Test
   void only_records_covered_by_the_snapshot_can_be_deleted() {
     records(10, 10);
-    LogSnapshot snapshot = new LogSnapshot(8, 1, ONE, ByteBuffer.allocate(0));
+    QuorumLogSnapshot snapshot = new QuorumLogSnapshot(8, 1, ONE, ByteBuffer.allocate(0));
 
     assertThrows(IllegalStateException.class, () -> log.apply(new SnapshotTaken(snapshot, 9)));
     assertThrows(
         IllegalStateException.class,
-        () -> log.apply(new SnapshotTaken(new LogSnapshot(11, 1, ONE, ByteBuffer.allocate(0)), 5)));
+        () ->
+            log.apply(
+                new SnapshotTaken(new QuorumLogSnapshot(11, 1, ONE, ByteBuffer.allocate(0)), 5)));
   }
 
   @Test
@@ -93,7 +95,8 @@ class QuorumLogStateTest {
     records(3, 0);
     append(TWO, 0);
     log = log.apply(new VoteRecorded(vote));
-    LogSnapshot snapshot = new LogSnapshot(100, 3, THREE, ByteBuffer.wrap(new byte[] {1}));
+    QuorumLogSnapshot snapshot =
+        new QuorumLogSnapshot(100, 3, THREE, ByteBuffer.wrap(new byte[] {1}));
 
     log = log.apply(new SnapshotInstalled(snapshot));
 
@@ -107,7 +110,8 @@ class QuorumLogStateTest {
 
   @Test
   void a_log_without_records_behind_its_snapshot_ends_in_the_snapshots_epoch() {
-    LogSnapshot snapshot = new LogSnapshot(100, 3, THREE, ByteBuffer.wrap(new byte[] {1}));
+    QuorumLogSnapshot snapshot =
+        new QuorumLogSnapshot(100, 3, THREE, ByteBuffer.wrap(new byte[] {1}));
     log = log.apply(new SnapshotInstalled(snapshot));
     append(TWO, 100);
 

@@ -26,14 +26,14 @@ class StreamIndexTest {
     return ByteBuffer.allocate(4).putInt(0, number);
   }
 
-  private static byte[] bytesOf(IndexCheckpoint checkpoint) throws IOException {
+  private static byte[] bytesOf(StreamIndexCheckpoint checkpoint) throws IOException {
     var out = new ByteArrayOutputStream();
     checkpoint.write(out);
     return out.toByteArray();
   }
 
-  private static IndexCheckpoint read(byte[] bytes) throws IOException {
-    return IndexCheckpoint.read(new ByteArrayInputStream(bytes), bytes.length);
+  private static StreamIndexCheckpoint read(byte[] bytes) throws IOException {
+    return StreamIndexCheckpoint.read(new ByteArrayInputStream(bytes), bytes.length);
   }
 
   @Test
@@ -51,7 +51,7 @@ class StreamIndexTest {
       }
     }
 
-    IndexCheckpoint loaded = read(bytesOf(new IndexCheckpoint(index, new byte[] {9})));
+    StreamIndexCheckpoint loaded = read(bytesOf(new StreamIndexCheckpoint(index, new byte[] {9})));
 
     assertEquals(expected.size(), loaded.index().size());
     for (int key = 0; key < 5_001; key++) {
@@ -72,7 +72,7 @@ class StreamIndexTest {
   @Test
   void a_checkpoint_with_any_damaged_or_missing_byte_is_rejected() throws IOException {
     index.put(key(1), new StreamHead(1, 1));
-    byte[] bytes = bytesOf(new IndexCheckpoint(index, new byte[3]));
+    byte[] bytes = bytesOf(new StreamIndexCheckpoint(index, new byte[3]));
 
     for (int i = 0; i < bytes.length; i++) {
       byte[] damaged = bytes.clone();

@@ -22,12 +22,12 @@ class StreamWalkTest {
   /** Appends two records in one batch: one of another key, and then this one. */
   private void append(String key, long previous, long number, long keepFrom) {
     var batch = new RecordBatchBuilder(Compression.NONE, 256);
-    batch.append(0, UTF_8.encode("other"), null, List.of(new StreamLink(-1, 1).header()));
+    batch.append(0, UTF_8.encode("other"), null, List.of(new StreamLinkHeader(-1, 1).header()));
     batch.append(
         0,
         UTF_8.encode(key),
         ByteBuffer.allocate(100),
-        new StreamLink(previous, number).headers(keepFrom));
+        new StreamLinkHeader(previous, number).headers(keepFrom));
     log.put(end, RecordBatch.at(batch.build(end, 0), 0));
     end += 2;
   }

@@ -12,8 +12,8 @@ import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.version.RequiredFeatureLevel;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ClientMessageCodec;
+import io.tidemark.internal.wire.DataMessageCodec;
 import io.tidemark.internal.wire.ReplicaMessage;
-import io.tidemark.internal.wire.WireMessages;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -182,7 +182,7 @@ public final class BrokerConnection {
       if (call != null) {
         Object answer =
             ClientMessageCodec.isData(kind)
-                ? WireMessages.read(kind, body, ClientMessageCodec.NO_REFS)
+                ? DataMessageCodec.read(kind, body, ClientMessageCodec.NO_REFS)
                 : ClientMessageCodec.read(call.type(), body);
         call.answer().complete(call.type().cast(answer));
         calls.remove(number);

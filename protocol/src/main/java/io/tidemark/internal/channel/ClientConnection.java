@@ -7,8 +7,8 @@ import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.security.ClientMemoryLimiter;
 import io.tidemark.internal.security.PrincipalQuota;
 import io.tidemark.internal.wire.ClientMessageCodec;
+import io.tidemark.internal.wire.DataMessageCodec;
 import io.tidemark.internal.wire.ReplicaMessage;
-import io.tidemark.internal.wire.WireMessages;
 import java.nio.ByteBuffer;
 
 /** A broker's end of a client's connection. All requests on it have the caller of its greeting. */
@@ -65,7 +65,7 @@ final class ClientConnection implements FramedConnection.Handler, ClientMemoryLi
           ClientMessageCodec.read(kind.request(), body),
           bytes,
           answer -> answer(bytes, FrameFormat.call(number, kind, answer)));
-    } else if (WireMessages.read(code, body, ClientMessageCodec.NO_REFS)
+    } else if (DataMessageCodec.read(code, body, ClientMessageCodec.NO_REFS)
         instanceof ReplicaMessage.Ask ask) {
       long id = ask.requestId();
       service.ask(

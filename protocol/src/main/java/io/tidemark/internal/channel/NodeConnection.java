@@ -6,9 +6,9 @@ import io.tidemark.internal.channel.socket.FrameFormat;
 import io.tidemark.internal.channel.socket.FramedConnection;
 import io.tidemark.internal.protocol.IdentityCheck;
 import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.wire.DataMessageCodec;
 import io.tidemark.internal.wire.ReplicaMessage.Ask;
 import io.tidemark.internal.wire.ReplicaMessage.Data;
-import io.tidemark.internal.wire.WireMessages;
 import java.nio.BufferOverflowException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
@@ -59,14 +59,14 @@ final class NodeConnection implements FramedConnection.Handler {
     try {
       frame =
           FrameFormat.of(
-              WireMessages.kindOf(message),
+              DataMessageCodec.kindOf(message),
               head -> {
                 if (to != null) {
                   refs.put(head, to);
                 }
-                WireMessages.writeHead(message, head, refs);
+                DataMessageCodec.writeHead(message, head, refs);
               },
-              WireMessages.tailOf(message));
+              DataMessageCodec.tailOf(message));
     } catch (BufferOverflowException e) {
       return false;
     }
@@ -84,10 +84,10 @@ final class NodeConnection implements FramedConnection.Handler {
   public void received(byte kind, ByteBuffer body) {
     if (kind == FrameFormat.REF) {
       refs.received(body);
-    } else if (WireMessages.isRequest(kind)) {
-      requests.accept((Ask) WireMessages.read(kind, body, refs));
+    } else if (DataMessageCodec.isRequest(kind)) {
+      requests.accept((Ask) DataMessageCodec.read(kind, body, refs));
     } else {
-      replies.accept(refs.get(body), WireMessages.read(kind, body, refs));
+      replies.accept(refs.get(body), DataMessageCodec.read(kind, body, refs));
     }
   }
 

@@ -2,9 +2,9 @@ package io.tidemark.internal.channel;
 
 import akka.actor.typed.ActorRef;
 import io.tidemark.internal.channel.socket.SocketWriteQueue;
+import io.tidemark.internal.wire.DataMessageCodec;
 import io.tidemark.internal.wire.ReplicaMessage;
 import io.tidemark.internal.wire.ReplicaMessage.Ask;
-import io.tidemark.internal.wire.WireMessages;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Predicate;
@@ -50,7 +50,7 @@ final class NodeRoute {
 
   private record QueuedRequest(Ask ask, long since) {
     int bytes() {
-      return REQUEST_BYTES + WireMessages.tailOf(ask).remaining();
+      return REQUEST_BYTES + DataMessageCodec.tailOf(ask).remaining();
     }
   }
 

@@ -35,8 +35,8 @@ import java.util.function.Predicate;
  */
 public final class ClientMessageCodec {
   /** For the messages of the data path. */
-  public static final WireMessages.Refs NO_REFS =
-      new WireMessages.Refs() {
+  public static final DataMessageCodec.Refs NO_REFS =
+      new DataMessageCodec.Refs() {
         @Override
         public void put(ByteBuffer out, ActorRef<?> ref) {}
 

@@ -2,8 +2,8 @@ package io.tidemark.internal.wire;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.protocol.CommandTimeouts;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.TimesLeft;
 import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.BackupResponse;
@@ -328,7 +328,7 @@ final class WireFormat {
         in.getLong(),
         in.getLong(),
         in.getLong(),
-        new TimesLeft(in.getInt(), bytes(in)),
+        new CommandTimeouts(in.getInt(), bytes(in)),
         NOTHING);
   }
 

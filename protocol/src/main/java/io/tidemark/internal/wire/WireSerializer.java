@@ -22,7 +22,7 @@ public final class WireSerializer extends SerializerWithStringManifest
   public static final int OVERHEAD_BYTES = 4_096;
 
   /** Encodes refs as text. */
-  private static final class RefTexts implements WireMessages.Refs {
+  private static final class RefTexts implements DataMessageCodec.Refs {
     private final ActorRefResolver resolver;
 
     RefTexts(ActorRefResolver resolver) {
@@ -40,7 +40,7 @@ public final class WireSerializer extends SerializerWithStringManifest
     }
   }
 
-  private final WireMessages.Refs refs;
+  private final DataMessageCodec.Refs refs;
 
   public WireSerializer(ExtendedActorSystem system) {
     this.refs = new RefTexts(ActorRefResolver.get(Adapter.toTyped(system)));
@@ -54,7 +54,7 @@ public final class WireSerializer extends SerializerWithStringManifest
   @Override
   public String manifest(Object o) {
     if (o instanceof Data data) {
-      return String.valueOf((char) WireMessages.kindOf(data));
+      return String.valueOf((char) DataMessageCodec.kindOf(data));
     }
     throw new IllegalArgumentException("not a message of the data path: " + o.getClass());
   }
@@ -64,14 +64,14 @@ public final class WireSerializer extends SerializerWithStringManifest
   public void toBinary(Object o, ByteBuffer out) {
     ByteOrder order = out.order();
     out.order(ByteOrder.BIG_ENDIAN);
-    WireMessages.writeHead((Data) o, out, refs);
-    out.put(WireMessages.tailOf((Data) o));
+    DataMessageCodec.writeHead((Data) o, out, refs);
+    out.put(DataMessageCodec.tailOf((Data) o));
     out.order(order);
   }
 
   @Override
   public byte[] toBinary(Object o) {
-    int tail = WireMessages.tailOf((Data) o).remaining();
+    int tail = DataMessageCodec.tailOf((Data) o).remaining();
     ByteBuffer buffer = ByteBuffer.allocate(OVERHEAD_BYTES + tail);
     toBinary(o, buffer);
     byte[] bytes = new byte[buffer.position()];
@@ -92,6 +92,6 @@ public final class WireSerializer extends SerializerWithStringManifest
     if (manifest.length() != 1) {
       throw new IllegalArgumentException("unknown manifest " + manifest);
     }
-    return WireMessages.read((byte) manifest.charAt(0), ByteBuffer.wrap(bytes), refs);
+    return DataMessageCodec.read((byte) manifest.charAt(0), ByteBuffer.wrap(bytes), refs);
   }
 }

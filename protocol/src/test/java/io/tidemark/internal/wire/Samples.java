@@ -29,7 +29,7 @@ final class Samples {
 
   /** A record's own kind, or all those of a sealed interface. */
   Stream<Object> all(Class<?> type) {
-    if (type == GroupRequest.OfPrincipal.class) {
+    if (type == GroupRequest.WithPrincipal.class) {
       // It is never sent.
       return Stream.empty();
     } else if (type.isSealed()) {

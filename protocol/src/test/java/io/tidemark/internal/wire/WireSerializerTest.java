@@ -167,7 +167,7 @@ class WireSerializerTest {
   @MethodSource("messages")
   void fields_of_a_later_release_are_skipped(ReplicaMessage.Data message) {
     ByteBuffer today = ByteBuffer.wrap(serializer.toBinary(message));
-    int tail = WireMessages.tailOf(message).remaining();
+    int tail = DataMessageCodec.tailOf(message).remaining();
     boolean endsInRecords = "fPsTtMRrwCcb".contains(serializer.manifest(message));
     int end = today.limit() - (endsInRecords ? tail + Integer.BYTES : 0);
     int begin = fieldsIn(today, end);

@@ -4,7 +4,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.controller.topic.TopicDeletion;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicImage;
@@ -56,7 +56,7 @@ final class BackupBeforeTopicDeletion {
   private final BackupPort port;
   private final ReplicaRequestRounds rounds;
   private final BackupSettings settings;
-  private final Supplier<Cut> lastBackup;
+  private final Supplier<BackupManifest> lastBackup;
   private final Supplier<Supplier<ControllerResponse>> takeBackup;
   private final Map<UUID, Waiting> waiting = new HashMap<>();
 
@@ -67,7 +67,7 @@ final class BackupBeforeTopicDeletion {
       BackupPort port,
       ReplicaRequestRounds rounds,
       BackupSettings settings,
-      Supplier<Cut> lastBackup,
+      Supplier<BackupManifest> lastBackup,
       Supplier<Supplier<ControllerResponse>> takeBackup) {
     this.port = port;
     this.rounds = rounds;
@@ -167,8 +167,8 @@ final class BackupBeforeTopicDeletion {
   }
 
   private boolean isBackedUp(PartitionId id, BackupResponse log) {
-    Cut last = lastBackup.get();
-    Cut.Part part = last == null ? null : last.partitions().get(id);
+    BackupManifest last = lastBackup.get();
+    BackupManifest.PartitionRange part = last == null ? null : last.partitions().get(id);
     return log.highWatermark() == (part == null ? 0 : part.range().end());
   }
 
@@ -196,7 +196,7 @@ final class BackupBeforeTopicDeletion {
 
   /** A backup also completes without a partition that was unavailable for a moment. */
   private boolean hasOlderParts(Waiting state) {
-    Cut last = lastBackup.get();
+    BackupManifest last = lastBackup.get();
     return last != null && state.uploaded.stream().anyMatch(last.older()::containsKey);
   }
 

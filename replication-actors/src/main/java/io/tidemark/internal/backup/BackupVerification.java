@@ -12,7 +12,7 @@ import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.context.BackupResponses;
 import io.tidemark.internal.catalog.BackupCatalog;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -61,7 +61,7 @@ final class BackupVerification {
     return problems.size() >= BackupCheck.MAX_PROBLEMS;
   }
 
-  private void cover(Cut cut, BackupCatalog catalog) {
+  private void cover(BackupManifest cut, BackupCatalog catalog) {
     cut.partitions()
         .forEach(
             (id, part) -> {

@@ -66,7 +66,7 @@ public record BackupCatalog(ObjectStore store) {
   }
 
   /** Reads a whole or a partial cut. */
-  public Cut read(Backup backup) {
+  public BackupManifest read(Backup backup) {
     try {
       return read(backup, WHOLE);
     } catch (ObjectStoreException e) {
@@ -78,7 +78,7 @@ public record BackupCatalog(ObjectStore store) {
   }
 
   /** Returns null if the cut is missing or damaged. */
-  public Cut readIfIntact(Backup backup) {
+  public BackupManifest readIfIntact(Backup backup) {
     try {
       return read(backup);
     } catch (ObjectStoreException e) {
@@ -89,8 +89,9 @@ public record BackupCatalog(ObjectStore store) {
     }
   }
 
-  private Cut read(Backup backup, String kind) {
-    Cut cut = Cut.decode(store.get(nameOf(backup, kind), 0, Integer.MAX_VALUE));
+  private BackupManifest read(Backup backup, String kind) {
+    BackupManifest cut =
+        BackupManifest.decode(store.get(nameOf(backup, kind), 0, Integer.MAX_VALUE));
     if (cut == null || !cut.backup().equals(backup)) {
       throw ObjectStoreException.damaged(
           store.urlOf(nameOf(backup, kind)),
@@ -99,7 +100,7 @@ public record BackupCatalog(ObjectStore store) {
     return cut;
   }
 
-  public void write(Cut cut) {
+  public void write(BackupManifest cut) {
     store.put(nameOf(cut.backup(), WHOLE), List.of(cut.encode()));
   }
 
@@ -107,7 +108,7 @@ public record BackupCatalog(ObjectStore store) {
     store.delete(nameOf(backup, WHOLE));
   }
 
-  public void writePartial(Cut cut) {
+  public void writePartial(BackupManifest cut) {
     store.put(nameOf(cut.backup(), PARTIAL), List.of(cut.encode()));
   }
 

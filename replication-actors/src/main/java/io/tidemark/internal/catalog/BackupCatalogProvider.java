@@ -13,7 +13,7 @@ public interface BackupCatalogProvider {
   BackupCatalog at(String url);
 
   /** The cut of a restore. Each replica needs it, so a node should keep it. */
-  default Cut cutOf(RestoreState restore) {
+  default BackupManifest cutOf(RestoreState restore) {
     return at(restore.url()).read(restore.backup());
   }
 

@@ -1,7 +1,7 @@
 package io.tidemark.internal.catalog;
 
 import io.tidemark.common.Backup;
-import io.tidemark.internal.protocol.metadata.StoreWriter;
+import io.tidemark.internal.protocol.metadata.StoreOwnership;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.List;
@@ -26,7 +26,7 @@ public record BackupExpiryConstraints(BackupCatalog catalog, UUID cluster) {
    * stopwatch, so its age needs no clock.
    */
   public void pin(UUID reader, Backup backup) {
-    StoreWriter.Mark now = new FencingTokenFolder(catalog.store(), cluster).list().top();
+    StoreOwnership.FencingToken now = new FencingTokenFolder(catalog.store(), cluster).list().top();
     String name =
         cluster
             + "/readers/"

@@ -45,7 +45,7 @@ public final class BackupLogReader {
   private final BackupCatalogProvider catalogs;
   private final RestoreState restore;
   private final PartitionId partition;
-  private Cut.Part part;
+  private BackupManifest.PartitionRange part;
   private PartitionFolder folder;
   private List<ObjectName> remote;
   private CoveringObjects cover;
@@ -64,14 +64,15 @@ public final class BackupLogReader {
   }
 
   /** The same partition in the backup. */
-  public static PartitionId sourceOf(PartitionId partition, RestoreState restore, Cut cut) {
+  public static PartitionId sourceOf(
+      PartitionId partition, RestoreState restore, BackupManifest cut) {
     return restore.whole()
         ? partition
         : cut.metadata().partitionsOf(restore.copy().topic()).get(partition.partition());
   }
 
   /** Returns whether the topic's old records stay in the store. */
-  public static boolean staysTiered(UUID topicId, RestoreState restore, Cut cut) {
+  public static boolean staysTiered(UUID topicId, RestoreState restore, BackupManifest cut) {
     return restore.tiers() && cut.metadata().topicsById().get(topicId).config().tiering() != null;
   }
 
@@ -92,7 +93,7 @@ public final class BackupLogReader {
   }
 
   private void list() {
-    Cut cut = catalogs.cutOf(restore);
+    BackupManifest cut = catalogs.cutOf(restore);
     PartitionId source = sourceOf(partition, restore, cut);
     part = cut.partitions().get(source);
     folder = catalogs.at(restore.url()).folder(cut.backup().clusterId(), source);

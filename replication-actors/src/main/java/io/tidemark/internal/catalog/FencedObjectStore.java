@@ -3,7 +3,7 @@ package io.tidemark.internal.catalog;
 import io.tidemark.internal.archive.store.ObjectStore;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.metadata.MetadataImage;
-import io.tidemark.internal.protocol.metadata.StoreWriter;
+import io.tidemark.internal.protocol.metadata.StoreOwnership;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -45,7 +45,7 @@ public final class FencedObjectStore implements ObjectStore {
     this.host = host;
   }
 
-  private StoreWriter writer() {
+  private StoreOwnership writer() {
     return host.image().backups().writer();
   }
 
@@ -54,7 +54,7 @@ public final class FencedObjectStore implements ObjectStore {
   }
 
   private boolean isFenced() {
-    return writer().standing() == StoreWriter.Standing.FENCED;
+    return writer().standing() == StoreOwnership.Status.FENCED;
   }
 
   /** For work that relies on listings: another writer's objects look like this cluster's own. */
@@ -81,7 +81,7 @@ public final class FencedObjectStore implements ObjectStore {
     }
     host.renewLease(
         () -> {
-          StoreWriter.Mark top = folder().list().top();
+          StoreOwnership.FencingToken top = folder().list().top();
           if (top == null || top.term() != writer().mark().term()) {
             throw refusal();
           }

@@ -1,7 +1,7 @@
 package io.tidemark.internal.catalog;
 
 import io.tidemark.internal.archive.store.ObjectStore;
-import io.tidemark.internal.protocol.metadata.StoreWriter.Mark;
+import io.tidemark.internal.protocol.metadata.StoreOwnership.FencingToken;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -26,9 +26,9 @@ public record FencingTokenFolder(ObjectStore store, UUID cluster) {
    * @param marks in ascending order
    * @param notes their names
    */
-  public record Listing(List<Mark> marks, List<String> notes) {
+  public record Listing(List<FencingToken> marks, List<String> notes) {
     /** Null in a folder without an owner. */
-    public Mark top() {
+    public FencingToken top() {
       return marks.isEmpty() ? null : marks.get(marks.size() - 1);
     }
 
@@ -49,12 +49,13 @@ public record FencingTokenFolder(ObjectStore store, UUID cluster) {
   }
 
   public Listing list() {
-    List<Mark> marks = new ArrayList<>();
+    List<FencingToken> marks = new ArrayList<>();
     List<String> notes = new ArrayList<>();
     for (String name : store.list(path(), "", Integer.MAX_VALUE)) {
       Matcher it = MARK.matcher(name);
       if (it.matches()) {
-        marks.add(new Mark(Long.parseLong(it.group(1)), Long.parseUnsignedLong(it.group(2), 16)));
+        marks.add(
+            new FencingToken(Long.parseLong(it.group(1)), Long.parseUnsignedLong(it.group(2), 16)));
       } else {
         notes.add(name.substring(path().length()));
       }
@@ -63,7 +64,7 @@ public record FencingTokenFolder(ObjectStore store, UUID cluster) {
   }
 
   /** Writes the owner's mark, and deletes the notes that it has read. */
-  public void mark(Mark mark, Listing read) {
+  public void mark(FencingToken mark, Listing read) {
     if (!mark.equals(read.top())) {
       store.put(nameOf(mark), List.of());
     }
@@ -84,7 +85,7 @@ public record FencingTokenFolder(ObjectStore store, UUID cluster) {
         path() + RIVAL + "%.200s".formatted(address).replaceAll("[^A-Za-z0-9.-]", "_"), List.of());
   }
 
-  private String nameOf(Mark mark) {
+  private String nameOf(FencingToken mark) {
     return String.format(Locale.ROOT, "%s%018d-%016x", path(), mark.number(), mark.term());
   }
 }

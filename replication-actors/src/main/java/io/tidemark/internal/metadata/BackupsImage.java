@@ -2,10 +2,10 @@ package io.tidemark.internal.metadata;
 
 import io.tidemark.common.BackupStatus;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
-import io.tidemark.internal.protocol.metadata.Origin;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.metadata.RestoreOrigin;
 import io.tidemark.internal.protocol.metadata.RestoreState;
-import io.tidemark.internal.protocol.metadata.StoreWriter;
+import io.tidemark.internal.protocol.metadata.StoreOwnership;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -23,8 +23,8 @@ public record BackupsImage(
     RestoreState restore,
     PMap<UUID, Boolean> topics,
     PMap<Integer, RestoreOrder> orders,
-    Origin origin,
-    StoreWriter writer) {
+    RestoreOrigin origin,
+    StoreOwnership writer) {
 
   static final BackupsImage NONE =
       new BackupsImage(
@@ -32,8 +32,8 @@ public record BackupsImage(
           RestoreState.NONE,
           TreePMap.empty(),
           TreePMap.empty(),
-          Origin.NONE,
-          StoreWriter.NONE);
+          RestoreOrigin.NONE,
+          StoreOwnership.NONE);
 
   /** Returns whether the cluster serves no calls, because it must restore itself first. */
   public boolean isClosed() {
@@ -44,7 +44,7 @@ public record BackupsImage(
   public boolean hasHadStore() {
     return status.enabled()
         || writer.mark().number() > 0
-        || writer.standing() == StoreWriter.Standing.FENCED;
+        || writer.standing() == StoreOwnership.Status.FENCED;
   }
 
   /** Returns whether timers, jobs and outboxes wait. */
@@ -96,7 +96,7 @@ public record BackupsImage(
         writer);
   }
 
-  BackupsImage with(Origin newer) {
+  BackupsImage with(RestoreOrigin newer) {
     return new BackupsImage(status, restore, topics, orders, newer, writer);
   }
 
@@ -105,7 +105,7 @@ public record BackupsImage(
         status, restore, topics.plus(topic.topicId(), topic.filling()), orders, origin, writer);
   }
 
-  BackupsImage with(StoreWriter newer) {
+  BackupsImage with(StoreOwnership newer) {
     return new BackupsImage(status, restore, topics, orders, origin, newer);
   }
 

@@ -2,7 +2,6 @@ package io.tidemark.internal.metadata;
 
 import io.tidemark.common.PartitionState;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.metadata.Hosting;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerFenced;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerRegistered;
@@ -16,6 +15,7 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
 import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.protocol.metadata.ReplicaCount;
 import io.tidemark.internal.protocol.metadata.SettingsOwner;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.wire.WireSerializer;
 import java.util.Comparator;
 import java.util.List;
@@ -72,7 +72,7 @@ public record MetadataImage(
     FeaturesImage versions,
     NodesImage nodes,
     RuntimeSettings settings,
-    PMap<String, Hosting> hostings) {
+    PMap<String, StateMachineHosts> hostings) {
   static final int MAX_DELETED_TOPICS = 10_000;
 
   public static final MetadataImage EMPTY =
@@ -234,16 +234,16 @@ public record MetadataImage(
         .toList();
   }
 
-  public Hosting hosting(String topic) {
-    return hostings.getOrDefault(topic, Hosting.NONE);
+  public StateMachineHosts hosting(String topic) {
+    return hostings.getOrDefault(topic, StateMachineHosts.NONE);
   }
 
   /** The processes that run the topic's state. One that is down counts until it is replaced. */
-  public List<Hosting.Host> hostsOf(String topic) {
+  public List<StateMachineHosts.Host> hostsOf(String topic) {
     return hosting(topic).hosts().stream().filter(this::isRegistered).toList();
   }
 
-  public boolean isRegistered(Hosting.Host host) {
+  public boolean isRegistered(StateMachineHosts.Host host) {
     RegisteredBroker broker = brokers.get(host.brokerId());
     return broker != null && broker.incarnation().equals(host.incarnation());
   }
@@ -348,7 +348,7 @@ public record MetadataImage(
     private FeaturesImage versions;
     private NodesImage nodes;
     private RuntimeSettings settings;
-    private PMap<String, Hosting> hostings;
+    private PMap<String, StateMachineHosts> hostings;
 
     private Draft(MetadataImage image) {
       clusterId = image.clusterId;

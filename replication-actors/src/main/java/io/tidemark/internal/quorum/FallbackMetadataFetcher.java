@@ -1,7 +1,7 @@
 package io.tidemark.internal.quorum;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.log.Voter;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.FetchRequest;
@@ -240,7 +240,7 @@ final class FallbackMetadataFetcher {
       return;
     }
     heardFrom(response.currentLeader(), step);
-    LogSnapshot whole = snapshot.answered(response, step);
+    QuorumLogSnapshot whole = snapshot.answered(response, step);
     if (whole == null) {
       await(step);
     } else {

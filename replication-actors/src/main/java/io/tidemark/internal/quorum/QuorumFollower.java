@@ -5,7 +5,7 @@ import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.LogRestarted;
 import io.tidemark.internal.log.LogEvent.LogTruncated;
 import io.tidemark.internal.log.LogEvent.SnapshotInstalled;
-import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
@@ -130,7 +130,7 @@ final class QuorumFollower {
     if (response.error() == ErrorCode.NONE) {
       renew(step);
     }
-    LogSnapshot whole = snapshot.answered(response, step);
+    QuorumLogSnapshot whole = snapshot.answered(response, step);
     if (whole == null) {
       return;
     }

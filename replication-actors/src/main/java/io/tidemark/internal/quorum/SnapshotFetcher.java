@@ -1,7 +1,7 @@
 package io.tidemark.internal.quorum;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.protocol.replica.FetchSnapshotRequest;
 import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
 import io.tidemark.internal.quorum.model.QuorumSettings;
@@ -63,7 +63,7 @@ final class SnapshotFetcher {
   }
 
   /** Returns the complete snapshot, or null if parts are missing. */
-  LogSnapshot answered(FetchSnapshotResponse response, QuorumStep step) {
+  QuorumLogSnapshot answered(FetchSnapshotResponse response, QuorumStep step) {
     part.end(step.now() + settings.retryBackoffNanos());
     boolean isGone =
         response.error() == ErrorCode.SNAPSHOT_NOT_FOUND
@@ -86,7 +86,8 @@ final class SnapshotFetcher {
       return null;
     }
     part.end(RetryState.NEVER);
-    return new LogSnapshot(begun.snapshotEnd(), begun.snapshotEpoch(), begun.voters(), received);
+    return new QuorumLogSnapshot(
+        begun.snapshotEnd(), begun.snapshotEpoch(), begun.voters(), received);
   }
 
   private void drop() {

@@ -1,8 +1,8 @@
 package io.tidemark.internal.quorum;
 
 import io.tidemark.internal.log.LogEvent.SnapshotTaken;
-import io.tidemark.internal.log.LogSnapshot;
 import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.log.Voter;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumInput;
@@ -68,8 +68,8 @@ final class SnapshotScheduler {
         || !mayWrite()) {
       return;
     }
-    LogSnapshot snapshot =
-        new LogSnapshot(end, log.epochs().epochAt(end - 1), voters, made.content());
+    QuorumLogSnapshot snapshot =
+        new QuorumLogSnapshot(end, log.epochs().epochAt(end - 1), voters, made.content());
     long start = Math.max(log.startOffset(), log.snapshot().endOffset());
     step.replicate(out -> writer.write(new SnapshotTaken(snapshot, start), out));
   }

@@ -8,7 +8,7 @@ import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
@@ -43,7 +43,7 @@ final class LogApplier implements ReplicatedStateContext {
 
   private static final long UNREADABLE_RETRY_NANOS = 5_000_000_000L;
 
-  final RuntimeRecords runtime = new RuntimeRecords();
+  final StandbyRuntimeRecords runtime = new StandbyRuntimeRecords();
   final ReplicatedState state;
   final MemoryAccount sessionMemory;
   final StateExceptionGuard guarded;
@@ -365,7 +365,7 @@ final class LogApplier implements ReplicatedStateContext {
   }
 
   @Override
-  public Hosting hosting() {
+  public StateMachineHosts hosting() {
     return calls.image.hosting(calls.image.topicsById().get(partition.topicId()).name());
   }
 

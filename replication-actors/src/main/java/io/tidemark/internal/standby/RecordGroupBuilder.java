@@ -25,7 +25,7 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
 
   private final int epoch;
   private final CoordinatorLog<Group> log;
-  private final RuntimeRecords committed;
+  private final StandbyRuntimeRecords committed;
   private final CoordinatorRequestSender calls;
   private RecordTimestampClock clock;
   private List<Entry> open = new ArrayList<>();
@@ -40,7 +40,7 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
   RecordGroupBuilder(
       int epoch,
       CoordinatorLog<Group> log,
-      RuntimeRecords committed,
+      StandbyRuntimeRecords committed,
       CoordinatorRequestSender calls) {
     this.epoch = epoch;
     this.log = log;
@@ -51,7 +51,8 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
 
   Group marker() {
     Record marker =
-        new Record(-1, timestamp(), RuntimeRecords.MARKER_KEY, LengthPrefixedList.NONE, List.of());
+        new Record(
+            -1, timestamp(), StandbyRuntimeRecords.MARKER_KEY, LengthPrefixedList.NONE, List.of());
     return new Group(epoch, List.of(new Entry(marker, null)), 0);
   }
 
@@ -71,7 +72,7 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
   public long nextRevision() {
     if (revisions == null) {
       revisions = committed.revisions.next(partition, nextOffset, calls.time.earliestMs());
-      append(RuntimeRecords.REVISIONS_KEY, revisions.bytes(), List.of(), null);
+      append(StandbyRuntimeRecords.REVISIONS_KEY, revisions.bytes(), List.of(), null);
     }
     return revisions.base() + nextOffset;
   }

@@ -4,7 +4,7 @@ import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.SessionResponse;
@@ -18,7 +18,7 @@ public interface ReplicatedStateContext {
   PartitionId partition();
 
   /** The declarations of all nodes that run this state. */
-  Hosting hosting();
+  StateMachineHosts hosting();
 
   /** Monotonic time in nanoseconds. */
   long now();

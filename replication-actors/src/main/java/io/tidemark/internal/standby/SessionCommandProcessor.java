@@ -43,7 +43,7 @@ final class SessionCommandProcessor {
   private final long timeoutNanos;
 
   /** Including uncommitted records. */
-  private final Map<Long, Session> sessions;
+  private final Map<Long, ReplicatedSession> sessions;
 
   private final Map<Long, Long> heardAt = new LinkedHashMap<>();
 
@@ -101,7 +101,7 @@ final class SessionCommandProcessor {
       return retry(applied.sessionMemory.refusal());
     }
     long id = log.nextOffset();
-    write(null, id, Session.Replies.of(id, secret, 0, 0, List.of()));
+    write(null, id, ReplicatedSession.Replies.of(id, secret, 0, 0, List.of()));
     heardAt.put(id, applied.now());
     return SessionResponse.of(id, List.of());
   }
@@ -126,7 +126,7 @@ final class SessionCommandProcessor {
   /** Returns false if the request must wait. */
   private boolean serve(PendingCommandRequest asked) {
     SessionRequest request = asked.request;
-    Session session = sessions.get(request.session());
+    ReplicatedSession session = sessions.get(request.session());
     SessionResponse refusal = refusal(request, session);
     if (refusal != null) {
       asked.answer(refusal);
@@ -142,7 +142,7 @@ final class SessionCommandProcessor {
       write(
           session,
           session.id(),
-          Session.Replies.of(
+          ReplicatedSession.Replies.of(
               log.nextOffset(), session.secret(), acknowledged, acknowledged, List.of()));
     }
     if (asked.replies == null) {
@@ -161,7 +161,8 @@ final class SessionCommandProcessor {
           write(
               session,
               session.id(),
-              Session.Replies.of(log.nextOffset(), session.secret(), acknowledged, first, fresh));
+              ReplicatedSession.Replies.of(
+                  log.nextOffset(), session.secret(), acknowledged, first, fresh));
       replies.addAll(fresh);
     }
     answer(asked);
@@ -194,7 +195,7 @@ final class SessionCommandProcessor {
             log.nextOffset(), LengthPrefixedList.fitting(asked.replies, applied.maxBytes())));
   }
 
-  private SessionResponse refusal(SessionRequest request, Session session) {
+  private SessionResponse refusal(SessionRequest request, ReplicatedSession session) {
     if (session == null && request.session() >= log.nextOffset()) {
       // A later leader may have this session. Then this record is never committed, nor answered.
       end(request.session());
@@ -255,11 +256,12 @@ final class SessionCommandProcessor {
     }
   }
 
-  private Session write(Session before, long id, Session.Replies added) {
-    Session session = Session.after(before, id, added);
+  private ReplicatedSession write(
+      ReplicatedSession before, long id, ReplicatedSession.Replies added) {
+    ReplicatedSession session = ReplicatedSession.after(before, id, added);
     sessions.put(id, session);
     List<Header> headers = List.of(KeepFromHeader.header(session.keepFrom()));
-    log.append(RuntimeRecords.sessionKey(id), added.value(), headers, session);
+    log.append(StandbyRuntimeRecords.sessionKey(id), added.value(), headers, session);
     log.endGroup();
     return session;
   }
@@ -267,7 +269,7 @@ final class SessionCommandProcessor {
   private void end(long id) {
     heardAt.remove(id);
     sessions.remove(id);
-    log.append(RuntimeRecords.sessionKey(id), null, List.of(), null);
+    log.append(StandbyRuntimeRecords.sessionKey(id), null, List.of(), null);
     log.endGroup();
   }
 

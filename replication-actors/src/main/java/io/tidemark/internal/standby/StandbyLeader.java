@@ -154,7 +154,7 @@ final class StandbyLeader {
     if (lowest > Math.max(writtenVersion, log.version())) {
       writtenVersion = lowest;
       ByteBuffer value = ByteBuffer.allocate(Integer.BYTES).putInt(0, lowest);
-      log.append(RuntimeRecords.VERSION_KEY, value, List.of(), null);
+      log.append(StandbyRuntimeRecords.VERSION_KEY, value, List.of(), null);
     }
   }
 

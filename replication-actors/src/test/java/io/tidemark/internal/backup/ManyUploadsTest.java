@@ -21,7 +21,7 @@ import io.tidemark.internal.backup.continuous.ObjectMergeScheduler;
 import io.tidemark.internal.catalog.BackupCatalog;
 import io.tidemark.internal.catalog.BackupCatalogProvider;
 import io.tidemark.internal.catalog.BackupLogReader;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.producer.ProducerStates;
@@ -116,11 +116,13 @@ class ManyUploadsTest extends QuietPort {
         .run((from, limit, bytes) -> batch, folder, nowMs);
   }
 
-  private Cut cut() {
-    return new Cut(
+  private BackupManifest cut() {
+    return new BackupManifest(
         new Backup(CLUSTER, nowMs, nowMs),
         image,
-        Map.of(ID, new Cut.Part(LogRange.of(log, log.endOffset()), log.endOffset())));
+        Map.of(
+            ID,
+            new BackupManifest.PartitionRange(LogRange.of(log, log.endOffset()), log.endOffset())));
   }
 
   private BackupLogReader restore(BackupCatalogProvider catalogs) {
@@ -128,7 +130,13 @@ class ManyUploadsTest extends QuietPort {
     return new BackupLogReader(
         catalogs,
         new RestoreState(
-            RestoreState.Phase.FILLING, "", cut().backup(), 0, RestoreState.Copy.NONE, false, 0),
+            RestoreState.Phase.FILLING,
+            "",
+            cut().backup(),
+            0,
+            RestoreState.TopicCopy.NONE,
+            false,
+            0),
         ID);
   }
 

@@ -10,7 +10,7 @@ import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.catalog.BackupCatalog;
 import io.tidemark.internal.catalog.BackupCatalogProvider;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.catalog.FencedObjectStore;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.controller.decision.MetadataDecision;
@@ -183,7 +183,7 @@ public final class ScriptedCluster extends QuietPort {
             end,
             end,
             true,
-            Cut.encode(LeaderEpochs.EMPTY.assign(0, 0)));
+            BackupManifest.encode(LeaderEpochs.EMPTY.assign(0, 0)));
     after(delays.getOrDefault(broker, 0L), () -> core.answered(requestId, answer));
   }
 

@@ -9,7 +9,7 @@ import io.tidemark.common.BackupStatus;
 import io.tidemark.common.PartitionState;
 import io.tidemark.internal.controller.topic.NewPartitions;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerFenced;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerShuttingDown;
@@ -22,12 +22,12 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.ProducerIdsGiven;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
 import io.tidemark.internal.protocol.metadata.NodeState;
-import io.tidemark.internal.protocol.metadata.Origin;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.metadata.RestoreOrigin;
 import io.tidemark.internal.protocol.metadata.RestoreState;
-import io.tidemark.internal.protocol.metadata.Retention;
 import io.tidemark.internal.protocol.metadata.SettingsOwner;
-import io.tidemark.internal.protocol.metadata.StoreWriter;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
+import io.tidemark.internal.protocol.metadata.StoreOwnership;
 import io.tidemark.internal.version.FeatureLevel;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -101,16 +101,16 @@ class MetadataRecordCodecTest {
           new MetadataRecord.QuorumRecovered(3),
           new MetadataRecord.BackupsChanged(new BackupStatus(1, 2, 3, 4, "away")),
           new MetadataRecord.StoreWriterChanged(
-              StoreWriter.NONE.admitting(List.of(7L), List.of(8), "staging:2551")),
+              StoreOwnership.NONE.admitting(List.of(7L), List.of(8), "staging:2551")),
           new MetadataRecord.RestoreOrdered(1, RestoreOrder.NONE),
-          new MetadataRecord.OriginChanged(Origin.NONE),
+          new MetadataRecord.OriginChanged(RestoreOrigin.NONE),
           new MetadataRecord.RestoreChanged(RestoreState.NONE),
           new MetadataRecord.HostingChanged(
               "__machines.cart",
-              new Hosting(
+              new StateMachineHosts(
                   1,
-                  new Retention(2, 3, 4),
-                  List.of(new Hosting.Host(5, new UUID(6, 7), Retention.NONE)))),
+                  new DeclaredRetention(2, 3, 4),
+                  List.of(new StateMachineHosts.Host(5, new UUID(6, 7), DeclaredRetention.NONE)))),
           new MetadataRecord.TopicRestored(ID, true),
           new NoOperation(),
           new ProducerIdsGiven(1_000));

@@ -1,8 +1,8 @@
 package io.tidemark.internal.quorum;
 
 import io.tidemark.common.Compression;
-import io.tidemark.internal.log.LogSnapshot;
 import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.log.Voter;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumInput;
@@ -68,7 +68,7 @@ public final class QuorumSimulation {
       return batchOf(String.join(" ", applied));
     }
 
-    void load(LogSnapshot snapshot) {
+    void load(QuorumLogSnapshot snapshot) {
       applied.clear();
       ByteBuffer content = snapshot.content();
       ByteBuffer value = RecordBatch.at(content, content.position()).records().get(0).value();

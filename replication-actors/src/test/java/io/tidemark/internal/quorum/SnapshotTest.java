@@ -12,7 +12,7 @@ import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.SnapshotTaken;
-import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.log.VotersRecord;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
@@ -171,7 +171,8 @@ class SnapshotTest {
 
   @Test
   void a_restarted_member_begins_with_its_own_snapshot() {
-    LogSnapshot snapshot = new LogSnapshot(4, 1, LoneMember.VOTERS, ByteBuffer.wrap(CONTENT));
+    QuorumLogSnapshot snapshot =
+        new QuorumLogSnapshot(4, 1, LoneMember.VOTERS, ByteBuffer.wrap(CONTENT));
 
     LoneMember member =
         LoneMember.restartedWith(records(1, 0, 5, 4), new SnapshotTaken(snapshot, 0));
@@ -181,8 +182,10 @@ class SnapshotTest {
 
   /** Leads epoch 1 with [2, 6) of epoch 0 and 1 in its log, and a snapshot up to 4. */
   private static LoneMember leadingWithSnapshot() {
-    LogSnapshot older = new LogSnapshot(2, 0, LoneMember.VOTERS, ByteBuffer.wrap(CONTENT));
-    LogSnapshot newer = new LogSnapshot(4, 0, LoneMember.VOTERS, ByteBuffer.wrap(CONTENT));
+    QuorumLogSnapshot older =
+        new QuorumLogSnapshot(2, 0, LoneMember.VOTERS, ByteBuffer.wrap(CONTENT));
+    QuorumLogSnapshot newer =
+        new QuorumLogSnapshot(4, 0, LoneMember.VOTERS, ByteBuffer.wrap(CONTENT));
     LoneMember member =
         LoneMember.restartedWith(
             records(0, 0, 5, 5), new SnapshotTaken(older, 0), new SnapshotTaken(newer, 2));
@@ -274,7 +277,7 @@ class SnapshotTest {
 
       answered(member, wrong);
 
-      assertEquals(LogSnapshot.NONE, member.disk.state().snapshot());
+      assertEquals(QuorumLogSnapshot.NONE, member.disk.state().snapshot());
       assertEquals(1, member.pass(1_000).sent(FetchSnapshotRequest.class).size(), "it asks again");
     }
   }
@@ -298,7 +301,7 @@ class SnapshotTest {
             piece.position(),
             ByteBuffer.wrap(damaged)));
 
-    assertEquals(LogSnapshot.NONE, member.disk.state().snapshot());
+    assertEquals(QuorumLogSnapshot.NONE, member.disk.state().snapshot());
     assertEquals(0, member.pass(50).asked(FetchSnapshotRequest.class).position());
   }
 
@@ -307,7 +310,7 @@ class SnapshotTest {
     LoneMember member = LoneMember.restartedWith(records(1, 0, 5, 3));
 
     member.give(new QuorumInput.SnapshotMade(4, ByteBuffer.wrap(CONTENT)));
-    assertEquals(LogSnapshot.NONE, member.disk.state().snapshot());
+    assertEquals(QuorumLogSnapshot.NONE, member.disk.state().snapshot());
 
     member.give(new QuorumInput.SnapshotMade(3, ByteBuffer.wrap(CONTENT)));
     assertEquals(3, member.disk.state().snapshot().endOffset());
@@ -325,7 +328,7 @@ class SnapshotTest {
     LoneMember member = LoneMember.restartedWith(records(1, 0, 3, 0), change, records(1, 4, 1, 4));
 
     member.give(new QuorumInput.SnapshotMade(2, ByteBuffer.wrap(CONTENT)));
-    assertEquals(LogSnapshot.NONE, member.disk.state().snapshot());
+    assertEquals(QuorumLogSnapshot.NONE, member.disk.state().snapshot());
 
     member.give(new QuorumInput.SnapshotMade(4, ByteBuffer.wrap(CONTENT)));
     assertEquals(2, member.disk.state().snapshot().voters().size());

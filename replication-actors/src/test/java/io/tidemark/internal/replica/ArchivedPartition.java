@@ -15,7 +15,7 @@ import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.catalog.BackupCatalog;
 import io.tidemark.internal.catalog.BackupLogReader;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.CompactionSettings;
 import io.tidemark.internal.memory.MemoryBudget;
@@ -205,13 +205,13 @@ final class ArchivedPartition {
     var topic =
         new TopicCreated("orders", id.topicId(), Map.of(TopicConfig.REMOTE_STORAGE, "true"));
     catalog.write(
-        new Cut(
+        new BackupManifest(
             backup,
             MetadataImage.EMPTY.apply(0, topic),
-            Map.of(id, new Cut.Part(range, range.end()))));
+            Map.of(id, new BackupManifest.PartitionRange(range, range.end()))));
     var restore =
         new RestoreState(
-            RestoreState.Phase.FILLING, "", backup, 0, RestoreState.Copy.NONE, tiers, 0);
+            RestoreState.Phase.FILLING, "", backup, 0, RestoreState.TopicCopy.NONE, tiers, 0);
     return new BackupLogReader(url -> catalog, restore, id);
   }
 }

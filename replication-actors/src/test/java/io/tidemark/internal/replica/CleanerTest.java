@@ -35,7 +35,7 @@ import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replica.model.ReplicaTopicConfig;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaScenario;
-import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamLinkHeader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -174,7 +174,7 @@ class CleanerTest {
             TIME,
             UTF_8.encode("id"),
             UTF_8.encode("e"),
-            new StreamLink(i - 1, i).headers(i == 2 ? 1 : 0));
+            new StreamLinkHeader(i - 1, i).headers(i == 2 ? 1 : 0));
         each.write(builder.build(0, -1));
       }
       each.compact(1);

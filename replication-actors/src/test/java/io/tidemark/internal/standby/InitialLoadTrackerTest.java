@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.internal.controller.ControllerFixture;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
-import io.tidemark.internal.protocol.metadata.Hosting;
-import io.tidemark.internal.protocol.metadata.Retention;
+import io.tidemark.internal.protocol.metadata.DeclaredRetention;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -22,8 +22,8 @@ class InitialLoadTrackerTest {
     cluster.ask(
         new ControllerRequest.HostState(
             new ControllerRequest.CreateTopic(cluster.topicId(), topic, 1, 3, Map.of()),
-            new Hosting.Host(
-                node, cluster.image.brokers().get(node).incarnation(), Retention.NONE)));
+            new StateMachineHosts.Host(
+                node, cluster.image.brokers().get(node).incarnation(), DeclaredRetention.NONE)));
   }
 
   private boolean isDone(long now, String... hosted) {

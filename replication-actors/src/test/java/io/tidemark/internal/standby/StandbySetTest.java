@@ -6,8 +6,8 @@ import io.tidemark.internal.controller.ControllerFixture;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.internal.protocol.metadata.Hosting;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -49,7 +49,8 @@ class StandbySetTest {
             new MetadataRecord.TopicCreated(TopicName.MACHINES + type, id.topicId(), Map.of()))
         .apply(next + 1, new MetadataRecord.PartitionChanged(id, image.partition(partition)))
         .apply(
-            next + 2, new MetadataRecord.HostingChanged(TopicName.MACHINES + type, Hosting.NONE));
+            next + 2,
+            new MetadataRecord.HostingChanged(TopicName.MACHINES + type, StateMachineHosts.NONE));
   }
 
   @Test

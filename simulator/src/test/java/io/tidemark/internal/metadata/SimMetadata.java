@@ -1,6 +1,6 @@
 package io.tidemark.internal.metadata;
 
-import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.record.RecordBatch;
 import java.nio.ByteBuffer;
@@ -21,7 +21,7 @@ public final class SimMetadata {
   }
 
   /** Whether a snapshot comes to the same as the records that it stands for. */
-  public boolean isSnapshotOf(MetadataImage image, LogSnapshot snapshot) {
+  public boolean isSnapshotOf(MetadataImage image, QuorumLogSnapshot snapshot) {
     MetadataImage loaded = MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset());
     return loaded.nextOffset() == image.nextOffset()
         && Objects.equals(loaded.clusterId(), image.clusterId())

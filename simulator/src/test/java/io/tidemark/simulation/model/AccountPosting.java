@@ -1,7 +1,7 @@
 package io.tidemark.simulation.model;
 
 import io.tidemark.machine.internal.core.model.Payload;
-import io.tidemark.machine.internal.core.model.Result;
+import io.tidemark.machine.internal.core.model.ResultCommand;
 
 /**
  * A command of an {@code AccountMachine}, and also the event that it causes.
@@ -57,7 +57,8 @@ public record AccountPosting(
   /** The reply in a result says what follows at the sender. */
   public static AccountPosting of(Payload payload) {
     String[] it =
-        CommandRecordingMachine.text(Result.isOne(payload) ? Result.of(payload).reply() : payload)
+        CommandRecordingMachine.text(
+                ResultCommand.isOne(payload) ? ResultCommand.of(payload).reply() : payload)
             .split(" ");
     Bug bug = new Bug(Verb.valueOf(it[5]), Long.parseLong(it[6]), Integer.parseInt(it[7]));
     return new AccountPosting(Verb.valueOf(it[0]), it[1], it[2], it[3], Long.parseLong(it[4]), bug);

@@ -7,7 +7,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.RestoreState;
-import io.tidemark.internal.protocol.metadata.StoreWriter;
+import io.tidemark.internal.protocol.metadata.StoreOwnership;
 import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.BackupResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
@@ -102,7 +102,7 @@ final class BackupMutants {
   /** A new process inherits the right to write from the metadata in its directory. */
   static final class WriterByDirectory extends MutationPoints {
     @Override
-    public long storeProcess(long own, StoreWriter writer) {
+    public long storeProcess(long own, StoreOwnership writer) {
       return writer.processes().stream().findFirst().orElse(own);
     }
   }

@@ -9,8 +9,8 @@ import io.tidemark.cluster.internal.journal.JournalPartitions;
 import io.tidemark.cluster.internal.journal.JournalRecord;
 import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotPart;
 import io.tidemark.cluster.internal.journal.JournalTopic;
-import io.tidemark.cluster.internal.journal.Scan;
 import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.ScanRequest;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.common.Compression;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
@@ -20,7 +20,7 @@ import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.internal.stream.StreamHead;
-import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamLinkHeader;
 import io.tidemark.internal.stream.StreamWalk;
 import io.tidemark.simulation.JournalHistory;
 import io.tidemark.simulation.MutationPoints;
@@ -52,7 +52,8 @@ final class JournalMutants {
     }
 
     @Override
-    public CompletionStage<ScanPage> scan(SessionRequest.Kind kind, int partition, Scan scan) {
+    public CompletionStage<ScanPage> scan(
+        SessionRequest.Kind kind, int partition, ScanRequest scan) {
       return port.scan(kind, partition, scan);
     }
 
@@ -185,7 +186,7 @@ final class JournalMutants {
           && JournalRecord.decode(it.value()) instanceof JournalRecord.EventsDeleted) {
         List<StreamHead> known = new ArrayList<>();
         state.query(it.key(), answer -> known.add(JournalCommand.Result.decode(answer).head()));
-        return known.contains(StreamHead.NONE) && StreamLink.in(it.headers()).number() > 0
+        return known.contains(StreamHead.NONE) && StreamLinkHeader.in(it.headers()).number() > 0
             ? null
             : next.get();
       }

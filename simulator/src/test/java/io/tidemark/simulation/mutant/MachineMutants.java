@@ -23,12 +23,12 @@ import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
-import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamLinkHeader;
 import io.tidemark.machine.internal.core.MachineHost;
 import io.tidemark.machine.internal.core.MachinesStatus;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineReply;
-import io.tidemark.machine.internal.core.model.Parked;
+import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.simulation.MutationPoints;
 import io.tidemark.simulation.SimulatedStandby;
@@ -79,7 +79,7 @@ public final class MachineMutants {
             .map(
                 h ->
                     h.key().equals(KeepFromHeader.KEEP_ALL)
-                        ? new Header(StreamLink.NAME, h.value())
+                        ? new Header(StreamLinkHeader.NAME, h.value())
                         : h)
             .toList();
     return new Record(it.offset(), it.timestamp(), it.key(), it.value(), others);
@@ -493,7 +493,7 @@ public final class MachineMutants {
         @Override
         public void timePassed() {
           super.timePassed();
-          Parked it = ((MachinesStatus) status()).oldestParked();
+          ParkedWorkEntry it = ((MachinesStatus) status()).oldestParked();
           if (it != null && keys.test(it.key())) {
             command(
                 new MachineCall(

@@ -15,7 +15,7 @@ import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
-import io.tidemark.cluster.internal.journal.LogEntry;
+import io.tidemark.cluster.internal.journal.ScannedRecord;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.cluster.internal.journal.store.SkippedEventStore;
 import io.tidemark.cluster.internal.node.Node;
@@ -122,7 +122,8 @@ class MachineTopicsTest {
   void an_operator_skips_only_the_event_of_the_journal_that_fails() {
     SkippedEventStore skips =
         new SkippedEventStore(Node.of(TIDEMARK.node(1)).journal(), "outbox/o");
-    LogEntry write = new LogEntry(StreamId.Kind.EVENTS.of("A|a & b"), 7, 0, null, null, null);
+    ScannedRecord write =
+        new ScannedRecord(StreamId.Kind.EVENTS.of("A|a & b"), 7, 0, null, null, null);
     join(skips.noteFailure(write, 2));
 
     assertEquals(1, run("skip-event", "outbox/o", "A|a & b", "3"));

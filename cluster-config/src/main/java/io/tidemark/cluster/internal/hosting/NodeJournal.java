@@ -11,8 +11,8 @@ import io.tidemark.cluster.internal.journal.JournalCommand;
 import io.tidemark.cluster.internal.journal.JournalCommand.Result;
 import io.tidemark.cluster.internal.journal.JournalPartitions;
 import io.tidemark.cluster.internal.journal.JournalTopic;
-import io.tidemark.cluster.internal.journal.Scan;
 import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.ScanRequest;
 import io.tidemark.cluster.internal.journal.state.JournalState;
 import io.tidemark.cluster.internal.journal.store.CommandDeadlines;
 import io.tidemark.common.ErrorCode;
@@ -27,12 +27,12 @@ import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.metadata.Retention;
+import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.replica.actor.PartitionReplica;
-import io.tidemark.internal.stream.IndexCheckpoint;
 import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.stream.StreamIndexCheckpoint;
 import io.tidemark.internal.stream.StreamWalk;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.supervision.BackgroundFailures;
@@ -139,7 +139,7 @@ public final class NodeJournal implements JournalPartitions {
 
   /** Reads the checkpoints first, so that no replica waits for the disk. */
   void host() {
-    Map<PartitionId, IndexCheckpoint> checkpoints = new ConcurrentHashMap<>();
+    Map<PartitionId, StreamIndexCheckpoint> checkpoints = new ConcurrentHashMap<>();
     for (PartitionId id : partitions()) {
       fileOf(id).read().ifPresent(it -> checkpoints.put(id, it));
     }
@@ -148,7 +148,7 @@ public final class NodeJournal implements JournalPartitions {
             journal.topic(),
             partitions().isEmpty() ? journal.partitions() : partitions().size(),
             CONFIGS,
-            Retention.NONE),
+            DeclaredRetention.NONE),
         "tidemark.dispatcher",
         host ->
             new JournalState(
@@ -215,7 +215,7 @@ public final class NodeJournal implements JournalPartitions {
   }
 
   @Override
-  public CompletionStage<ScanPage> scan(SessionRequest.Kind kind, int partition, Scan scan) {
+  public CompletionStage<ScanPage> scan(SessionRequest.Kind kind, int partition, ScanRequest scan) {
     long position = kind == SessionRequest.Kind.WATCH ? scan.from().offset() : 0;
     return call(kind, partition, scan.encode(), position)
         .thenApplyAsync(ScanPage::decode, system.executionContext());

@@ -13,7 +13,7 @@ import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.standby.InitialLoadTracker;
 import io.tidemark.internal.standby.ReplicatedState;
@@ -88,7 +88,8 @@ public final class StandbyHost implements NodeObserver {
     if (conflict.isPresent()
         && set.image()
             .isRegistered(
-                new Hosting.Host(node.self(), node.incarnation(), declared.retention()))) {
+                new StateMachineHosts.Host(
+                    node.self(), node.incarnation(), declared.retention()))) {
       throw new IllegalArgumentException(conflict.get());
     }
     if (hosted.putIfAbsent(

@@ -2,7 +2,7 @@ package io.tidemark.cluster.internal.hosting;
 
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicImage;
-import io.tidemark.internal.protocol.metadata.Retention;
+import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import java.util.Map;
 import java.util.Optional;
 
@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param defaults further settings of a new topic
  */
 public record TopicDeclaration(
-    String topic, int partitions, Map<String, String> defaults, Retention retention) {
+    String topic, int partitions, Map<String, String> defaults, DeclaredRetention retention) {
   /** The error for a topic with another number of partitions. */
   public String conflictWith(int actual) {
     return "this code declares %s partitions, but topic '%s' has %s. Their number decides where each state is, and cannot change. Declare %s, or use a new name"

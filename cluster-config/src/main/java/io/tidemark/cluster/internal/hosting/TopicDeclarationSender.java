@@ -5,9 +5,9 @@ import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.HostState;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
-import io.tidemark.internal.protocol.metadata.Hosting.Host;
+import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.protocol.metadata.ReplicaCount;
-import io.tidemark.internal.protocol.metadata.Retention;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts.Host;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import java.time.Duration;
@@ -111,8 +111,8 @@ final class TopicDeclarationSender {
         .conflictIn(image)
         .ifPresent(
             it -> LOG.error("Node {} fails its calls to these machines: {}", node.self(), it));
-    Retention own = declared.retention();
-    Retention kept = image.hosting(declared.topic()).newest();
+    DeclaredRetention own = declared.retention();
+    DeclaredRetention kept = image.hosting(declared.topic()).newest();
     if (kept.eventsMs() > own.eventsMs() || kept.idempotencyMs() > own.idempotencyMs()) {
       LOG.warn(
           "Topic {} refuses the shorter retention of node {}, which may be rolled back. It keeps events for {} ms and idempotency keys for {} ms. To shorten these, raise the type's version above {}",

@@ -62,14 +62,14 @@ public sealed interface JournalCommand {
    *
    * @param deadlineMs in the log's time
    */
-  record Before(long deadlineMs, JournalCommand command) implements JournalCommand {}
+  record WithDeadline(long deadlineMs, JournalCommand command) implements JournalCommand {}
 
   /**
    * Keeps the cleaner below an offset for a reader. The offset of a hold never decreases.
    *
    * @param offset {@link #RELEASE} removes the hold
    */
-  record Hold(String reader, long offset) implements JournalCommand {
+  record SetCompactionLimit(String reader, long offset) implements JournalCommand {
     public static final long RELEASE = -1;
   }
 
@@ -130,9 +130,9 @@ public sealed interface JournalCommand {
       out.number(2).text(it.persistenceId()).text(it.stateTag());
     } else if (this instanceof Recover it) {
       out.number(4).text(it.key());
-    } else if (this instanceof Before it) {
+    } else if (this instanceof WithDeadline it) {
       it.command().write(out.number(5).number(it.deadlineMs()));
-    } else if (this instanceof Hold it) {
+    } else if (this instanceof SetCompactionLimit it) {
       out.number(3).text(it.reader()).number(it.offset());
     } else {
       throw new IllegalArgumentException("unknown command " + this);
@@ -145,7 +145,7 @@ public sealed interface JournalCommand {
   static JournalCommand decode(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);
     int kind = (int) in.number();
-    return kind == 5 ? new Before(in.number(), read((int) in.number(), in)) : read(kind, in);
+    return kind == 5 ? new WithDeadline(in.number(), read((int) in.number(), in)) : read(kind, in);
   }
 
   private static JournalCommand read(int kind, FieldReader in) {
@@ -158,7 +158,7 @@ public sealed interface JournalCommand {
               in.number(),
               in.list(it -> new Entry(it.number(), it.number(), it.number(), it.bytes())));
       case 2 -> new Purge(in.text(), in.text());
-      case 3 -> new Hold(in.text(), in.number());
+      case 3 -> new SetCompactionLimit(in.text(), in.number());
       case 4 -> new Recover(in.text());
       default -> throw NewerFormatException.ofKind("journal command", kind);
     };

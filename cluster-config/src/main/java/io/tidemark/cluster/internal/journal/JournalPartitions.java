@@ -25,7 +25,7 @@ public interface JournalPartitions {
    *
    * @param kind READ, READ_LOCAL, or WATCH, which waits some seconds for a record at the position
    */
-  CompletionStage<ScanPage> scan(SessionRequest.Kind kind, int partition, Scan scan);
+  CompletionStage<ScanPage> scan(SessionRequest.Kind kind, int partition, ScanRequest scan);
 
   /** Reads from any replica that has committed the walk's offset. */
   CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk);

@@ -23,8 +23,8 @@ public sealed interface JournalRecord {
     }
   }
 
-  /** Some bytes of a {@link Large} value. Without that record, they mean nothing. */
-  record Part(ByteBuffer bytes) implements JournalRecord {}
+  /** Some bytes of a {@link LargeValueCommit} value. Without that record, they mean nothing. */
+  record LargeValuePart(ByteBuffer bytes) implements JournalRecord {}
 
   /**
    * Stands for {@link Events} or a {@link State} that one record cannot take. See {@code
@@ -33,7 +33,7 @@ public sealed interface JournalRecord {
    * @param firstPart an offset, as is the next one
    * @param tags all that the value has, each once
    */
-  record Large(long firstPart, long lastPart, boolean migrated, List<String> tags)
+  record LargeValueCommit(long firstPart, long lastPart, boolean migrated, List<String> tags)
       implements JournalRecord {}
 
   /** Hides the earlier events up to this sequence number. */
@@ -70,7 +70,8 @@ public sealed interface JournalRecord {
    *
    * @param value empty for a deleted state
    */
-  record State(int node, long revision, long timestamp, String tag, Optional<Payload> value)
+  record State(
+      int node, long revision, long timestamp, String tag, Optional<SerializedPayload> value)
       implements JournalRecord {}
 
   default ByteBuffer encode() {
@@ -87,10 +88,10 @@ public sealed interface JournalRecord {
       out.number(it.minTimestamp()).number(it.maxTimestamp());
     } else if (this instanceof State it) {
       out.number(5).number(it.node()).number(it.revision()).number(it.timestamp()).text(it.tag());
-      Payload.writeOptional(out, it.value());
-    } else if (this instanceof Part it) {
+      SerializedPayload.writeOptional(out, it.value());
+    } else if (this instanceof LargeValuePart it) {
       out.number(6).rest(it.bytes());
-    } else if (this instanceof Large it) {
+    } else if (this instanceof LargeValueCommit it) {
       out.number(7).number(it.firstPart()).number(it.lastPart()).number(it.migrated() ? 1 : 0);
       out.list(it.tags(), FieldWriter::text);
     } else {
@@ -108,7 +109,7 @@ public sealed interface JournalRecord {
     int kind = (int) in.number();
     return switch (kind) {
       case 1 -> new Events((int) in.number(), List.of());
-      case 7 -> new Large(in.number(), in.number(), in.number() == 1, List.of());
+      case 7 -> new LargeValueCommit(in.number(), in.number(), in.number() == 1, List.of());
       default -> decode(value);
     };
   }
@@ -125,9 +126,15 @@ public sealed interface JournalRecord {
       case 4 -> new SnapshotRange(in.number(), in.number(), in.number(), in.number());
       case 5 ->
           new State(
-              (int) in.number(), in.number(), in.number(), in.text(), Payload.readOptional(in));
-      case 6 -> new Part(in.rest());
-      case 7 -> new Large(in.number(), in.number(), in.number() == 1, in.list(FieldReader::text));
+              (int) in.number(),
+              in.number(),
+              in.number(),
+              in.text(),
+              SerializedPayload.readOptional(in));
+      case 6 -> new LargeValuePart(in.rest());
+      case 7 ->
+          new LargeValueCommit(
+              in.number(), in.number(), in.number() == 1, in.list(FieldReader::text));
       default -> throw NewerFormatException.ofKind("journal record", kind);
     };
   }

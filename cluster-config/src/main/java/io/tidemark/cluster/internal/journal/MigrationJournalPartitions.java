@@ -19,7 +19,8 @@ public record MigrationJournalPartitions(JournalPartitions streams) implements J
   public CompletionStage<JournalCommand.Result> setClosed(int partition, boolean isClosed) {
     return run(
         partition,
-        new JournalCommand.Hold(HOLD, isClosed ? Long.MAX_VALUE : JournalCommand.Hold.RELEASE));
+        new JournalCommand.SetCompactionLimit(
+            HOLD, isClosed ? Long.MAX_VALUE : JournalCommand.SetCompactionLimit.RELEASE));
   }
 
   @Override
@@ -42,7 +43,7 @@ public record MigrationJournalPartitions(JournalPartitions streams) implements J
   }
 
   @Override
-  public CompletionStage<ScanPage> scan(SessionRequest.Kind kind, int partition, Scan scan) {
+  public CompletionStage<ScanPage> scan(SessionRequest.Kind kind, int partition, ScanRequest scan) {
     return streams.scan(kind, partition, scan);
   }
 

@@ -8,7 +8,7 @@ import java.util.List;
  *
  * @param needsValues if false, a scan may leave the values out
  */
-public record ScanFilter(List<Term> terms, int minSlice, int maxSlice, boolean needsValues) {
+public record ScanFilter(List<IndexKey> terms, int minSlice, int maxSlice, boolean needsValues) {
   private static final int MAX_TERMS = 4;
 
   public ScanFilter {
@@ -22,7 +22,7 @@ public record ScanFilter(List<Term> terms, int minSlice, int maxSlice, boolean n
     }
   }
 
-  public static ScanFilter of(Term... terms) {
+  public static ScanFilter of(IndexKey... terms) {
     return new ScanFilter(List.of(terms), 0, StreamId.SLICES - 1, true);
   }
 
@@ -38,7 +38,7 @@ public record ScanFilter(List<Term> terms, int minSlice, int maxSlice, boolean n
     return minSlice <= id.slice() && id.slice() <= maxSlice;
   }
 
-  public boolean matches(LogEntry entry) {
+  public boolean matches(ScannedRecord entry) {
     return hasSliceOf(entry.id()) && !Collections.disjoint(entry.terms(), terms);
   }
 }

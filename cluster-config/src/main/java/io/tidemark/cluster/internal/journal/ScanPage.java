@@ -26,7 +26,7 @@ public record ScanPage(
     long lastEntry,
     long lastPurge,
     long cleanedTo,
-    List<LogEntry> entries) {
+    List<ScannedRecord> entries) {
 
   public ByteBuffer encode() {
     FieldWriter out =
@@ -35,7 +35,7 @@ public record ScanPage(
             .number(diverges ? 1 : 0)
             .number(isCut ? 1 : 0);
     end.write(next.write(out)).number(lastEntry).number(lastPurge).number(cleanedTo);
-    return out.list(entries, LogEntry::write).toBuffer();
+    return out.list(entries, ScannedRecord::write).toBuffer();
   }
 
   public static ScanPage decode(ByteBuffer bytes) {
@@ -52,6 +52,6 @@ public record ScanPage(
         in.number(),
         in.number(),
         in.number(),
-        in.list(LogEntry::read));
+        in.list(ScannedRecord::read));
   }
 }

@@ -18,15 +18,15 @@ public record StoredEvent(
     String writer,
     String adapterManifest,
     List<String> tags,
-    Payload payload,
-    Optional<Payload> metadata) {
+    SerializedPayload payload,
+    Optional<SerializedPayload> metadata) {
 
   /** With its own length, so that a later release can add fields. */
   static void write(FieldWriter to, StoredEvent it) {
     FieldWriter out = new FieldWriter().number(it.sequenceNr).number(it.timestamp);
     out.text(it.writer).text(it.adapterManifest).list(it.tags, FieldWriter::text);
-    Payload.write(out, it.payload);
-    Payload.writeOptional(out, it.metadata);
+    SerializedPayload.write(out, it.payload);
+    SerializedPayload.writeOptional(out, it.metadata);
     to.bytes(out.toBuffer());
   }
 
@@ -38,7 +38,7 @@ public record StoredEvent(
         in.text(),
         in.text(),
         in.list(FieldReader::text),
-        Payload.read(in),
-        Payload.readOptional(in));
+        SerializedPayload.read(in),
+        SerializedPayload.readOptional(in));
   }
 }

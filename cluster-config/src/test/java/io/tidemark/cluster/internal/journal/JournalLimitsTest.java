@@ -88,7 +88,7 @@ class JournalLimitsTest {
   @Test
   void outboxes_are_reported_before_their_limit() {
     for (int i = 0; i < 750; i++) {
-      run(new JournalCommand.Hold("outbox" + i, 0));
+      run(new JournalCommand.SetCompactionLimit("outbox" + i, 0));
     }
     state.timePassed();
 

@@ -5,12 +5,12 @@ import akka.NotUsed;
 import akka.persistence.query.typed.EventEnvelope;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.cluster.internal.journal.IndexKey;
 import io.tidemark.cluster.internal.journal.LogPosition;
-import io.tidemark.cluster.internal.journal.Scan;
 import io.tidemark.cluster.internal.journal.ScanFilter;
+import io.tidemark.cluster.internal.journal.ScanRequest;
 import io.tidemark.cluster.internal.journal.StoredEvent;
 import io.tidemark.cluster.internal.journal.StreamId;
-import io.tidemark.cluster.internal.journal.Term;
 import io.tidemark.cluster.internal.journal.store.ReaderEntityTypeCheck;
 import io.tidemark.cluster.internal.journal.store.SkippedEventStore;
 import io.tidemark.entities.internal.journal.EventEnvelopeFactory;
@@ -71,7 +71,7 @@ public final class EventHandlerRunner<E, R> {
     this.name = name;
     this.entityType = entityType;
     this.skipsMigrated = skipsMigrated;
-    this.filter = ScanFilter.of(Term.type(StreamId.Kind.EVENTS, entityType));
+    this.filter = ScanFilter.of(IndexKey.type(StreamId.Kind.EVENTS, entityType));
     this.handler = handler;
     this.envelopes = new EventEnvelopeFactory(stores);
     this.calls = new SerialHandlerInvoker(stores.pool(), MAX_CALL);
@@ -262,7 +262,7 @@ public final class EventHandlerRunner<E, R> {
           .thenAcceptBoth(
               reader.scan(
                   found.partition(),
-                  new Scan(filter.withoutValues(), before, found.after().offset(), 1)),
+                  new ScanRequest(filter.withoutValues(), before, found.after().offset(), 1)),
               (isSkipped, page) -> {
                 if (page.entries().isEmpty()) {
                   drop();

@@ -8,7 +8,7 @@ import akka.serialization.SerializationExtension;
 import akka.serialization.Serializer;
 import akka.serialization.Serializers;
 import io.tidemark.client.internal.FailureCauses;
-import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.SerializedPayload;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import java.io.NotSerializableException;
@@ -34,7 +34,7 @@ public final class PayloadSerialization {
     this.serialization = SerializationExtension.get(system);
   }
 
-  public Payload write(String persistenceId, Object value) {
+  public SerializedPayload write(String persistenceId, Object value) {
     try {
       Serializer serializer = serialization.findSerializerFor(value);
       return payloadOf(serializer, value, serialization.serialize(value).get());
@@ -44,7 +44,7 @@ public final class PayloadSerialization {
   }
 
   /** No thread waits for an {@link AsyncSerializer}. */
-  public CompletionStage<Payload> writeAsync(String persistenceId, Object value) {
+  public CompletionStage<SerializedPayload> writeAsync(String persistenceId, Object value) {
     try {
       Serializer serializer = serialization.findSerializerFor(value);
       if (serializer instanceof AsyncSerializer async) {
@@ -62,7 +62,7 @@ public final class PayloadSerialization {
     }
   }
 
-  public Object read(String persistenceId, Payload payload) {
+  public Object read(String persistenceId, SerializedPayload payload) {
     try {
       return serialization
           .deserialize(bytesOf(payload), payload.serializerId(), payload.manifest())
@@ -73,7 +73,7 @@ public final class PayloadSerialization {
   }
 
   /** Other serializers than an {@link AsyncSerializer} throw at once. */
-  public CompletionStage<Object> readAsync(String persistenceId, Payload payload) {
+  public CompletionStage<Object> readAsync(String persistenceId, SerializedPayload payload) {
     Option<Serializer> known = serialization.serializerByIdentity().get(payload.serializerId());
     return known.isDefined() && known.get() instanceof AsyncSerializer async
         ? limited(() -> async.fromBinaryAsync(bytesOf(payload), payload.manifest()))
@@ -103,14 +103,14 @@ public final class PayloadSerialization {
         .thenApply(done -> stages.stream().map(it -> it.toCompletableFuture().join()).toList());
   }
 
-  private static Payload payloadOf(Serializer serializer, Object value, byte[] bytes) {
-    return new Payload(
+  private static SerializedPayload payloadOf(Serializer serializer, Object value, byte[] bytes) {
+    return new SerializedPayload(
         serializer.identifier(),
         Serializers.manifestFor(serializer, value),
         ByteBuffer.wrap(bytes));
   }
 
-  private static byte[] bytesOf(Payload payload) {
+  private static byte[] bytesOf(SerializedPayload payload) {
     byte[] bytes = new byte[payload.bytes().remaining()];
     payload.bytes().duplicate().get(bytes);
     return bytes;
@@ -125,7 +125,8 @@ public final class PayloadSerialization {
         e);
   }
 
-  private static JournalException unreadable(String persistenceId, Payload payload, Throwable e) {
+  private static JournalException unreadable(
+      String persistenceId, SerializedPayload payload, Throwable e) {
     return new JournalException(
         ErrorCode.INVALID_RECORD,
         ("Entity %s: cannot deserialize '%s' with the serializer %s. The record is intact; add"
@@ -134,11 +135,11 @@ public final class PayloadSerialization {
         e);
   }
 
-  Optional<Payload> writeMetadata(String persistenceId, Option<Object> metadata) {
+  Optional<SerializedPayload> writeMetadata(String persistenceId, Option<Object> metadata) {
     return OptionConverters.toJava(metadata).map(it -> write(persistenceId, it));
   }
 
-  public Option<Object> readMetadata(String persistenceId, Optional<Payload> metadata) {
+  public Option<Object> readMetadata(String persistenceId, Optional<SerializedPayload> metadata) {
     return OptionConverters.toScala(metadata.map(it -> read(persistenceId, it)));
   }
 

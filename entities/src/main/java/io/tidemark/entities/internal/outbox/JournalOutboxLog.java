@@ -10,8 +10,8 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.internal.core.consumer.TableEffect.Read;
 import io.tidemark.cluster.internal.journal.JournalCommand;
 import io.tidemark.cluster.internal.journal.LogPosition;
-import io.tidemark.cluster.internal.journal.Scan;
 import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.ScanRequest;
 import io.tidemark.cluster.internal.journal.store.ReaderEntityTypeCheck;
 import io.tidemark.entities.internal.handler.EventHandlerRunner;
 import io.tidemark.entities.internal.journal.JournalStores;
@@ -46,14 +46,16 @@ public record JournalOutboxLog(JournalStores stores, String name) implements Out
   @Override
   public CompletionStage<Long> hold(int partition, long offset) {
     return stores
-        .call(it -> it.streams().run(partition, new JournalCommand.Hold(group(), offset)))
+        .call(
+            it ->
+                it.streams().run(partition, new JournalCommand.SetCompactionLimit(group(), offset)))
         .thenApplyAsync(result -> result.head().number(), system().executionContext());
   }
 
   @Override
   public CompletionStage<Long> lastEntry(int partition) {
     return SharedJournalReader.of(stores)
-        .scan(partition, Scan.check(LogPosition.START))
+        .scan(partition, ScanRequest.check(LogPosition.START))
         .thenApply(ScanPage::lastEntry);
   }
 
@@ -87,7 +89,9 @@ public record JournalOutboxLog(JournalStores stores, String name) implements Out
   private CompletionStage<LogPosition> startOf(OwnedPartition owned) {
     int partition = owned.partition().partition();
     return SharedJournalReader.of(stores)
-        .scan(partition, Scan.check(new LogPosition(0, owned.startOffset(), owned.startEpoch())))
+        .scan(
+            partition,
+            ScanRequest.check(new LogPosition(0, owned.startOffset(), owned.startEpoch())))
         .thenCombine(
             hold(partition, 0),
             (page, held) ->

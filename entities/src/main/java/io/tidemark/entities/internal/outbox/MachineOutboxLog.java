@@ -17,7 +17,7 @@ import io.tidemark.entities.internal.handler.FailingEventReporter;
 import io.tidemark.entities.internal.handler.ReaderRestarter;
 import io.tidemark.entities.internal.handler.SerialHandlerInvoker;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
-import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamLinkHeader;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.machine.internal.OutboxClient;
 import io.tidemark.machine.internal.StartedMachineType;
@@ -171,7 +171,7 @@ public final class MachineOutboxLog implements OutboxLog {
     Event(Run run, ConsumerRecord<ByteBuffer, ByteBuffer> record, Payload payload) {
       this.run = run;
       this.id = StandardCharsets.UTF_8.decode(record.key().duplicate()).toString();
-      this.number = StreamLink.in(record.headers()).number();
+      this.number = StreamLinkHeader.in(record.headers()).number();
       this.offset = record.offset();
       this.payload = payload;
     }

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import akka.persistence.query.Offset;
 import akka.persistence.query.typed.EventEnvelope;
 import io.tidemark.cluster.internal.journal.JournalRecord;
-import io.tidemark.cluster.internal.journal.LogEntry;
+import io.tidemark.cluster.internal.journal.ScannedRecord;
 import io.tidemark.cluster.internal.journal.StoredEvent;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
@@ -57,7 +57,7 @@ public final class FromSnapshotsQuery<S, E> {
    * it again only when the result has completed.
    */
   public CompletionStage<List<Function<Offset, EventEnvelope<E>>>> of(ScanResult found) {
-    LogEntry entry = found.entry();
+    ScannedRecord entry = found.entry();
     StreamId id = StreamId.Kind.EVENTS.of(entry.id().persistenceId());
     ByteBuffer key = UTF_8.encode(id.key());
     if (entry.isPurge()) {

@@ -3,14 +3,14 @@ package io.tidemark.entities.internal.query;
 import akka.NotUsed;
 import akka.japi.Pair;
 import akka.stream.javadsl.Source;
+import io.tidemark.cluster.internal.journal.IndexKey;
 import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotRange;
-import io.tidemark.cluster.internal.journal.LogEntry;
 import io.tidemark.cluster.internal.journal.LogPosition;
-import io.tidemark.cluster.internal.journal.Scan;
 import io.tidemark.cluster.internal.journal.ScanFilter;
+import io.tidemark.cluster.internal.journal.ScanRequest;
+import io.tidemark.cluster.internal.journal.ScannedRecord;
 import io.tidemark.cluster.internal.journal.StoredEvent;
 import io.tidemark.cluster.internal.journal.StreamId;
-import io.tidemark.cluster.internal.journal.Term;
 import io.tidemark.cluster.internal.journal.store.EventReplay;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
@@ -62,7 +62,7 @@ public final class JournalSources {
     return later(
         it ->
             reader
-                .scan(stores.journal().partitionOf(id), Scan.check(LogPosition.START))
+                .scan(stores.journal().partitionOf(id), ScanRequest.check(LogPosition.START))
                 .thenApply(page -> query.apply(page.end()).via(failAtPurge(id, page.end()))));
   }
 
@@ -145,7 +145,7 @@ public final class JournalSources {
                 .head(id.persistenceId())
                 .thenApply(
                     head -> {
-                      Source<LogEntry, NotUsed> newer = after(end, id, head);
+                      Source<ScannedRecord, NotUsed> newer = after(end, id, head);
                       // This input has no elements, but its failure reaches a slow reader at once.
                       Source<StoredEvent, NotUsed> purge =
                           Source.single(newer)
@@ -167,8 +167,8 @@ public final class JournalSources {
   }
 
   /** The entity's records after a head. Fails at a purge. */
-  private Source<LogEntry, NotUsed> after(LogPosition end, StreamId id, StreamHead head) {
-    Function<ScanResult, CompletionStage<LogEntry>> unlessPurged =
+  private Source<ScannedRecord, NotUsed> after(LogPosition end, StreamId id, StreamHead head) {
+    Function<ScanResult, CompletionStage<ScannedRecord>> unlessPurged =
         found -> {
           if (found.entry().isPurge()) {
             throw purged(id);
@@ -177,7 +177,7 @@ public final class JournalSources {
         };
     return SharedJournalReader.of(stores)
         .read(
-            ScanFilter.of(Term.entity(id)),
+            ScanFilter.of(IndexKey.entity(id)),
             Map.of(stores.journal().partitionOf(id), new QueryStartPosition(end, 0)),
             QueryMode.LIVE,
             () -> unlessPurged)
@@ -185,7 +185,7 @@ public final class JournalSources {
   }
 
   private Source<StoredEvent, NotUsed> eventsOf(
-      Source<LogEntry, NotUsed> records, long from, long to) {
+      Source<ScannedRecord, NotUsed> records, long from, long to) {
     return records
         .mapAsync(1, SharedJournalReader.of(stores)::eventsOf)
         .mapConcat(all -> all)

@@ -1,7 +1,7 @@
 package io.tidemark.entities.internal.query;
 
 import io.tidemark.cluster.internal.journal.JournalRecord;
-import io.tidemark.cluster.internal.journal.LogEntry;
+import io.tidemark.cluster.internal.journal.ScannedRecord;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.reader.ScanResult;
@@ -31,7 +31,7 @@ public final class LatestRevisionLoader {
 
   /** Call it again only when the result has completed. */
   public CompletionStage<Optional<JournalRecord.State>> of(ScanResult found) {
-    LogEntry entry = found.entry();
+    ScannedRecord entry = found.entry();
     long revision = entry.link().number();
     Loaded loaded = ahead.remove(entry.id());
     if (loaded != null
@@ -43,7 +43,7 @@ public final class LatestRevisionLoader {
       }
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    if (entry.status() == LogEntry.Status.REPLACED) {
+    if (entry.status() == ScannedRecord.Status.REPLACED) {
       return load(found);
     }
     return reader

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import akka.NotUsed;
 import akka.stream.javadsl.Source;
-import io.tidemark.cluster.internal.journal.LogEntry;
+import io.tidemark.cluster.internal.journal.IndexKey;
 import io.tidemark.cluster.internal.journal.ScanFilter;
+import io.tidemark.cluster.internal.journal.ScannedRecord;
 import io.tidemark.cluster.internal.journal.StreamId;
-import io.tidemark.cluster.internal.journal.Term;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.reader.QueryMode;
 import io.tidemark.entities.internal.reader.QueryStartPosition;
@@ -69,13 +69,13 @@ public record PersistenceIdSources(JournalStores stores, StreamId.Kind kind) {
         .mapConcat(first -> first);
   }
 
-  private Source<LogEntry, NotUsed> entries(QueryMode reach) {
+  private Source<ScannedRecord, NotUsed> entries(QueryMode reach) {
     Map<Integer, QueryStartPosition> from = new HashMap<>();
     IntStream.range(0, stores.journal().partitions())
         .forEach(it -> from.put(it, QueryStartPosition.FIRST));
     return SharedJournalReader.of(stores)
         .elements(
-            ScanFilter.of(Term.all(kind)).withoutValues(),
+            ScanFilter.of(IndexKey.all(kind)).withoutValues(),
             from,
             reach,
             () -> found -> CompletableFuture.completedFuture(List.of(found.entry())));

@@ -1,9 +1,9 @@
 package io.tidemark.entities.internal.reader;
 
-import io.tidemark.cluster.internal.journal.LogEntry;
 import io.tidemark.cluster.internal.journal.LogPosition;
-import io.tidemark.cluster.internal.journal.Scan;
 import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.ScanRequest;
+import io.tidemark.cluster.internal.journal.ScannedRecord;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
@@ -52,11 +52,11 @@ final class PartitionCursors {
       check(cursor);
       return null;
     }
-    LogEntry entry = buffers.take(cursor);
+    ScannedRecord entry = buffers.take(cursor);
     return step(cursor, entry, cursor.taken);
   }
 
-  private ScanResult step(QueryCursor cursor, LogEntry entry, LogPosition after) {
+  private ScanResult step(QueryCursor cursor, ScannedRecord entry, LogPosition after) {
     cursor.reported = after.offset();
     return new ScanResult(
         partition, entry, after, cursor.end, Math.max(cursor.checkedTo, after.offset()));
@@ -90,7 +90,7 @@ final class PartitionCursors {
       port.ask(
           SessionRequest.Kind.READ,
           partition,
-          Scan.check(cursor.read),
+          ScanRequest.check(cursor.read),
           (page, failure) -> answered(cursor, failure, () -> checked(cursor, askedAt, page)));
     }
   }
@@ -135,7 +135,7 @@ final class PartitionCursors {
       port.ask(
           SessionRequest.Kind.READ_LOCAL,
           partition,
-          new Scan(cursor.filter, cursor.read, until, buffers.pageBytes()),
+          new ScanRequest(cursor.filter, cursor.read, until, buffers.pageBytes()),
           (page, failure) -> {
             scans--;
             answered(cursor, failure, () -> scanned(cursor, page));

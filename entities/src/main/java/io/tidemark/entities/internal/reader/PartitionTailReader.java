@@ -1,12 +1,12 @@
 package io.tidemark.entities.internal.reader;
 
-import io.tidemark.cluster.internal.journal.LogEntry;
+import io.tidemark.cluster.internal.journal.IndexKey;
 import io.tidemark.cluster.internal.journal.LogPosition;
-import io.tidemark.cluster.internal.journal.Scan;
 import io.tidemark.cluster.internal.journal.ScanFilter;
 import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.ScanRequest;
+import io.tidemark.cluster.internal.journal.ScannedRecord;
 import io.tidemark.cluster.internal.journal.StreamId;
-import io.tidemark.cluster.internal.journal.Term;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,14 +28,14 @@ final class PartitionTailReader {
   private static final Duration PAUSE = Duration.ofMillis(20);
 
   private static final ScanFilter ALL =
-      ScanFilter.of(Term.all(StreamId.Kind.EVENTS), Term.all(StreamId.Kind.STATE));
+      ScanFilter.of(IndexKey.all(StreamId.Kind.EVENTS), IndexKey.all(StreamId.Kind.STATE));
 
   private final int partition;
   private final ScanPort port;
   private final QueryBufferBudget buffers;
   private final Set<QueryCursor> attached = new LinkedHashSet<>();
   private final Set<QueryCursor> withProgress = new LinkedHashSet<>();
-  private final Map<Term, Set<QueryCursor>> byTerm = new HashMap<>();
+  private final Map<IndexKey, Set<QueryCursor>> byTerm = new HashMap<>();
 
   /** Null while it does not run. */
   private LogPosition position;
@@ -74,7 +74,7 @@ final class PartitionTailReader {
     if (attached.remove(cursor)) {
       cursor.advanceTo(position);
       withProgress.remove(cursor);
-      for (Term term : cursor.filter.terms()) {
+      for (IndexKey term : cursor.filter.terms()) {
         byTerm.computeIfPresent(
             term, (key, all) -> all.remove(cursor) && all.isEmpty() ? null : all);
       }
@@ -85,7 +85,8 @@ final class PartitionTailReader {
     if (attached.isEmpty()) {
       position = null;
     } else {
-      Scan scan = new Scan(ALL, position, Long.MAX_VALUE, QueryBufferBudget.MAX_PAGE_BYTES);
+      ScanRequest scan =
+          new ScanRequest(ALL, position, Long.MAX_VALUE, QueryBufferBudget.MAX_PAGE_BYTES);
       port.ask(SessionRequest.Kind.WATCH, partition, scan, this::answered);
     }
   }
@@ -111,14 +112,14 @@ final class PartitionTailReader {
     }
   }
 
-  private Map<QueryCursor, List<LogEntry>> receiversOf(ScanPage page) {
-    Map<QueryCursor, List<LogEntry>> receivers = new LinkedHashMap<>();
+  private Map<QueryCursor, List<ScannedRecord>> receiversOf(ScanPage page) {
+    Map<QueryCursor, List<ScannedRecord>> receivers = new LinkedHashMap<>();
     withProgress.forEach(it -> receivers.put(it, new ArrayList<>()));
-    for (LogEntry entry : page.entries()) {
-      for (Term term : entry.terms()) {
+    for (ScannedRecord entry : page.entries()) {
+      for (IndexKey term : entry.terms()) {
         for (QueryCursor cursor : byTerm.getOrDefault(term, Set.of())) {
           if (cursor.filter.hasSliceOf(entry.id())) {
-            List<LogEntry> own = receivers.computeIfAbsent(cursor, it -> new ArrayList<>());
+            List<ScannedRecord> own = receivers.computeIfAbsent(cursor, it -> new ArrayList<>());
             if (own.isEmpty() || own.get(own.size() - 1).offset() < entry.offset()) {
               own.add(entry);
             }
@@ -129,7 +130,7 @@ final class PartitionTailReader {
     return receivers;
   }
 
-  private void deliver(QueryCursor cursor, List<LogEntry> entries, ScanPage page) {
+  private void deliver(QueryCursor cursor, List<ScannedRecord> entries, ScanPage page) {
     if (cursor.bytes > QueryBufferBudget.MAX_PAGE_BYTES) {
       detach(cursor);
     } else {

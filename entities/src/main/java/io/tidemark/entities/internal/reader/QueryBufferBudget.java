@@ -1,8 +1,8 @@
 package io.tidemark.entities.internal.reader;
 
-import io.tidemark.cluster.internal.journal.LogEntry;
 import io.tidemark.cluster.internal.journal.LogPosition;
 import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.ScannedRecord;
 import io.tidemark.internal.memory.MemoryAccount;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -44,13 +44,13 @@ final class QueryBufferBudget {
   }
 
   /** Adds a cursor's records of a page, and moves it to the page's end. Call {@link #trim} next. */
-  void add(QueryCursor cursor, List<LogEntry> entries, ScanPage page, long now) {
+  void add(QueryCursor cursor, List<ScannedRecord> entries, ScanPage page, long now) {
     if (cursor.buffer.isEmpty()) {
       cursor.taken = cursor.read;
       cursor.checkedAt = now;
       cursor.checkedTo = page.end().offset();
     }
-    for (LogEntry entry : entries) {
+    for (ScannedRecord entry : entries) {
       if (entry.offset() >= cursor.read.offset()) {
         cursor.buffer.add(entry);
         count(cursor, entry.bytes());
@@ -68,8 +68,8 @@ final class QueryBufferBudget {
     }
   }
 
-  LogEntry take(QueryCursor cursor) {
-    LogEntry entry = cursor.buffer.remove();
+  ScannedRecord take(QueryCursor cursor) {
+    ScannedRecord entry = cursor.buffer.remove();
     count(cursor, -entry.bytes());
     cursor.taken = new LogPosition(cursor.read.journal(), entry.offset() + 1, entry.epoch());
     byUse.remove(cursor);

@@ -1,8 +1,8 @@
 package io.tidemark.entities.internal.reader;
 
-import io.tidemark.cluster.internal.journal.LogEntry;
 import io.tidemark.cluster.internal.journal.LogPosition;
 import io.tidemark.cluster.internal.journal.ScanFilter;
+import io.tidemark.cluster.internal.journal.ScannedRecord;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
@@ -20,7 +20,7 @@ final class QueryCursor {
   /** Makes the query poll again, later. */
   final Runnable wake;
 
-  final Deque<LogEntry> buffer = new ArrayDeque<>();
+  final Deque<ScannedRecord> buffer = new ArrayDeque<>();
   long bytes;
   LogPosition taken;
   LogPosition read;

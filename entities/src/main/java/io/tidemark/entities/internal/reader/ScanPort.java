@@ -1,7 +1,7 @@
 package io.tidemark.entities.internal.reader;
 
-import io.tidemark.cluster.internal.journal.Scan;
 import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.ScanRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import java.time.Duration;
 import java.util.function.BiConsumer;
@@ -12,7 +12,10 @@ interface ScanPort {
 
   /** The callback gets a page or a failure. */
   void ask(
-      SessionRequest.Kind kind, int partition, Scan scan, BiConsumer<ScanPage, Throwable> then);
+      SessionRequest.Kind kind,
+      int partition,
+      ScanRequest scan,
+      BiConsumer<ScanPage, Throwable> then);
 
   void later(Duration delay, Runnable task);
 

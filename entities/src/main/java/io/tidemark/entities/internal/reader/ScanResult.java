@@ -1,7 +1,7 @@
 package io.tidemark.entities.internal.reader;
 
-import io.tidemark.cluster.internal.journal.LogEntry;
 import io.tidemark.cluster.internal.journal.LogPosition;
+import io.tidemark.cluster.internal.journal.ScannedRecord;
 
 /**
  * One step of a reader through a partition.
@@ -12,4 +12,4 @@ import io.tidemark.cluster.internal.journal.LogPosition;
  * @param checkedTo no purge below this offset has removed the entry
  */
 public record ScanResult(
-    int partition, LogEntry entry, LogPosition after, long end, long checkedTo) {}
+    int partition, ScannedRecord entry, LogPosition after, long end, long checkedTo) {}

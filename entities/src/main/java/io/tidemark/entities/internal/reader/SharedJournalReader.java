@@ -5,10 +5,10 @@ import akka.NotUsed;
 import akka.actor.typed.ActorSystem;
 import akka.stream.javadsl.Source;
 import io.tidemark.cluster.internal.journal.JournalRecord;
-import io.tidemark.cluster.internal.journal.LogEntry;
-import io.tidemark.cluster.internal.journal.Scan;
 import io.tidemark.cluster.internal.journal.ScanFilter;
 import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.ScanRequest;
+import io.tidemark.cluster.internal.journal.ScannedRecord;
 import io.tidemark.cluster.internal.journal.StoredEvent;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.cluster.internal.journal.store.LargeValueStore;
@@ -104,7 +104,7 @@ public final class SharedJournalReader {
   }
 
   /** A linearizable scan of one page. */
-  public CompletionStage<ScanPage> scan(int partition, Scan scan) {
+  public CompletionStage<ScanPage> scan(int partition, ScanRequest scan) {
     long askedAt = System.nanoTime();
     return stores.call(
         it ->
@@ -120,21 +120,21 @@ public final class SharedJournalReader {
   }
 
   /** Loads a large value. The result is null without a value, or if the cleaner has removed it. */
-  public CompletionStage<JournalRecord> contentOf(LogEntry entry) {
+  public CompletionStage<JournalRecord> contentOf(ScannedRecord entry) {
     JournalRecord content = entry.content();
-    return content instanceof JournalRecord.Large large
+    return content instanceof JournalRecord.LargeValueCommit large
         ? stores
             .call(it -> LargeValueStore.load(it.streams(), entry.id(), large))
             .thenApply(value -> value.map(JournalRecord::decode).orElse(null))
         : CompletableFuture.completedFuture(content);
   }
 
-  public CompletionStage<List<StoredEvent>> eventsOf(LogEntry entry) {
+  public CompletionStage<List<StoredEvent>> eventsOf(ScannedRecord entry) {
     return contentOf(entry)
         .thenApply(it -> it instanceof JournalRecord.Events write ? write.events() : List.of());
   }
 
-  public CompletionStage<List<StoredEvent>> eventsOf(LogEntry entry, boolean skipsMigrated) {
+  public CompletionStage<List<StoredEvent>> eventsOf(ScannedRecord entry, boolean skipsMigrated) {
     return skipsMigrated && entry.isMigrated()
         ? CompletableFuture.completedFuture(List.of())
         : eventsOf(entry);
@@ -171,7 +171,7 @@ public final class SharedJournalReader {
           return CompletableFuture.completedFuture(isPurged);
         }
       }
-      return scan(partition, Scan.lastPurgeOf(id))
+      return scan(partition, ScanRequest.lastPurgeOf(id))
           .thenApply(
               page -> {
                 isPurged = page.entries().stream().anyMatch(it -> it.offset() >= from);
@@ -189,7 +189,10 @@ public final class SharedJournalReader {
 
     @Override
     public void ask(
-        SessionRequest.Kind kind, int partition, Scan scan, BiConsumer<ScanPage, Throwable> then) {
+        SessionRequest.Kind kind,
+        int partition,
+        ScanRequest scan,
+        BiConsumer<ScanPage, Throwable> then) {
       stores
           .call(it -> it.streams().scan(kind, partition, scan))
           .whenCompleteAsync(

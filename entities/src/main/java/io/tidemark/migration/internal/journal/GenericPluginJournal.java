@@ -7,7 +7,7 @@ import akka.persistence.SelectedSnapshot;
 import akka.persistence.SnapshotMetadata;
 import akka.persistence.journal.Tagged;
 import io.tidemark.cluster.internal.journal.JournalRecord.State;
-import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.SerializedPayload;
 import io.tidemark.cluster.internal.journal.StoredEvent;
 import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
 import io.tidemark.entities.internal.journal.PayloadSerialization;
@@ -139,7 +139,7 @@ public final class GenericPluginJournal implements StoredJournal {
             metadata(id, it.metadata())));
   }
 
-  private Optional<Payload> metadata(String id, Option<Object> value) {
+  private Optional<SerializedPayload> metadata(String id, Option<Object> value) {
     return OptionConverters.toJava(value).map(it -> payloads.write(id, it));
   }
 

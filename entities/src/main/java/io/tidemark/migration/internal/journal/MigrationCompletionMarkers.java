@@ -7,8 +7,8 @@ import io.tidemark.cluster.internal.journal.JournalCommand.Append;
 import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
 import io.tidemark.cluster.internal.journal.LogPosition;
 import io.tidemark.cluster.internal.journal.MigrationJournalPartitions;
-import io.tidemark.cluster.internal.journal.Scan;
 import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.ScanRequest;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.stream.StreamHead;
@@ -58,15 +58,15 @@ record MigrationCompletionMarkers(
     if (note.number() != SOME_ENTITIES) {
       return note.number() == ALL_ENTITIES;
     }
-    return scan(partition, Scan.check(LogPosition.START)).lastPurge() > note.offset()
+    return scan(partition, ScanRequest.check(LogPosition.START)).lastPurge() > note.offset()
         && ids.stream()
             .flatMap(id -> Stream.of(StreamId.Kind.values()).map(it -> it.of(id)))
             .filter(it -> streams.journal().partitionOf(it) == partition)
-            .flatMap(it -> scan(partition, Scan.lastPurgeOf(it)).entries().stream())
+            .flatMap(it -> scan(partition, ScanRequest.lastPurgeOf(it)).entries().stream())
             .anyMatch(purge -> purge.offset() > note.offset());
   }
 
-  private ScanPage scan(int partition, Scan scan) {
+  private ScanPage scan(int partition, ScanRequest scan) {
     return BlockingAwait.await(system, streams.scan(SessionRequest.Kind.READ, partition, scan));
   }
 

@@ -61,7 +61,8 @@ public final class ProjectionAndOutboxOffsets {
       lastEvents.remove(stream);
     } else if (stream.kind() == StreamId.Kind.EVENTS) {
       JournalRecord value = JournalRecord.fieldsOf(record.value());
-      if (value instanceof JournalRecord.Events || value instanceof JournalRecord.Large) {
+      if (value instanceof JournalRecord.Events
+          || value instanceof JournalRecord.LargeValueCommit) {
         lastEvents.put(stream, new PartitionOffset(record.partition(), record.offset()));
       }
     }

@@ -18,7 +18,7 @@ import io.tidemark.cluster.internal.journal.store.SnapshotStore;
 import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
 import io.tidemark.cluster.internal.journal.store.StateStore;
 import io.tidemark.entities.internal.journal.JournalStores;
-import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamLinkHeader;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -144,7 +144,7 @@ public final class TidemarkJournal implements StoredJournal {
     }
     long highest =
         stream.kind() == StreamId.Kind.EVENTS
-            ? StreamLink.in(record.headers()).number()
+            ? StreamLinkHeader.in(record.headers()).number()
             : all.getOrDefault(id, EntityFingerprint.NONE).highest();
     all.put(
         id,
@@ -155,7 +155,7 @@ public final class TidemarkJournal implements StoredJournal {
       noteWriter(id, it.node());
     } else if (value instanceof State it) {
       noteWriter(id, it.node());
-    } else if (value instanceof JournalRecord.Large it && !it.migrated()) {
+    } else if (value instanceof JournalRecord.LargeValueCommit it && !it.migrated()) {
       foreign.add(id);
     }
   }
@@ -265,7 +265,7 @@ public final class TidemarkJournal implements StoredJournal {
       return List.of();
     }
     JournalRecord value = JournalRecord.decode(record.value());
-    if (value instanceof JournalRecord.Large large) {
+    if (value instanceof JournalRecord.LargeValueCommit large) {
       value =
           await(it -> LargeValueStore.load(it.streams(), stream, large))
               .map(JournalRecord::decode)

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import akka.actor.typed.ActorSystem;
 import com.typesafe.config.Config;
 import io.tidemark.cluster.internal.journal.JournalRecord.State;
-import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.SerializedPayload;
 import io.tidemark.cluster.internal.journal.StoredEvent;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
@@ -269,8 +269,8 @@ public final class R2dbcJournal extends SqlJournal {
   }
 
   /** The plugin's payload for something deleted. */
-  private Payload nothingIn(String plugin) {
-    return new Payload(0, "", UTF_8.encode(hasJson(plugin) ? "{}" : ""));
+  private SerializedPayload nothingIn(String plugin) {
+    return new SerializedPayload(0, "", UTF_8.encode(hasJson(plugin) ? "{}" : ""));
   }
 
   private static Object time(long millis) {

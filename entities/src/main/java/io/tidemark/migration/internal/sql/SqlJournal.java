@@ -1,7 +1,7 @@
 package io.tidemark.migration.internal.sql;
 
 import io.tidemark.cluster.internal.journal.JournalRecord.State;
-import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.SerializedPayload;
 import io.tidemark.cluster.internal.journal.StoredEvent;
 import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
 import io.tidemark.migration.internal.journal.EntityEvent;
@@ -276,7 +276,8 @@ public abstract class SqlJournal implements StoredJournal {
   static Object[] row(Object... values) {
     List<Object> all = new ArrayList<>();
     for (Object value : values) {
-      if ((value instanceof Optional<?> it ? it.orElse(null) : value) instanceof Payload payload) {
+      if ((value instanceof Optional<?> it ? it.orElse(null) : value)
+          instanceof SerializedPayload payload) {
         byte[] bytes = new byte[payload.bytes().remaining()];
         payload.bytes().duplicate().get(bytes);
         Collections.addAll(all, payload.serializerId(), payload.manifest(), bytes);
@@ -289,11 +290,12 @@ public abstract class SqlJournal implements StoredJournal {
     return all.toArray();
   }
 
-  private static Optional<Payload> payload(ResultSet row, int first) throws SQLException {
+  private static Optional<SerializedPayload> payload(ResultSet row, int first) throws SQLException {
     byte[] bytes = row.getBytes(first + 2);
     return bytes == null
         ? Optional.empty()
-        : Optional.of(new Payload(row.getInt(first), text(row, first + 1), ByteBuffer.wrap(bytes)));
+        : Optional.of(
+            new SerializedPayload(row.getInt(first), text(row, first + 1), ByteBuffer.wrap(bytes)));
   }
 
   private static List<String> tags(ResultSet row, int column) throws SQLException {

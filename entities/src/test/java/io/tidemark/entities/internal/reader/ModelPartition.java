@@ -3,9 +3,9 @@ package io.tidemark.entities.internal.reader;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.cluster.internal.journal.JournalRecord;
-import io.tidemark.cluster.internal.journal.Payload;
-import io.tidemark.cluster.internal.journal.Scan;
 import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.ScanRequest;
+import io.tidemark.cluster.internal.journal.SerializedPayload;
 import io.tidemark.cluster.internal.journal.StoredEvent;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.cluster.internal.journal.state.JournalState;
@@ -23,8 +23,8 @@ import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.stream.FieldWriter;
-import io.tidemark.internal.stream.IndexCheckpoint;
-import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamIndexCheckpoint;
+import io.tidemark.internal.stream.StreamLinkHeader;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,7 +46,7 @@ final class ModelPartition implements ScanPort {
   private final List<ByteBuffer> log = new ArrayList<>();
   private final Map<StreamId, Long> numbers = new HashMap<>();
   JournalState state;
-  private IndexCheckpoint checkpoint;
+  private StreamIndexCheckpoint checkpoint;
   int epoch;
   long now;
   int requests;
@@ -115,7 +115,7 @@ final class ModelPartition implements ScanPort {
             "",
             "",
             List.of(tag),
-            new Payload(1, "", ByteBuffer.allocate(200)),
+            new SerializedPayload(1, "", ByteBuffer.allocate(200)),
             Optional.empty());
     return append(
         StreamId.Kind.EVENTS.of(entity),
@@ -128,7 +128,8 @@ final class ModelPartition implements ScanPort {
 
   private long append(StreamId stream, ByteBuffer value) {
     long offset = log.size();
-    List<Header> link = List.of(new StreamLink(-1, numbers.merge(stream, 1L, Long::sum)).header());
+    List<Header> link =
+        List.of(new StreamLinkHeader(-1, numbers.merge(stream, 1L, Long::sum)).header());
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 512);
     batch.append(0, UTF_8.encode(stream.key()), value, link);
     log.add(batch.build(offset, epoch));
@@ -148,7 +149,8 @@ final class ModelPartition implements ScanPort {
   }
 
   @Override
-  public void ask(Kind kind, int partition, Scan scan, BiConsumer<ScanPage, Throwable> then) {
+  public void ask(
+      Kind kind, int partition, ScanRequest scan, BiConsumer<ScanPage, Throwable> then) {
     requests++;
     Runnable query =
         () ->

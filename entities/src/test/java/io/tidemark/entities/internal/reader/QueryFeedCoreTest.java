@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.cluster.internal.journal.IndexKey;
 import io.tidemark.cluster.internal.journal.LogPosition;
-import io.tidemark.cluster.internal.journal.Scan;
 import io.tidemark.cluster.internal.journal.ScanFilter;
-import io.tidemark.cluster.internal.journal.Term;
+import io.tidemark.cluster.internal.journal.ScanRequest;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
@@ -41,7 +41,7 @@ class QueryFeedCoreTest {
     private long demand;
     private boolean waits;
 
-    Query(Term term, LogPosition from, QueryMode reach) {
+    Query(IndexKey term, LogPosition from, QueryMode reach) {
       feed =
           feeds.open(
               ScanFilter.of(term),
@@ -98,7 +98,7 @@ class QueryFeedCoreTest {
   }
 
   private Query byTag(String tag, QueryMode reach) {
-    return new Query(Term.tag(EVENTS, tag), LogPosition.START, reach);
+    return new Query(IndexKey.tag(EVENTS, tag), LogPosition.START, reach);
   }
 
   private List<Long> write(int count, String entity, String tag) {
@@ -108,7 +108,8 @@ class QueryFeedCoreTest {
   @Test
   void the_repetitions_of_a_slow_scan_share_its_fetch() {
     log.write("A|1", "t");
-    Scan scan = new Scan(ScanFilter.of(Term.tag(EVENTS, "t")), LogPosition.START, 1, MAX_BYTES);
+    ScanRequest scan =
+        new ScanRequest(ScanFilter.of(IndexKey.tag(EVENTS, "t")), LogPosition.START, 1, MAX_BYTES);
     List<Boolean> served = new ArrayList<>();
 
     for (int i = 0; i < 30; i++) {
@@ -153,7 +154,10 @@ class QueryFeedCoreTest {
         IntStream.range(0, 2_000)
             .mapToObj(
                 it ->
-                    new Query(Term.entity(EVENTS.of("A|" + it)), LogPosition.START, QueryMode.LIVE)
+                    new Query(
+                            IndexKey.entity(EVENTS.of("A|" + it)),
+                            LogPosition.START,
+                            QueryMode.LIVE)
                         .drain())
             .toList();
     log.requests = 0;
@@ -243,7 +247,7 @@ class QueryFeedCoreTest {
     log.restartFromCheckpoint();
     assertEquals(
         List.of(2L, 3L, 4L, 5L),
-        new Query(Term.all(EVENTS), atCut, QueryMode.LIVE).drain().offsets);
+        new Query(IndexKey.all(EVENTS), atCut, QueryMode.LIVE).drain().offsets);
 
     start(2);
     write(5, "A|1", "t");
@@ -273,7 +277,7 @@ class QueryFeedCoreTest {
   }
 
   private void assertFails(LogPosition from, String reason) {
-    Query query = new Query(Term.all(EVENTS), from, QueryMode.LIVE).drain();
+    Query query = new Query(IndexKey.all(EVENTS), from, QueryMode.LIVE).drain();
     assertEquals(List.of(), query.offsets);
     assertTrue(query.feed.failure().getMessage().contains(reason));
   }

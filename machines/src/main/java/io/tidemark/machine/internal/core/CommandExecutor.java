@@ -17,7 +17,7 @@ import io.tidemark.machine.internal.core.model.MachineReply;
 import io.tidemark.machine.internal.core.model.MachineState;
 import io.tidemark.machine.internal.core.model.MessageEnvelope;
 import io.tidemark.machine.internal.core.model.Payload;
-import io.tidemark.machine.internal.core.model.Result;
+import io.tidemark.machine.internal.core.model.ResultCommand;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 import io.tidemark.machine.internal.core.state.MachineStore;
 import io.tidemark.machine.internal.core.state.MachineWriter;
@@ -149,7 +149,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     MessageEnvelope request = received.envelope();
     Payload reply = MachineReply.decode(outcome.reply()).value();
     Payload result =
-        new Result(received.asker(), logic.name(), request.payload(), reply).toCommand();
+        new ResultCommand(received.asker(), logic.name(), request.payload(), reply).toCommand();
     List<MachineLogic.Message> all = new ArrayList<>(outcome.messages());
     all.add(new MachineLogic.Message(received.type(), request.from(), result, false));
     return all;

@@ -7,7 +7,7 @@ import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
-import io.tidemark.machine.internal.core.idempotency.KeyRecord;
+import io.tidemark.machine.internal.core.idempotency.IdempotencyKeyRecord;
 import io.tidemark.machine.internal.core.lists.ListRecord;
 import io.tidemark.machine.internal.core.messaging.AcceptedMessageIds;
 import io.tidemark.machine.internal.core.messaging.MessagesStatus;
@@ -107,7 +107,7 @@ public final class MachineHost<S> implements ReplicatedState {
       parts.lists.apply(record);
     } else if (kind == MachineOutboxCompactionLimits.KIND) {
       holds.apply(record);
-    } else if (kind == KeyRecord.KIND) {
+    } else if (kind == IdempotencyKeyRecord.KIND) {
       parts.keys.apply(record);
     } else if (kind == MonotonicClusterTime.KIND) {
       parts.stopwatch.apply(record);
@@ -170,7 +170,7 @@ public final class MachineHost<S> implements ReplicatedState {
       } else if (call.operation() != MachineCall.Operation.HANDLE) {
         return steps.due.change(call);
       }
-      ByteBuffer key = KeyRecord.nameOf(call);
+      ByteBuffer key = IdempotencyKeyRecord.nameOf(call);
       if (key != null && parts.keys.mayBeUsed(key)) {
         return parts.keys.replyTo(call, key);
       }
@@ -202,7 +202,7 @@ public final class MachineHost<S> implements ReplicatedState {
   public void prefetch(ByteBuffer command) {
     try {
       MachineCall call = decode(command);
-      ByteBuffer key = KeyRecord.nameOf(call);
+      ByteBuffer key = IdempotencyKeyRecord.nameOf(call);
       if (key == null || !parts.keys.mayBeUsed(key)) {
         steps.newest(call.id());
       }

@@ -6,7 +6,7 @@ import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.stream.FieldReader;
-import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamLinkHeader;
 import io.tidemark.internal.stream.StreamWalk;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineFailure;
@@ -159,7 +159,7 @@ final class MachineInspector<S> {
       if (!MachineRecords.key(tip.id()).equals(record.key())) {
         return -1;
       }
-      StreamLink link = StreamLink.in(record.headers());
+      StreamLinkHeader link = StreamLinkHeader.in(record.headers());
       Payload it = MachineRecords.eventOf(record.value(), record.headers());
       if (it != null) {
         add(

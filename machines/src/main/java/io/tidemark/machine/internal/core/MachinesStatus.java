@@ -1,8 +1,8 @@
 package io.tidemark.machine.internal.core;
 
 import io.tidemark.machine.internal.core.messaging.MessagesStatus;
-import io.tidemark.machine.internal.core.model.Parked;
-import io.tidemark.machine.internal.core.timers.CallsStatus;
+import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
+import io.tidemark.machine.internal.core.timers.ExternalCallsStatus;
 import java.util.Map;
 
 /**
@@ -22,7 +22,7 @@ public record MachinesStatus(
     int inMemory,
     int timers,
     int parked,
-    Parked oldestParked,
+    ParkedWorkEntry oldestParked,
     long commands,
     long failedCommands,
     long snapshots,
@@ -30,7 +30,7 @@ public record MachinesStatus(
     int unavailable,
     Map<String, String> problems,
     MessagesStatus messages,
-    CallsStatus calls) {
+    ExternalCallsStatus calls) {
 
   /** Messages and calls. */
   public long pending() {

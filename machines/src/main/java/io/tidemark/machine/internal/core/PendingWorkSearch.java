@@ -9,9 +9,9 @@ import io.tidemark.machine.internal.core.messaging.ReceivedMessage;
 import io.tidemark.machine.internal.core.model.MachineView.Progress;
 import io.tidemark.machine.internal.core.model.MachineView.Work;
 import io.tidemark.machine.internal.core.model.MessageEnvelope;
-import io.tidemark.machine.internal.core.model.Parked;
+import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machine.internal.core.model.Payload;
-import io.tidemark.machine.internal.core.model.Result;
+import io.tidemark.machine.internal.core.model.ResultCommand;
 import io.tidemark.machine.internal.core.model.StoredValueFormatter;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 import io.tidemark.machine.internal.core.timers.MachineTimers;
@@ -98,7 +98,7 @@ record PendingWorkSearch(
     }
 
     private Work describe(TimerRecord timer, Record record) {
-      String key = Parked.shownKey(timer.timer().key(), offset);
+      String key = ParkedWorkEntry.shownKey(timer.timer().key(), offset);
       if (ParkedMessages.isKey(key)) {
         ReceivedMessage message = ParkedMessages.read(timer);
         Payload it = message.envelope().payload();
@@ -114,7 +114,13 @@ record PendingWorkSearch(
       }
       Payload it = timer.timer().command();
       return new Work(
-          Parked.nameOf(key), key, "", "", it.type(), textOf(it), since(record, progress.reason()));
+          ParkedWorkEntry.nameOf(key),
+          key,
+          "",
+          "",
+          it.type(),
+          textOf(it),
+          since(record, progress.reason()));
     }
 
     private Progress since(Record record, String reason) {
@@ -123,10 +129,10 @@ record PendingWorkSearch(
     }
 
     private static String textOf(Payload command) {
-      if (!Result.isOne(command)) {
+      if (!ResultCommand.isOne(command)) {
         return StoredValueFormatter.of(command.bytes());
       }
-      Result it = Result.of(command);
+      ResultCommand it = ResultCommand.of(command);
       String reply = it.reply().type() + " " + StoredValueFormatter.of(it.reply().bytes());
       return StoredValueFormatter.of(it.request().bytes()) + " -> " + reply.strip();
     }

@@ -4,7 +4,7 @@ import akka.http.javadsl.model.StatusCodes;
 import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.cluster.internal.journal.JournalPartitions;
 import io.tidemark.cluster.internal.journal.JournalRecord;
-import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.SerializedPayload;
 import io.tidemark.cluster.internal.journal.store.EventReplay;
 import io.tidemark.cluster.internal.journal.store.EventStore;
 import io.tidemark.cluster.internal.journal.store.SkippedEventStore;
@@ -158,7 +158,8 @@ final class EntityHistory {
         .orElse(new DisplayedEntry(it.revision(), it.timestamp(), "", tags, "(deleted)"));
   }
 
-  private static DisplayedEntry show(long number, long timeMs, List<String> tags, Payload it) {
+  private static DisplayedEntry show(
+      long number, long timeMs, List<String> tags, SerializedPayload it) {
     return new DisplayedEntry(
         number, timeMs, it.manifest(), tags, StoredValueFormatter.of(it.bytes()));
   }

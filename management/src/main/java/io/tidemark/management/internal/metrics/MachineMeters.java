@@ -6,7 +6,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.machine.internal.core.MachinesStatus;
 import io.tidemark.management.internal.monitor.ClusterMonitor;
-import io.tidemark.management.internal.status.MachineReplica;
+import io.tidemark.management.internal.status.MachineReplicaReport;
 import io.tidemark.management.internal.status.NodeReport;
 import java.util.HashMap;
 import java.util.List;
@@ -17,7 +17,7 @@ import java.util.function.ToLongFunction;
 public final class MachineMeters {
   private final MeterRegistry registry;
   private final Map<Counter, ToLongFunction<MachinesStatus>> counters = new HashMap<>();
-  private volatile List<MachineReplica> replicas = List.of();
+  private volatile List<MachineReplicaReport> replicas = List.of();
 
   public MachineMeters(MeterRegistry registry) {
     this.registry = registry;
@@ -59,14 +59,14 @@ public final class MachineMeters {
 
   private double oldestPendingSeconds() {
     return replicas.stream()
-            .filter(MachineReplica::leads)
+            .filter(MachineReplicaReport::leads)
             .mapToLong(it -> it.state().oldestPendingMs())
             .max()
             .orElse(0)
         / 1e3;
   }
 
-  private void gauge(String name, String description, ToLongFunction<MachineReplica> value) {
+  private void gauge(String name, String description, ToLongFunction<MachineReplicaReport> value) {
     Gauge.builder("tidemark." + name, () -> replicas.stream().mapToLong(value).sum())
         .description(description)
         .register(registry);
@@ -86,7 +86,7 @@ public final class MachineMeters {
     Map<PartitionId, MachinesStatus> earlier = new HashMap<>();
     replicas.forEach(it -> earlier.put(it.partition(), it.state()));
     replicas = own.machines();
-    for (MachineReplica replica : own.machines()) {
+    for (MachineReplicaReport replica : own.machines()) {
       MachinesStatus last = earlier.get(replica.partition());
       counters.forEach(
           (counter, value) -> {

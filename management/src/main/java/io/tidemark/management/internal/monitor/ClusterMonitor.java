@@ -17,7 +17,7 @@ import io.tidemark.management.internal.status.ClusterView;
 import io.tidemark.management.internal.status.EntityFailoverEvent;
 import io.tidemark.management.internal.status.GroupLag;
 import io.tidemark.management.internal.status.GroupLagTracker;
-import io.tidemark.management.internal.status.diagnosis.Status;
+import io.tidemark.management.internal.status.diagnosis.ClusterStatusReport;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -49,7 +49,7 @@ public final class ClusterMonitor implements Extension {
       };
 
   /** All that is known at one time. */
-  public record Snapshot(ClusterView view, List<GroupLag> groups, Status status) {}
+  public record Snapshot(ClusterView view, List<GroupLag> groups, ClusterStatusReport status) {}
 
   private final Node node;
   private final UnreadRecordsProbe unread;
@@ -155,7 +155,8 @@ public final class ClusterMonitor implements Extension {
     List<GroupLag> groups = progress.update(view, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
     unread.forgetOthers();
     List<GroupLag> stalled = groups.stream().filter(it -> it.stalledMs() > 0).toList();
-    Snapshot made = new Snapshot(view, groups, Status.of(view, stalled, history, failovers()));
+    Snapshot made =
+        new Snapshot(view, groups, ClusterStatusReport.of(view, stalled, history, failovers()));
     listeners.forEach(it -> it.accept(made));
     return made;
   }

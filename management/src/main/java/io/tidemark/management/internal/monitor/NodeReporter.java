@@ -18,7 +18,7 @@ import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.standby.StandbyStatus;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.machine.internal.core.MachinesStatus;
-import io.tidemark.management.internal.status.MachineReplica;
+import io.tidemark.management.internal.status.MachineReplicaReport;
 import io.tidemark.management.internal.status.NodeReport;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -97,13 +97,14 @@ public final class NodeReporter implements Extension {
             NodeReportServer.executorOf(system));
   }
 
-  private List<MachineReplica> machines() {
-    List<MachineReplica> found = new ArrayList<>();
+  private List<MachineReplicaReport> machines() {
+    List<MachineReplicaReport> found = new ArrayList<>();
     long now = ClusterClock.get(system).now().earliestMs();
     for (StandbyStatus it : node.standbys().status()) {
       if (it.state() instanceof MachinesStatus state) {
         found.add(
-            new MachineReplica(it.partition(), it.leads(), it.loaded(), now - it.atMs(), state));
+            new MachineReplicaReport(
+                it.partition(), it.leads(), it.loaded(), now - it.atMs(), state));
       }
     }
     return found;

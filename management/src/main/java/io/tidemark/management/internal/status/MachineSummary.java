@@ -27,7 +27,7 @@ public record MachineSummary(
     int replicas) {
 
   public static List<MachineSummary> of(ClusterView view) {
-    List<MachineReplica> reported =
+    List<MachineReplicaReport> reported =
         view.peers().values().stream()
             .filter(it -> it.report() != null)
             .flatMap(it -> it.report().machines().stream())
@@ -40,9 +40,10 @@ public record MachineSummary(
         .toList();
   }
 
-  private static MachineSummary of(ClusterView view, String topic, List<MachineReplica> reported) {
+  private static MachineSummary of(
+      ClusterView view, String topic, List<MachineReplicaReport> reported) {
     var partitions = view.image().partitionsOf(topic);
-    List<MachineReplica> replicas =
+    List<MachineReplicaReport> replicas =
         reported.stream().filter(it -> partitions.contains(it.partition())).toList();
     // A replaced leader may still report that it leads, so each partition counts once.
     List<MachinesStatus> leaders =
@@ -52,7 +53,7 @@ public record MachineSummary(
                     replicas.stream()
                         .filter(it -> it.leads() && it.partition().equals(id))
                         .limit(1))
-            .map(MachineReplica::state)
+            .map(MachineReplicaReport::state)
             .toList();
     return new MachineSummary(
         topic.substring(TopicName.MACHINES.length()),
@@ -63,7 +64,7 @@ public record MachineSummary(
         sum(leaders, MachinesStatus::parked),
         leaders.size(),
         partitions.size(),
-        (int) replicas.stream().filter(MachineReplica::loaded).count(),
+        (int) replicas.stream().filter(MachineReplicaReport::loaded).count(),
         partitions.stream().mapToInt(it -> view.image().partition(it).replicas().size()).sum());
   }
 

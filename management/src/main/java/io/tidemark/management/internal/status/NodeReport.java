@@ -22,7 +22,7 @@ public record NodeReport(
     Disk disk,
     List<ListedGroup> groups,
     List<Integer> silent,
-    List<MachineReplica> machines,
+    List<MachineReplicaReport> machines,
     ClockSkew clock,
     List<BackgroundFailures.Failure> failures,
     Set<PartitionId> loaded,

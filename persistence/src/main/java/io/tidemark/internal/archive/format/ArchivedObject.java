@@ -10,12 +10,13 @@ import java.nio.ByteBuffer;
 
 /**
  * An object whose trailer is read. It has whole batches as a fetch returns them, and then the
- * {@link Trailer}. Reads block, and throw an {@code ObjectStoreException} that names the object.
+ * {@link ObjectTrailer}. Reads block, and throw an {@code ObjectStoreException} that names the
+ * object.
  *
  * @param content its batches, unchecked; null if they are not in memory
  */
 public record ArchivedObject(
-    PartitionFolder folder, ObjectName name, Trailer trailer, ByteBuffer content) {
+    PartitionFolder folder, ObjectName name, ObjectTrailer trailer, ByteBuffer content) {
 
   /** The most that one read gets, unless a batch is larger. */
   public static final int RANGE_BYTES = 4 << 20;
@@ -30,7 +31,7 @@ public record ArchivedObject(
   public static ArchivedObject of(
       PartitionFolder folder, ObjectName name, int position, ByteBuffer bytes) {
     int batches = Math.min(name.bytes() - position, bytes.remaining());
-    Trailer trailer = Trailer.decode(bytes.slice().position(batches).slice());
+    ObjectTrailer trailer = ObjectTrailer.decode(bytes.slice().position(batches).slice());
     if (trailer == null) {
       throw folder.damaged(name, "its trailer is cut off, or has a wrong checksum");
     }
@@ -58,7 +59,7 @@ public record ArchivedObject(
 
   /** The batches of a range, from 0, after a check of all their bytes. */
   public ByteBuffer read(int index) {
-    Trailer.Range range = trailer.ranges().get(index);
+    ObjectTrailer.Range range = trailer.ranges().get(index);
     ByteBuffer batches =
         content != null
             ? content.slice(range.position(), range.bytes())

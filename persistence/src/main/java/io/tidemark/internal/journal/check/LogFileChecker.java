@@ -2,7 +2,7 @@ package io.tidemark.internal.journal.check;
 
 import io.tidemark.internal.journal.files.FileHandlePool;
 import io.tidemark.internal.journal.log.DamagedLogException;
-import io.tidemark.internal.journal.log.LogMarks;
+import io.tidemark.internal.journal.log.LogCheckpoint;
 import io.tidemark.internal.journal.log.LogRecovery;
 import io.tidemark.internal.journal.segment.EntryCursor;
 import io.tidemark.internal.journal.segment.Segment;
@@ -38,7 +38,7 @@ final class LogFileChecker {
   private final LongConsumer progress;
   private final List<Segment> segments = new ArrayList<>();
   private final List<Pending> pending = new ArrayList<>();
-  private LogMarks marks;
+  private LogCheckpoint marks;
   private long durable;
   private long highest;
   private long entries;
@@ -73,7 +73,7 @@ final class LogFileChecker {
   LogCheckResult check() throws IOException {
     segments.clear();
     pending.clear();
-    marks = LogMarks.NONE;
+    marks = LogCheckpoint.NONE;
     durable = 0;
     highest = 0;
     entries = 0;
@@ -84,7 +84,7 @@ final class LogFileChecker {
 
   private LogCheckResult check(FileHandlePool files) throws IOException {
     try {
-      marks = LogMarks.read("", folder);
+      marks = LogCheckpoint.read("", folder);
     } catch (DamagedLogException e) {
       return result(0, new DamageReport(e.file(), 0, 1, "marks file is unreadable"));
     }

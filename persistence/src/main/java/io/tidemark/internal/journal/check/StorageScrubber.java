@@ -3,7 +3,7 @@ package io.tidemark.internal.journal.check;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.UnreadableFileException;
 import io.tidemark.internal.journal.log.DamagedLogException;
-import io.tidemark.internal.journal.log.LogMarks;
+import io.tidemark.internal.journal.log.LogCheckpoint;
 import io.tidemark.internal.journal.log.SegmentLog;
 import io.tidemark.internal.journal.log.SegmentLogRegistry;
 import io.tidemark.internal.journal.snapshot.SnapshotFiles;
@@ -175,7 +175,7 @@ public final class StorageScrubber {
     try {
       SegmentLog log = logs.used(id);
       if (log != null) {
-        LogMarks.read(id, logs.folder(id));
+        LogCheckpoint.read(id, logs.folder(id));
         log.read(
             1,
             entry -> {

@@ -5,7 +5,7 @@ import io.tidemark.internal.journal.files.DiskOperation;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.FileHandlePool;
 import io.tidemark.internal.journal.files.FileHandlePool.Access;
-import io.tidemark.internal.journal.log.LogMarks;
+import io.tidemark.internal.journal.log.LogCheckpoint;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -162,7 +162,7 @@ public final class WriteAheadReplay implements WriteAheadReader.Visitor {
       }
     }
     for (Map.Entry<Path, Long> claim : lost.entrySet()) {
-      LogMarks.claim(claim.getKey(), claim.getValue());
+      LogCheckpoint.claim(claim.getKey(), claim.getValue());
     }
   }
 }

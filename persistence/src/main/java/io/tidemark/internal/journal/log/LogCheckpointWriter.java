@@ -18,7 +18,7 @@ final class LogCheckpointWriter {
   private final Path folder;
   private final FileHandlePool files;
 
-  private volatile LogMarks marks = LogMarks.NONE;
+  private volatile LogCheckpoint marks = LogCheckpoint.NONE;
 
   /** The segment whose file is being removed; kept until the removal succeeds. */
   private Segment removing;
@@ -30,7 +30,7 @@ final class LogCheckpointWriter {
   }
 
   /** Sets the marks that were found when the log was opened. */
-  void opened(LogMarks found) {
+  void opened(LogCheckpoint found) {
     marks = found;
     removing = null;
   }
@@ -40,7 +40,7 @@ final class LogCheckpointWriter {
   }
 
   /** The log must be flushed up to these marks. */
-  void store(LogMarks reached) throws IOException {
+  void store(LogCheckpoint reached) throws IOException {
     if (reached.durable() > 0 && !reached.equals(marks)) {
       marks = files.opening(() -> write(reached));
     }
@@ -49,14 +49,14 @@ final class LogCheckpointWriter {
   /**
    * @param assumed null to write the known marks
    */
-  void restore(LogMarks assumed) throws IOException {
-    LogMarks restored = assumed == null ? marks : assumed;
+  void restore(LogCheckpoint assumed) throws IOException {
+    LogCheckpoint restored = assumed == null ? marks : assumed;
     if (restored.durable() > 0) {
       write(restored);
     }
   }
 
-  private LogMarks write(LogMarks next) throws IOException {
+  private LogCheckpoint write(LogCheckpoint next) throws IOException {
     LogFolderNames.create(folder, persistenceId);
     next.write(folder);
     return next;

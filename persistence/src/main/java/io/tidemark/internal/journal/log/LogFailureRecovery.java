@@ -56,7 +56,7 @@ final class LogFailureRecovery {
       return recovered;
     } catch (DamagedLogException e) {
       // A later process cannot know what was acknowledged here.
-      LogMarks.claim(folder, known);
+      LogCheckpoint.claim(folder, known);
       report(e);
       throw e;
     }

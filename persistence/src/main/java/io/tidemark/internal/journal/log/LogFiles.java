@@ -40,7 +40,7 @@ final class LogFiles {
   }
 
   /** Recovers the files and flushes what is valid. */
-  void open(LogEndSequenceNumbers end, Consumer<LogMarks> opened) throws IOException {
+  void open(LogEndSequenceNumbers end, Consumer<LogCheckpoint> opened) throws IOException {
     long began = System.nanoTime();
     LogRecovery.Recovered recovered =
         segments == null ? repair.open() : repair.reopen(end.known(), end.settled());

@@ -36,13 +36,14 @@ public final class LogRecovery {
    * @param cut number of bytes of unfinished writes that were truncated
    * @param scanned number of bytes that were read and checked
    */
-  record Recovered(List<Segment> segments, LogMarks marks, long highest, long cut, long scanned) {}
+  record Recovered(
+      List<Segment> segments, LogCheckpoint marks, long highest, long cut, long scanned) {}
 
   private final String persistenceId;
   private final Path folder;
   private final FileHandlePool files;
   private final long settled;
-  private final LogMarks marks;
+  private final LogCheckpoint marks;
   private final List<Segment> segments = new ArrayList<>();
 
   /** Segments whose headers were lost. */
@@ -73,7 +74,7 @@ public final class LogRecovery {
     this.folder = folder;
     this.files = files;
     this.settled = settled;
-    this.marks = LogMarks.read(persistenceId, folder);
+    this.marks = LogCheckpoint.read(persistenceId, folder);
     this.durable = Math.max(marks.durable(), acknowledged);
     this.highest = marks.durable();
   }

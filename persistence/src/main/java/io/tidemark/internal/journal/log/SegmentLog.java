@@ -106,7 +106,7 @@ public final class SegmentLog {
       synchronized (this) {
         removal.run();
         failure.clear();
-        checkpoints.opened(LogMarks.NONE);
+        checkpoints.opened(LogCheckpoint.NONE);
         end.found(0);
         end.acknowledgeOnly(0);
         files.forget();
@@ -311,11 +311,12 @@ public final class SegmentLog {
     synchronized (forcing) {
       open();
       Segment last;
-      LogMarks reached;
+      LogCheckpoint reached;
       synchronized (this) {
         long highest = end.highest();
         last = files.segments().last();
-        reached = LogMarks.of(Math.max(deleted(), Math.min(sequenceNr, highest)), highest, last);
+        reached =
+            LogCheckpoint.of(Math.max(deleted(), Math.min(sequenceNr, highest)), highest, last);
       }
       force();
       checkpoints.store(reached);
@@ -394,7 +395,7 @@ public final class SegmentLog {
    *
    * @param assumed for a log that cannot be opened
    */
-  public void restoreMarks(LogMarks assumed) throws IOException {
+  public void restoreMarks(LogCheckpoint assumed) throws IOException {
     synchronized (forcing) {
       checkpoints.restore(isOpen() ? null : assumed);
     }

@@ -2,7 +2,7 @@ package io.tidemark.internal.journal.repair;
 
 import io.tidemark.internal.journal.files.UnreadableFileException;
 import io.tidemark.internal.journal.log.DamagedLogException;
-import io.tidemark.internal.journal.log.LogMarks;
+import io.tidemark.internal.journal.log.LogCheckpoint;
 import io.tidemark.internal.journal.log.SegmentLog;
 import io.tidemark.internal.journal.segment.DamagedSegment;
 import io.tidemark.internal.journal.segment.SegmentFiles;
@@ -93,11 +93,11 @@ final class RepairBaseState {
 
   /** Events before the first file count as deleted, as far as the state does not need them. */
   private void assumeMarks() throws IOException {
-    LogMarks marks;
+    LogCheckpoint marks;
     try {
-      marks = LogMarks.read(log.persistenceId, log.folder());
+      marks = LogCheckpoint.read(log.persistenceId, log.folder());
     } catch (DamagedLogException | UnreadableFileException e) {
-      marks = LogMarks.NONE;
+      marks = LogCheckpoint.NONE;
     }
     List<Path> files = DamagedSegment.filesIn(log.folder());
     long first = files.isEmpty() ? Long.MAX_VALUE : SegmentFiles.firstSequenceNrIn(files.get(0));
@@ -120,7 +120,7 @@ final class RepairBaseState {
   }
 
   void restoreMarksAndSnapshots() throws IOException {
-    log.restoreMarks(new LogMarks(deleted, durable, 0, 0));
+    log.restoreMarks(new LogCheckpoint(deleted, durable, 0, 0));
     if (!damaged.isEmpty()
         || state.sequenceNr() > 0 && snapshots.list(log.persistenceId).isEmpty()) {
       save();

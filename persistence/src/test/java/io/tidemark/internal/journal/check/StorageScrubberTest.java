@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.journal.FileVersionTest;
 import io.tidemark.internal.journal.files.QuietLogs;
+import io.tidemark.internal.journal.log.LogCheckpoint;
 import io.tidemark.internal.journal.log.LogFixture;
-import io.tidemark.internal.journal.log.LogMarks;
 import io.tidemark.internal.journal.repair.QuarantineDirectory;
 import io.tidemark.internal.journal.snapshot.SnapshotFiles;
 import java.io.IOException;
@@ -102,7 +102,7 @@ class StorageScrubberTest {
   void damaged_marks_are_found_of_open_and_unopened_logs() throws IOException {
     assertEquals(20, fixture.log("open").recover());
     for (String id : List.of("open", "closed")) {
-      LogFixture.damage(fixture.logs().folder(id).resolve(LogMarks.FILE), 20);
+      LogFixture.damage(fixture.logs().folder(id).resolve(LogCheckpoint.FILE), 20);
     }
 
     scrub().round(Duration.ofDays(7));
@@ -114,7 +114,7 @@ class StorageScrubberTest {
   void files_of_a_later_release_are_not_reported_as_damaged_and_the_rest_is_scrubbed()
       throws IOException {
     FileVersionTest.makeNewer(fixture.segments("closed").get(1), 60, 60);
-    FileVersionTest.makeNewer(fixture.logs().folder("open").resolve(LogMarks.FILE), 36, 36);
+    FileVersionTest.makeNewer(fixture.logs().folder("open").resolve(LogCheckpoint.FILE), 36, 36);
     Path snapshot = snapshots.file("closed", new SnapshotFiles.Key(20, 1));
     FileVersionTest.makeNewer(snapshot, 36, (int) Files.size(snapshot));
     damage(fixture.segments("sound").get(1));

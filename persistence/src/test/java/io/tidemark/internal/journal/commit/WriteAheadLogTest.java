@@ -14,8 +14,8 @@ import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
 import io.tidemark.internal.journal.segment.SegmentFiles;
 import io.tidemark.internal.journal.segment.SegmentHeader;
 import io.tidemark.internal.journal.segment.WriteBufferPool;
-import io.tidemark.internal.stream.IndexCheckpoint;
 import io.tidemark.internal.stream.StreamIndex;
+import io.tidemark.internal.stream.StreamIndexCheckpoint;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -355,7 +355,7 @@ class WriteAheadLogTest {
 
     LogFixture.delete(fixture.log("a"), 0);
     new IndexCheckpointFile(blocked)
-        .write(new IndexCheckpoint(new StreamIndex(new UUID(1, 1)), new byte[0]), failures);
+        .write(new StreamIndexCheckpoint(new StreamIndex(new UUID(1, 1)), new byte[0]), failures);
 
     assertEquals(
         List.of(

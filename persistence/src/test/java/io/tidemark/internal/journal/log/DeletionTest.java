@@ -149,7 +149,7 @@ class DeletionTest {
     CountDownLatch written = new CountDownLatch(1);
     disk.faults(
         (op, path) -> {
-          if (op == Op.FORCE && path.toString().contains(LogMarks.FILE)) {
+          if (op == Op.FORCE && path.toString().contains(LogCheckpoint.FILE)) {
             forcing.countDown();
             await(written);
           }

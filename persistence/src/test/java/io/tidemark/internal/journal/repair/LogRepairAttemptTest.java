@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.SimulatedDisk;
 import io.tidemark.internal.journal.log.DamagedLogException;
-import io.tidemark.internal.journal.log.LogMarks;
+import io.tidemark.internal.journal.log.LogCheckpoint;
 import io.tidemark.internal.journal.segment.DamagedSegment;
 import io.tidemark.internal.log.LogDamage;
 import io.tidemark.internal.log.LogEvent;
@@ -118,7 +118,7 @@ class LogRepairAttemptTest {
       damage(stopped);
     }
     if (random.nextBoolean()) {
-      stopped.flip(stopped.logs.folder(ID).resolve(LogMarks.FILE), 9);
+      stopped.flip(stopped.logs.folder(ID).resolve(LogCheckpoint.FILE), 9);
     }
     MendedReplica replica = new MendedReplica(stopped.disk.copy());
 

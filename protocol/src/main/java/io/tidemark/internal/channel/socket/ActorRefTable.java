@@ -4,7 +4,7 @@ import akka.actor.Address;
 import akka.actor.AddressFromURIString;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorRefResolver;
-import io.tidemark.internal.wire.WireMessages;
+import io.tidemark.internal.wire.DataMessageCodec;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  *
  * <p>Invariant: a ref is sent before any message that uses its number.
  */
-public final class ActorRefTable implements WireMessages.Refs {
+public final class ActorRefTable implements DataMessageCodec.Refs {
   /**
    * After this many refs, a new connection replaces the old one, because most of the refs belong to
    * stopped actors by then.

@@ -4,9 +4,9 @@ import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.record.FileRegion;
 import io.tidemark.internal.wire.ClientMessageCodec;
+import io.tidemark.internal.wire.DataMessageCodec;
 import io.tidemark.internal.wire.ReplicaMessage;
 import io.tidemark.internal.wire.ReplicaMessage.Data;
-import io.tidemark.internal.wire.WireMessages;
 import io.tidemark.internal.wire.WireSerializer;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -141,10 +141,11 @@ public final class FrameFormat {
   public static Frame call(int number, Data message) {
     Frame frame =
         of(
-            WireMessages.kindOf(message),
+            DataMessageCodec.kindOf(message),
             head ->
-                WireMessages.writeHead(message, head.putInt(number), ClientMessageCodec.NO_REFS),
-            WireMessages.tailOf(message));
+                DataMessageCodec.writeHead(
+                    message, head.putInt(number), ClientMessageCodec.NO_REFS),
+            DataMessageCodec.tailOf(message));
     if (message instanceof ReplicaMessage.Reply reply
         && reply.response() instanceof FetchResponse fetched) {
       frame = new Frame(frame.head(), frame.tail(), fetched.regions());

@@ -14,10 +14,10 @@ import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.codec.OptionalField;
 import io.tidemark.internal.protocol.metadata.BackupTask;
-import io.tidemark.internal.protocol.metadata.Hosting;
 import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
 import io.tidemark.internal.protocol.metadata.SettingsOwner;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.internal.version.SinceFeatureLevel;
 import java.util.List;
@@ -659,7 +659,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    *
    * @param topic counts only for a new topic, which gets the settings as its defaults
    */
-  record HostState(CreateTopic topic, Hosting.Host host) implements ControllerRequest {
+  record HostState(CreateTopic topic, StateMachineHosts.Host host) implements ControllerRequest {
     @Override
     public RequiredPermission access() {
       return RequiredPermission.CLUSTER_ACTION;

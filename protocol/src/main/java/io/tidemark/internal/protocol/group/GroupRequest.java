@@ -212,7 +212,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
    *
    * @param principal the number of the client's principal
    */
-  record OfPrincipal(int principal, GroupRequest request) implements GroupRequest {
+  record WithPrincipal(int principal, GroupRequest request) implements GroupRequest {
     @Override
     public String groupId() {
       return request.groupId();

@@ -181,7 +181,7 @@ public sealed interface MetadataRecord {
   record BackupsChanged(BackupStatus status) implements MetadataRecord {}
 
   /** The cluster's new right to its folder in the store. */
-  record StoreWriterChanged(StoreWriter writer) implements MetadataRecord {}
+  record StoreWriterChanged(StoreOwnership writer) implements MetadataRecord {}
 
   /** The new state of the restore. In the phase NONE, no topic counts as restored any more. */
   record RestoreChanged(RestoreState restore) implements MetadataRecord {}
@@ -189,7 +189,7 @@ public sealed interface MetadataRecord {
   /** A node of a new cluster has started with this order, which may be none. */
   record RestoreOrdered(int brokerId, RestoreOrder order) implements MetadataRecord {}
 
-  record OriginChanged(Origin origin) implements MetadataRecord {}
+  record OriginChanged(RestoreOrigin origin) implements MetadataRecord {}
 
   /**
    * The topic comes from a backup.
@@ -199,5 +199,5 @@ public sealed interface MetadataRecord {
   record TopicRestored(UUID topicId, boolean filling) implements MetadataRecord {}
 
   /** Replaces the earlier records of its kind for this topic name. */
-  record HostingChanged(String topic, Hosting hosting) implements MetadataRecord {}
+  record HostingChanged(String topic, StateMachineHosts hosting) implements MetadataRecord {}
 }

@@ -10,7 +10,7 @@ import java.util.UUID;
  *
  * @param url the store; empty for the cluster's own
  * @param askedMs the time that the operator has asked for, by which a repeated call is recognised
- * @param copy {@link Copy#NONE} when the whole cluster is restored
+ * @param copy {@link TopicCopy#NONE} when the whole cluster is restored
  * @param tiers whether the old records of tiered topics stay in a store
  * @param fencedBelow lower producer IDs were given before the backup's cluster was restored here
  */
@@ -19,12 +19,13 @@ public record RestoreState(
     String url,
     Backup backup,
     long askedMs,
-    Copy copy,
+    TopicCopy copy,
     boolean tiers,
     long fencedBelow) {
 
   public static final RestoreState NONE =
-      new RestoreState(Phase.NONE, "", new Backup(new UUID(0, 0), 0, 0), 0, Copy.NONE, false, 0);
+      new RestoreState(
+          Phase.NONE, "", new Backup(new UUID(0, 0), 0, 0), 0, TopicCopy.NONE, false, 0);
 
   public static final String CANCELLED_TEXT =
       "the restore was cancelled, so this cluster lacks data and serves no calls. Start its nodes again with empty directories";
@@ -49,10 +50,10 @@ public record RestoreState(
    *
    * @param commits the producers whose open transactions were already decided to commit
    */
-  public record Copy(String topic, String newName, List<Long> commits) {
-    public static final Copy NONE = new Copy("", "", List.of());
+  public record TopicCopy(String topic, String newName, List<Long> commits) {
+    public static final TopicCopy NONE = new TopicCopy("", "", List.of());
 
-    public Copy {
+    public TopicCopy {
       commits = List.copyOf(commits);
     }
   }

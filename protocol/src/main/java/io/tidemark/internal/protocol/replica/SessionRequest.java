@@ -2,9 +2,9 @@ package io.tidemark.internal.protocol.replica;
 
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.CommandTimeouts;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.RequiredPermission;
-import io.tidemark.internal.protocol.TimesLeft;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.nio.ByteBuffer;
@@ -27,7 +27,7 @@ public record SessionRequest(
     long secret,
     long first,
     long position,
-    TimesLeft timesLeft,
+    CommandTimeouts timesLeft,
     ByteBuffer calls)
     implements ForwardedRequest<SessionResponse> {
 
@@ -95,7 +95,7 @@ public record SessionRequest(
       long first,
       long position,
       ByteBuffer calls) {
-    this(partition, kind, session, secret, first, position, TimesLeft.UNLIMITED, calls);
+    this(partition, kind, session, secret, first, position, CommandTimeouts.UNLIMITED, calls);
   }
 
   /** The same request after it has waited for so many nanoseconds. */

@@ -7,7 +7,7 @@ import io.tidemark.internal.archive.store.ObjectStores;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.catalog.BackupCatalog;
 import io.tidemark.internal.catalog.BackupCatalogProvider;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import java.lang.ref.SoftReference;
 import java.util.LinkedHashMap;
@@ -19,7 +19,7 @@ public final class BackupStores implements BackupCatalogProvider, AutoCloseable 
 
   private static final int MAX_OPEN = 8;
 
-  private record Read(String url, Cut cut) {}
+  private record Read(String url, BackupManifest cut) {}
 
   private final ObjectStore own;
   private final Config config;
@@ -64,7 +64,7 @@ public final class BackupStores implements BackupCatalogProvider, AutoCloseable 
   }
 
   @Override
-  public Cut cutOf(RestoreState restore) {
+  public BackupManifest cutOf(RestoreState restore) {
     synchronized (reading) {
       Read known = last.get();
       if (known == null

@@ -3,7 +3,7 @@ package io.tidemark.internal.backup.context;
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.BackupTaskState;
 import java.util.List;
@@ -25,7 +25,7 @@ public final class BackupResponses {
   }
 
   /** The last step names the partitions that are older than the backup. */
-  public static ControllerResponse done(Cut cut, long total) {
+  public static ControllerResponse done(BackupManifest cut, long total) {
     String step = cut.older().isEmpty() ? "done" : shortened("done, but " + cut.olderText());
     return new BackupTaskState(
         ErrorCode.NONE, true, new BackupProgress(step, total, total), List.of(cut.backup()), null);

@@ -10,7 +10,7 @@ import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.catalog.BackupCatalog;
 import io.tidemark.internal.catalog.BackupExpiryConstraints;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.protocol.PartitionId;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,14 +30,14 @@ final class BackupExpiry {
   /**
    * @param oldest no backup or restore needs records from before it; null if that is not known
    */
-  record Result(int deletedBackups, Cut oldest) {}
+  record Result(int deletedBackups, BackupManifest oldest) {}
 
   private final BackupPort port;
   private final BackupSettings settings;
   private final BackupHealth health;
   private boolean running;
   private long runAt;
-  private Cut oldest;
+  private BackupManifest oldest;
 
   BackupExpiry(BackupPort port, BackupSettings settings, BackupHealth health) {
     this.port = port;
@@ -50,11 +50,11 @@ final class BackupExpiry {
   }
 
   /** That of the last {@link Result}. */
-  Cut oldest() {
+  BackupManifest oldest() {
     return oldest;
   }
 
-  void step(Cut newest) {
+  void step(BackupManifest newest) {
     if (running || port.nowMs() < runAt) {
       return;
     }
@@ -89,14 +89,14 @@ final class BackupExpiry {
    * @param nowMs ms since the epoch. The retention counts from the newest backup if that is older,
    *     so that a cluster that cannot take backups keeps those that it has
    */
-  static Result run(BackupCatalog catalog, Cut newest, long nowMs, long ownRetentionMs) {
+  static Result run(BackupCatalog catalog, BackupManifest newest, long nowMs, long ownRetentionMs) {
     Backup last = newest.backup();
     BackupExpiryConstraints holds = new BackupExpiryConstraints(catalog, last.clusterId());
     long retentionMs = holds.retentionMs(newest.metadata().brokers().keySet(), ownRetentionMs);
     long horizonMs = Math.min(nowMs, last.timeMs()) - retentionMs;
     long horizonId = Math.min(last.id() - retentionMs, holds.pinnedFrom(last));
     List<Backup> old = new ArrayList<>(catalog.list(last.clusterId()));
-    Cut oldest = null;
+    BackupManifest oldest = null;
     // From the end, so that a backup with a time in the future does not keep all later ones.
     while (oldest == null && !old.isEmpty()) {
       Backup it = old.remove(old.size() - 1);
@@ -107,7 +107,7 @@ final class BackupExpiry {
     }
     long keptId = oldest.backup().id();
     for (Backup backup : old) {
-      Cut deleted = catalog.readIfIntact(backup);
+      BackupManifest deleted = catalog.readIfIntact(backup);
       catalog.delete(backup);
       // A restore pins first, and then reads its cut. So one of the two sees the other.
       if (holds.pinnedFrom(last) < keptId) {
@@ -122,11 +122,12 @@ final class BackupExpiry {
     return new Result(old.size(), oldest);
   }
 
-  private static void deleteObjects(BackupCatalog catalog, Cut oldest, Cut newest) {
+  private static void deleteObjects(
+      BackupCatalog catalog, BackupManifest oldest, BackupManifest newest) {
     UUID cluster = newest.backup().clusterId();
     for (PartitionId id : catalog.partitions(cluster)) {
       PartitionFolder folder = catalog.folder(cluster, id);
-      Cut.Part first = oldest.partitions().get(id);
+      BackupManifest.PartitionRange first = oldest.partitions().get(id);
       if (first != null) {
         LogRange last = newest.partitions().getOrDefault(id, first).range();
         ArchiveListing.list(folder).deleteUnneeded(folder, first.range(), last);

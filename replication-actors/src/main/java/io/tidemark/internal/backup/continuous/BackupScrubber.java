@@ -10,7 +10,7 @@ import io.tidemark.internal.backup.context.BackupHealth.ProblemSource;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.catalog.BackupCatalog;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.catalog.DamagedObjects;
 import io.tidemark.internal.protocol.PartitionId;
 import java.util.ArrayDeque;
@@ -53,7 +53,7 @@ final class BackupScrubber {
     this.runAt = port.nowMs() + settings.intervalMs();
   }
 
-  void step(Cut last) {
+  void step(BackupManifest last) {
     if (running || port.nowMs() < runAt) {
       return;
     }
@@ -79,7 +79,7 @@ final class BackupScrubber {
   }
 
   /** Blocks, and returns what is lost. */
-  private List<String> read(BackupCatalog catalog, Cut last) {
+  private List<String> read(BackupCatalog catalog, BackupManifest last) {
     UUID cluster = last.backup().clusterId();
     List<String> found = new ArrayList<>();
     if (catalog.readIfIntact(last.backup()) == null) {

@@ -11,7 +11,7 @@ import io.tidemark.internal.backup.context.BackupResponses;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
 import io.tidemark.internal.backup.ownership.StoreFolderOwnership;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.catalog.DamagedObjects;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.RestoreState;
@@ -156,7 +156,7 @@ public final class ContinuousBackup {
   }
 
   /** The newest backup; null until this controller has completed one, or without the folder. */
-  public Cut last() {
+  public BackupManifest last() {
     return pending.completed() > 0 && owner.owns() ? pending.last() : null;
   }
 

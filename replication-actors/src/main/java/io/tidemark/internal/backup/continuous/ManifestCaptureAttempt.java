@@ -6,7 +6,7 @@ import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.controller.recovery.BackupChanges;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -107,7 +107,7 @@ final class ManifestCaptureAttempt {
    * @param ids gives the backup's ID
    * @param taken gets the cut, and how long it has held the high watermarks in ms
    */
-  void start(LongSupplier ids, BiConsumer<Cut, Long> taken) {
+  void start(LongSupplier ids, BiConsumer<BackupManifest, Long> taken) {
     Consumer<List<BackupResponse>> next =
         described -> {
           if (!fails(withoutUnavailable(described))) {
@@ -173,12 +173,12 @@ final class ManifestCaptureAttempt {
         });
   }
 
-  private void release(long id, BiConsumer<Cut, Long> taken) {
+  private void release(long id, BiConsumer<BackupManifest, Long> taken) {
     Backup backup = new Backup(image.clusterId(), id, port.wallClockMs());
     ask(
         questions(partitions, Kind.RELEASE, 0),
         released -> {
-          Map<PartitionId, Cut.Part> parts =
+          Map<PartitionId, BackupManifest.PartitionRange> parts =
               fails(held) || fails(released) ? null : partsOf(released);
           long holdMs = port.nowMs() - heldAt;
           if (parts != null) {
@@ -189,15 +189,15 @@ final class ManifestCaptureAttempt {
                     failed.accept(refusal.message());
                   } else {
                     experience.failures = 0;
-                    taken.accept(new Cut(backup, image, parts), holdMs);
+                    taken.accept(new BackupManifest(backup, image, parts), holdMs);
                   }
                 });
           }
         });
   }
 
-  private Map<PartitionId, Cut.Part> partsOf(List<BackupResponse> released) {
-    Map<PartitionId, Cut.Part> parts = new LinkedHashMap<>();
+  private Map<PartitionId, BackupManifest.PartitionRange> partsOf(List<BackupResponse> released) {
+    Map<PartitionId, BackupManifest.PartitionRange> parts = new LinkedHashMap<>();
     for (int i = 0; i < partitions.size(); i++) {
       BackupResponse last = released.get(i);
       if (last.highWatermark() != held.get(i).highWatermark()) {
@@ -207,8 +207,9 @@ final class ManifestCaptureAttempt {
         return null;
       }
       LogRange range =
-          new LogRange(last.startOffset(), last.highWatermark(), Cut.epochsIn(last.epochs()));
-      parts.put(partitions.get(i), new Cut.Part(range, last.stableOffset()));
+          new LogRange(
+              last.startOffset(), last.highWatermark(), BackupManifest.epochsIn(last.epochs()));
+      parts.put(partitions.get(i), new BackupManifest.PartitionRange(range, last.stableOffset()));
     }
     return parts;
   }

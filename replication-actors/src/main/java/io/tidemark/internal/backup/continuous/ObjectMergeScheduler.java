@@ -8,7 +8,7 @@ import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.context.BackupHealth;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.PartitionId;
 import java.util.ArrayDeque;
@@ -46,9 +46,9 @@ public final class ObjectMergeScheduler {
   private final Set<PartitionId> unfinished = new HashSet<>();
 
   /** Those of this round. The oldest backup is null until one is older than the retention. */
-  private Cut oldest;
+  private BackupManifest oldest;
 
-  private Cut newest;
+  private BackupManifest newest;
 
   private boolean isSecondPass;
   private int running;
@@ -78,7 +78,7 @@ public final class ObjectMergeScheduler {
    * @param first the oldest backup that the expiry has kept; null for none
    * @param last the newest backup
    */
-  public void step(Cut first, Cut last) {
+  public void step(BackupManifest first, BackupManifest last) {
     if (running == 0 && queue.isEmpty() && port.nowMs() >= graceEndsAt) {
       isSecondPass = !rewritten.isEmpty();
       queue.addAll(rewritten);
@@ -95,7 +95,10 @@ public final class ObjectMergeScheduler {
     }
   }
 
-  private void beginRound(Cut first, Cut last, Map<PartitionId, Cut.Part> visited) {
+  private void beginRound(
+      BackupManifest first,
+      BackupManifest last,
+      Map<PartitionId, BackupManifest.PartitionRange> visited) {
     roundAt = port.nowMs() + UPLOADS_PER_ROUND * settings.uploadIntervalMs();
     oldest = first;
     newest = last;
@@ -112,8 +115,8 @@ public final class ObjectMergeScheduler {
   }
 
   private void pass(PartitionId id) {
-    Cut last = newest.partitions().containsKey(id) ? newest : oldest;
-    Cut.Part first = oldest == null ? null : oldest.partitions().get(id);
+    BackupManifest last = newest.partitions().containsKey(id) ? newest : oldest;
+    BackupManifest.PartitionRange first = oldest == null ? null : oldest.partitions().get(id);
     TopicConfig config = last.metadata().topicsById().get(id.topicId()).config();
     ObjectMergePolicy policy =
         ObjectMergePolicy.forRetention(config.retentionBytes(), config.retentionMs());

@@ -6,7 +6,7 @@ import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.catalog.BackupCatalog;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
@@ -29,7 +29,7 @@ final class PendingManifest {
   record LostRecords(PartitionId partition, long offset, String damaged, String text) {}
 
   /** It may lose topics and gain older parts, see {@link #complete}. */
-  Cut cut;
+  BackupManifest cut;
 
   /** The number of its attempt. */
   final long attempt;
@@ -45,7 +45,7 @@ final class PendingManifest {
   private Set<String> damaged = Set.of();
   private boolean isSalvaged;
 
-  PendingManifest(Cut cut, long attempt, long holdMs) {
+  PendingManifest(BackupManifest cut, long attempt, long holdMs) {
     this.holdMs = holdMs;
     this.cut = cut;
     this.attempt = attempt;
@@ -62,7 +62,7 @@ final class PendingManifest {
   }
 
   /** The losses that the last check has found, if this later cut needs their records, too. */
-  List<LostRecords> lossesOf(Cut later) {
+  List<LostRecords> lossesOf(BackupManifest later) {
     return losses.stream()
         .filter(
             it ->
@@ -88,7 +88,7 @@ final class PendingManifest {
    *
    * @param last the last complete cut; null for none
    */
-  boolean complete(BackupCatalog catalog, Cut last, MetadataImage now) {
+  boolean complete(BackupCatalog catalog, BackupManifest last, MetadataImage now) {
     losses.clear();
     for (PartitionId id : missing()) {
       int lostBefore = losses.size();
@@ -104,7 +104,7 @@ final class PendingManifest {
     }
     UnavailablePartitionFallback older = new UnavailablePartitionFallback(cut, last, unavailable);
     if (missing.isEmpty() && (unavailable.isEmpty() || older.areSafe(catalog))) {
-      Cut whole = older.whole();
+      BackupManifest whole = older.whole();
       catalog.write(whole);
       cut = whole;
       return true;
@@ -116,12 +116,12 @@ final class PendingManifest {
   }
 
   /** Writes a partial cut of the topics that the store has, once. Blocks. */
-  void salvage(BackupCatalog catalog, Cut last) {
+  void salvage(BackupCatalog catalog, BackupManifest last) {
     if (isSalvaged) {
       return;
     }
     missing.removeIf(it -> isStored(it, catalog, last));
-    Cut partial = cut.withoutTopicsOf(missing).withoutTopicsOf(unavailable);
+    BackupManifest partial = cut.withoutTopicsOf(missing).withoutTopicsOf(unavailable);
     // The copy of a topic needs the results of its transactions.
     if (!partial.partitions().isEmpty()
         && partial
@@ -133,14 +133,14 @@ final class PendingManifest {
     isSalvaged = true;
   }
 
-  private boolean isStored(PartitionId id, BackupCatalog catalog, Cut last) {
-    Cut.Part part = cut.partitions().get(id);
+  private boolean isStored(PartitionId id, BackupCatalog catalog, BackupManifest last) {
+    BackupManifest.PartitionRange part = cut.partitions().get(id);
     if (part == null || part.range().start() == part.range().end()) {
       return true;
     }
     LogRange range = part.range();
     PartitionFolder folder = catalog.folder(cut.backup().clusterId(), id);
-    Cut.Part before = last == null ? null : last.partitions().get(id);
+    BackupManifest.PartitionRange before = last == null ? null : last.partitions().get(id);
     boolean wasStored = before != null && continues(before.range(), range, folder);
     if (wasStored && !listsAll) {
       return true;

@@ -10,7 +10,7 @@ import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
 import io.tidemark.internal.backup.continuous.PendingManifest.LostRecords;
 import io.tidemark.internal.catalog.BackupCatalog;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.catalog.DamagedObjects;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -39,7 +39,7 @@ final class PendingManifestWriter {
   private static final long LIST_ALL_INTERVAL_MS = 3_600_000;
 
   /** The last backup so far, and the newest pending cut that is complete. */
-  private record Checked(Cut before, PendingManifest complete) {}
+  private record Checked(BackupManifest before, PendingManifest complete) {}
 
   private final BackupPort port;
   private final ReplicaRequestRounds rounds;
@@ -57,7 +57,7 @@ final class PendingManifestWriter {
   private long checked;
   private long trustedFrom;
 
-  private Cut last;
+  private BackupManifest last;
   BackupProgress progress;
 
   PendingManifestWriter(
@@ -73,7 +73,7 @@ final class PendingManifestWriter {
   }
 
   /** The last backup; null before the first check, or if there is none. */
-  Cut last() {
+  BackupManifest last() {
     return last;
   }
 
@@ -109,7 +109,7 @@ final class PendingManifestWriter {
 
   private void check(List<PendingManifest> cuts, boolean isUrgent) {
     PendingManifest newest = cuts.get(cuts.size() - 1);
-    Cut known = last;
+    BackupManifest known = last;
     MetadataImage image = port.image();
     boolean listsAll = isUrgent || completed < trustedFrom || port.nowMs() >= listAllAt;
     boolean isNew = newest.attempt > checked;
@@ -124,7 +124,7 @@ final class PendingManifestWriter {
             Set<String> damaged = damagedIn(catalog, image.clusterId(), isNew);
             cuts.forEach(it -> it.listAll(damaged));
           }
-          Cut before = known != null ? known : lastIn(catalog, image.clusterId());
+          BackupManifest before = known != null ? known : lastIn(catalog, image.clusterId());
           PendingManifest complete = null;
           for (PendingManifest each : cuts) {
             if (each.complete(catalog, complete == null ? before : complete.cut, image)) {
@@ -161,7 +161,7 @@ final class PendingManifestWriter {
   }
 
   /** That of an earlier controller; null for none. A damaged one must not stop new backups. */
-  private static Cut lastIn(BackupCatalog catalog, UUID cluster) {
+  private static BackupManifest lastIn(BackupCatalog catalog, UUID cluster) {
     List<Backup> all = catalog.list(cluster);
     return all.isEmpty() ? null : catalog.readIfIntact(all.get(all.size() - 1));
   }
@@ -210,7 +210,7 @@ final class PendingManifestWriter {
   }
 
   /** Asks the leaders not to wait for their next upload. */
-  private void upload(Cut cut, List<PartitionId> missing, List<LostRecords> losses) {
+  private void upload(BackupManifest cut, List<PartitionId> missing, List<LostRecords> losses) {
     int total = cut.partitions().size();
     asked = missing.size();
     if (!missing.isEmpty()) {

@@ -7,7 +7,7 @@ import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.backup.restore.SelectedBackup;
 import io.tidemark.internal.catalog.BackupCatalog;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.coordinator.transaction.TransactionRecord;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -25,7 +25,8 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /** Fills the unavailable partitions of a cut with their parts in the last backup. */
-record UnavailablePartitionFallback(Cut cut, Cut last, List<PartitionId> unavailable) {
+record UnavailablePartitionFallback(
+    BackupManifest cut, BackupManifest last, List<PartitionId> unavailable) {
 
   /** They must not tear a transaction apart, or set back entities, machines or groups. Blocks. */
   boolean areSafe(BackupCatalog catalog) {
@@ -43,7 +44,7 @@ record UnavailablePartitionFallback(Cut cut, Cut last, List<PartitionId> unavail
   /** Reads what one coordinator has written since the last backup. */
   private boolean mayTear(PartitionId coordinator, BackupCatalog catalog) {
     LogRange now = cut.partitions().get(coordinator).range();
-    Cut.Part part = last.partitions().get(coordinator);
+    BackupManifest.PartitionRange part = last.partitions().get(coordinator);
     long from = part == null ? 0 : part.range().end();
     LeaderEpochs epochs = part == null ? LeaderEpochs.EMPTY : part.range().epochs();
     if (from > now.end()
@@ -90,13 +91,13 @@ record UnavailablePartitionFallback(Cut cut, Cut last, List<PartitionId> unavail
                 .anyMatch(part -> part.stable() < part.range().end()));
   }
 
-  Cut whole() {
-    Map<PartitionId, Cut.Part> parts = new LinkedHashMap<>(cut.partitions());
+  BackupManifest whole() {
+    Map<PartitionId, BackupManifest.PartitionRange> parts = new LinkedHashMap<>(cut.partitions());
     Map<PartitionId, Long> older = new LinkedHashMap<>();
     for (PartitionId id : unavailable) {
       parts.put(id, last.partitions().get(id));
       older.put(id, last.older().getOrDefault(id, last.backup().timeMs()));
     }
-    return new Cut(cut.backup(), cut.metadata(), parts, older);
+    return new BackupManifest(cut.backup(), cut.metadata(), parts, older);
   }
 }

@@ -3,10 +3,10 @@ package io.tidemark.internal.backup.ownership;
 import io.tidemark.common.Backup;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.catalog.BackupCatalog;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.metadata.MetadataImage;
-import io.tidemark.internal.protocol.metadata.Origin;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.metadata.RestoreOrigin;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * operator knows the right one.
  */
 public record ClusterLineage(List<Member> members) {
-  public record Member(Backup last, Origin origin) {
+  public record Member(Backup last, RestoreOrigin origin) {
     public UUID id() {
       return last.clusterId();
     }
@@ -93,14 +93,14 @@ public record ClusterLineage(List<Member> members) {
 
   private static boolean counts(MetadataImage image) {
     boolean hasHadTopics = !image.topicsById().isEmpty() || !image.deletedTopics().isEmpty();
-    Origin origin = image.backups().origin();
+    RestoreOrigin origin = image.backups().origin();
     return hasHadTopics
         && !image.backups().isClosed()
         && !(origin.rehearsal() && origin.order().rehearsal());
   }
 
   /** The origin of a cluster that restores this cut now. */
-  public Origin originOf(Cut cut, long nowMs) {
+  public RestoreOrigin originOf(BackupManifest cut, long nowMs) {
     Member parent = new Member(cut.backup(), cut.metadata().backups().origin());
     List<Backup> relatives =
         members.stream()
@@ -109,7 +109,8 @@ public record ClusterLineage(List<Member> members) {
             .filter(it -> !it.origin().rehearsal() || it.id().equals(parent.id()))
             .map(Member::last)
             .toList();
-    return new Origin(parent.root(), parent.id(), nowMs, relatives, RestoreOrder.NONE, false);
+    return new RestoreOrigin(
+        parent.root(), parent.id(), nowMs, relatives, RestoreOrder.NONE, false);
   }
 
   /**

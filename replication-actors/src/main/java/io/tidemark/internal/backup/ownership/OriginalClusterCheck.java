@@ -5,7 +5,7 @@ import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.catalog.FencingTokenFolder;
-import io.tidemark.internal.protocol.metadata.StoreWriter.Mark;
+import io.tidemark.internal.protocol.metadata.StoreOwnership.FencingToken;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +21,7 @@ public final class OriginalClusterCheck {
   /** An owner looks every two leases. The rest is for an election, or a slow store. */
   private static final int CLAIMS = 10;
 
-  private record Observation(Map<UUID, Mark> marks, boolean hasClaimed) {}
+  private record Observation(Map<UUID, FencingToken> marks, boolean hasClaimed) {}
 
   private final BackupPort port;
   private final String url;
@@ -30,7 +30,7 @@ public final class OriginalClusterCheck {
   /** Without the right to write a claim, only the owner's regular mark shows that it runs. */
   private final long endsAt;
 
-  private Map<UUID, Mark> first;
+  private Map<UUID, FencingToken> first;
   private int claims;
   private boolean runs;
   private boolean hasEnded;
@@ -72,7 +72,7 @@ public final class OriginalClusterCheck {
   }
 
   private Observation look(ObjectStore store) {
-    Map<UUID, Mark> marks = new HashMap<>();
+    Map<UUID, FencingToken> marks = new HashMap<>();
     clusters.forEach(
         id -> marks.computeIfAbsent(id, it -> new FencingTokenFolder(store, it).list().top()));
     try {

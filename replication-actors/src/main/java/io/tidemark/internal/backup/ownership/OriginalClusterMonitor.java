@@ -3,8 +3,8 @@ package io.tidemark.internal.backup.ownership;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.catalog.FencingTokenFolder;
-import io.tidemark.internal.protocol.metadata.Origin;
-import io.tidemark.internal.protocol.metadata.StoreWriter.Mark;
+import io.tidemark.internal.protocol.metadata.RestoreOrigin;
+import io.tidemark.internal.protocol.metadata.StoreOwnership.FencingToken;
 
 /**
  * Reports an original that was silent during the {@link OriginalClusterCheck}, and has returned. It
@@ -16,7 +16,7 @@ public final class OriginalClusterMonitor {
   private final BackupPort port;
   private final BackupSettings settings;
   private long lookAt;
-  private Mark seen;
+  private FencingToken seen;
   private long reportedUntil = Long.MAX_VALUE;
 
   public OriginalClusterMonitor(BackupPort port, BackupSettings settings) {
@@ -29,7 +29,7 @@ public final class OriginalClusterMonitor {
       reportedUntil = Long.MAX_VALUE;
       port.setFailure(WORK, null);
     }
-    Origin origin = port.image().backups().origin();
+    RestoreOrigin origin = port.image().backups().origin();
     if (port.nowMs() >= lookAt
         && origin.order().exists()
         && !origin.order().rehearsal()
@@ -43,7 +43,7 @@ public final class OriginalClusterMonitor {
     }
   }
 
-  private void looked(Mark top, Origin origin) {
+  private void looked(FencingToken top, RestoreOrigin origin) {
     if (seen != null && top != null && top.number() > seen.number()) {
       String reason =
           "cluster %s runs again, so both clusters make the same calls and run the same jobs. Stop the wrong one"

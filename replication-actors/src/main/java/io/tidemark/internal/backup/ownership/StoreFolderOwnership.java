@@ -11,9 +11,9 @@ import io.tidemark.internal.catalog.FencingTokenFolder.Listing;
 import io.tidemark.internal.controller.recovery.BackupChanges;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
-import io.tidemark.internal.protocol.metadata.StoreWriter;
-import io.tidemark.internal.protocol.metadata.StoreWriter.Mark;
-import io.tidemark.internal.protocol.metadata.StoreWriter.Standing;
+import io.tidemark.internal.protocol.metadata.StoreOwnership;
+import io.tidemark.internal.protocol.metadata.StoreOwnership.FencingToken;
+import io.tidemark.internal.protocol.metadata.StoreOwnership.Status;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,10 +56,10 @@ public final class StoreFolderOwnership {
   private int claims;
 
   /** The highest mark at the first claim. */
-  private Mark claimed;
+  private FencingToken claimed;
 
   /** The state that the store has confirmed; null unless this cluster owns the folder. */
-  private StoreWriter owned;
+  private StoreOwnership owned;
 
   /** The number of the last mark that this owner has stored. */
   private long written;
@@ -77,7 +77,7 @@ public final class StoreFolderOwnership {
     this.rivalAt = port.nowMs();
   }
 
-  private StoreWriter writer() {
+  private StoreOwnership writer() {
     return port.image().backups().writer();
   }
 
@@ -118,8 +118,8 @@ public final class StoreFolderOwnership {
   }
 
   private void listed(Listing found) {
-    Mark top = found.top();
-    StoreWriter writer = writer();
+    FencingToken top = found.top();
+    StoreOwnership writer = writer();
     if (owns() && top != null && top.number() < written) {
       // The store went back in time. After a break in the ownership, no old object is trusted.
       owned = null;
@@ -136,7 +136,7 @@ public final class StoreFolderOwnership {
     owned = null;
     claimed = claims == 0 ? top : claimed;
     boolean isDoubtful =
-        writer.standing() != Standing.NORMAL || !writer.addresses().equals(addresses());
+        writer.standing() != Status.NORMAL || !writer.addresses().equals(addresses());
     boolean hasWaited = claims >= (isDoubtful || ownAddress().isEmpty() ? DOUBTFUL_CLAIMS : CLAIMS);
     if (top != null && !writer.knows(top) && !mayBeLost(top)) {
       giveWay();
@@ -164,8 +164,8 @@ public final class StoreFolderOwnership {
                 it -> home.contains(it.addressHash()) || it.address().equals(settings.movedTo()));
   }
 
-  private boolean mayBeLost(Mark top) {
-    return writer().standing() == Standing.RECOVERED
+  private boolean mayBeLost(FencingToken top) {
+    return writer().standing() == Status.RECOVERED
         && top.equals(claimed)
         && top.number() - writer().mark().number() <= MAX_LOST_MS;
   }
@@ -202,7 +202,7 @@ public final class StoreFolderOwnership {
         it -> it.advancedTo(number).admitting(processes, addresses, other),
         () -> {
           owned = writer();
-          Mark mark = owned.mark();
+          FencingToken mark = owned.mark();
           write(
               it -> it.mark(mark, found),
               2,
@@ -216,12 +216,12 @@ public final class StoreFolderOwnership {
   /** The next look admits the processes, when the leases of an earlier owner have ended. */
   private void take(Listing found) {
     UUID cluster = port.image().clusterId();
-    Mark top = found.top();
+    FencingToken top = found.top();
     port.offload(
         it -> it.at("").list(cluster).stream().mapToLong(Backup::id).max().orElse(0),
         lastId -> {
           long above = Math.max(lastId, top == null ? 0 : top.number());
-          Mark first = new Mark(Math.max(above + 1, stopwatch()), port.process());
+          FencingToken first = new FencingToken(Math.max(above + 1, stopwatch()), port.process());
           // The next look must still find a rival's note.
           Listing marks = new Listing(found.marks(), List.of());
           commit(
@@ -236,7 +236,7 @@ public final class StoreFolderOwnership {
     String address = ownAddress().orElse("unknown");
     claims = 0;
     commit(
-        StoreWriter::fenced,
+        StoreOwnership::fenced,
         () -> {
           health.clear(ProblemSource.RIVAL);
           health.fail(ProblemSource.FOLDER, FencedObjectStore.FENCED);
@@ -259,7 +259,7 @@ public final class StoreFolderOwnership {
     return RegisteredBroker.addressHashes(port.image().brokers().values());
   }
 
-  private void commit(UnaryOperator<StoreWriter> change, Runnable next) {
+  private void commit(UnaryOperator<StoreOwnership> change, Runnable next) {
     if (change.apply(writer()).equals(writer())) {
       next.run();
       return;
@@ -292,7 +292,7 @@ public final class StoreFolderOwnership {
   }
 
   private void failed(RuntimeException failure) {
-    if (++failures >= FAILURES && writer().standing() != Standing.FENCED) {
+    if (++failures >= FAILURES && writer().standing() != Status.FENCED) {
       health.fail(ProblemSource.FOLDER, failure.getMessage());
     }
     pause(1);

@@ -12,7 +12,7 @@ import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
-import io.tidemark.internal.standby.RuntimeRecords;
+import io.tidemark.internal.standby.StandbyRuntimeRecords;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -111,7 +111,7 @@ public record EmptyClusterCheck(
                       instanceof GroupRecord.OffsetsCommitted);
     }
     return TopicName.hasStandbys(topic)
-        && !batch.records().stream().allMatch(RuntimeRecords::isBookkeeping);
+        && !batch.records().stream().allMatch(StandbyRuntimeRecords::isBookkeeping);
   }
 
   private String topicOf(PartitionId id) {

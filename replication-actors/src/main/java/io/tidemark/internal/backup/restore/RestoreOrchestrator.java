@@ -10,14 +10,14 @@ import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
 import io.tidemark.internal.backup.ownership.ClusterLineage;
 import io.tidemark.internal.backup.ownership.OriginalClusterCheck;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.controller.recovery.BackupChanges;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.BackupTask;
-import io.tidemark.internal.protocol.metadata.Origin;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.metadata.RestoreOrigin;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.protocol.metadata.RestoreState.Phase;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ public final class RestoreOrchestrator {
 
   private static final int MAX_CALLS = 32;
 
-  private record Chosen(SelectedBackup choice, Origin origin) {}
+  private record Chosen(SelectedBackup choice, RestoreOrigin origin) {}
 
   private record TaskRequest(UUID id, BackupTask task) {}
 
@@ -73,7 +73,7 @@ public final class RestoreOrchestrator {
   private OriginalClusterCheck original;
 
   private RejectedRequest refused;
-  private Cut cut;
+  private BackupManifest cut;
   private RestoreProgressTracker filling;
   private String step = "";
 
@@ -256,7 +256,7 @@ public final class RestoreOrchestrator {
               it,
               it.restore().whole()
                   ? ClusterLineage.in(catalogs.at(call.task().url()), true).originOf(it.cut(), now)
-                  : Origin.NONE);
+                  : RestoreOrigin.NONE);
         },
         chosen -> pin.begin(chosen.choice().restore(), () -> begin(call, chosen), this::refuse),
         this::refuse);
@@ -282,7 +282,8 @@ public final class RestoreOrchestrator {
       pause(step, 0);
       return;
     }
-    Origin origin = chosen.origin().with(RestoreOrder.NONE, original != null && original.runs());
+    RestoreOrigin origin =
+        chosen.origin().with(RestoreOrder.NONE, original != null && original.runs());
     original = null;
     // This first check keeps a mistaken call from stopping the writes of a cluster in use.
     check(
@@ -332,7 +333,7 @@ public final class RestoreOrchestrator {
     busy = false;
   }
 
-  private void read(Cut found) {
+  private void read(BackupManifest found) {
     cut = found;
     lost = null;
     busy = false;

@@ -7,7 +7,7 @@ import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
 import io.tidemark.internal.catalog.BackupLogReader;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.controller.recovery.BackupChanges;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicImage;
@@ -41,7 +41,7 @@ final class RestoreProgressTracker {
   private final BackupPort port;
   private final ReplicaRequestRounds rounds;
   private final BackupSettings settings;
-  private final Cut cut;
+  private final BackupManifest cut;
   private final RestoreState restore;
   private final TieredObjectCopier copies;
   private final Set<UUID> opening = new HashSet<>();
@@ -49,7 +49,7 @@ final class RestoreProgressTracker {
   private long missing;
 
   RestoreProgressTracker(
-      BackupPort port, ReplicaRequestRounds rounds, BackupSettings settings, Cut cut) {
+      BackupPort port, ReplicaRequestRounds rounds, BackupSettings settings, BackupManifest cut) {
     this.port = port;
     this.rounds = rounds;
     this.settings = settings;

@@ -5,7 +5,7 @@ import io.tidemark.internal.backup.ownership.ClusterLineage;
 import io.tidemark.internal.catalog.BackupCatalog;
 import io.tidemark.internal.catalog.BackupCatalogProvider;
 import io.tidemark.internal.catalog.BackupLogReader;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.coordinator.transaction.TransactionRecord;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
@@ -25,7 +25,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /** The backup that a restore uses, and the first state of that restore. */
-public record SelectedBackup(Cut cut, RestoreState restore) {
+public record SelectedBackup(BackupManifest cut, RestoreState restore) {
 
   /** If so many partial cuts lack a topic, it is the reason why they are partial. */
   private static final int MAX_PARTIAL = 32;
@@ -39,14 +39,14 @@ public record SelectedBackup(Cut cut, RestoreState restore) {
    */
   static SelectedBackup of(
       BackupTask task, UUID own, boolean hasStore, BackupCatalogProvider catalogs) {
-    Cut cut = choose(task, own, catalogs.at(task.url()));
+    BackupManifest cut = choose(task, own, catalogs.at(task.url()));
     RestoreState whole =
         new RestoreState(
             RestoreState.Phase.NONE,
             task.url(),
             cut.backup(),
             task.timeMs(),
-            RestoreState.Copy.NONE,
+            RestoreState.TopicCopy.NONE,
             hasStore,
             0);
     if (task.topic().isEmpty()) {
@@ -62,8 +62,8 @@ public record SelectedBackup(Cut cut, RestoreState restore) {
           "the backup of %s has no topic '%s'; choose a time at which it existed"
               .formatted(cut.backup().time(), task.topic()));
     }
-    RestoreState.Copy copy =
-        new RestoreState.Copy(task.topic(), task.newName(), commits(cut, whole, catalogs));
+    RestoreState.TopicCopy copy =
+        new RestoreState.TopicCopy(task.topic(), task.newName(), commits(cut, whole, catalogs));
     return new SelectedBackup(
         cut,
         new RestoreState(
@@ -71,7 +71,7 @@ public record SelectedBackup(Cut cut, RestoreState restore) {
   }
 
   /** The time never decides between clusters: the right one may just have no backup of it. */
-  private static Cut choose(BackupTask task, UUID own, BackupCatalog catalog) {
+  private static BackupManifest choose(BackupTask task, UUID own, BackupCatalog catalog) {
     boolean isWhole = task.topic().isEmpty();
     UUID cluster = task.clusterId();
     if (cluster == null) {
@@ -87,20 +87,20 @@ public record SelectedBackup(Cut cut, RestoreState restore) {
               .filter(it -> whole == null || it.id() > whole.id())
               .limit(MAX_PARTIAL)
               .toList()) {
-        Cut partial = catalog.read(it);
+        BackupManifest partial = catalog.read(it);
         if (hasTopic(partial, task)) {
           return partial;
         }
       }
     }
-    Cut cut = whole == null ? null : catalog.read(whole);
+    BackupManifest cut = whole == null ? null : catalog.read(whole);
     if (cut == null || isWhole && cut.topics().isEmpty()) {
       throw noBackup(task, "cluster " + cluster, catalog);
     }
     return cut;
   }
 
-  private static boolean hasTopic(Cut cut, BackupTask task) {
+  private static boolean hasTopic(BackupManifest cut, BackupTask task) {
     return cut.topics().stream().anyMatch(it -> it.name().equals(task.topic()));
   }
 
@@ -148,7 +148,8 @@ public record SelectedBackup(Cut cut, RestoreState restore) {
   }
 
   /** Such a transaction has all of its records in the cut, and perhaps some of its markers. */
-  private static List<Long> commits(Cut cut, RestoreState whole, BackupCatalogProvider catalogs) {
+  private static List<Long> commits(
+      BackupManifest cut, RestoreState whole, BackupCatalogProvider catalogs) {
     Map<String, Long> decided = new TreeMap<>();
     for (PartitionId id : cut.metadata().partitionsOf(TopicName.TRANSACTIONS)) {
       BackupLogReader source = new BackupLogReader(catalogs, whole, id);

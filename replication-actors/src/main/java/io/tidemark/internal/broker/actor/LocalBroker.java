@@ -182,7 +182,7 @@ public final class LocalBroker implements BrokerApi {
         caller.number() != ProducerIds.NO_PRINCIPAL
             && request.access().equals(RequiredPermission.group(Operation.READ, request.groupId()));
     GroupRequest signed =
-        mayCreate ? new GroupRequest.OfPrincipal(caller.number(), request) : request;
+        mayCreate ? new GroupRequest.WithPrincipal(caller.number(), request) : request;
     gate.pass(
         caller,
         request,

@@ -1,6 +1,6 @@
 package io.tidemark.internal.controller.member;
 
-import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.metadata.MetadataBatchCodec;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -57,7 +57,7 @@ final class CommittedMetadataLoader {
     apply(MetadataBatchCodec.change(image, batches, limit, port::decode), false);
   }
 
-  void load(LogSnapshot snapshot) {
+  void load(QuorumLogSnapshot snapshot) {
     if (snapshot.endOffset() > image.nextOffset()) {
       apply(
           MetadataChange.to(MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset())),

@@ -5,7 +5,7 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.IdentityCheck;
 import io.tidemark.internal.protocol.NodeIdentity;
-import io.tidemark.internal.protocol.metadata.Origin;
+import io.tidemark.internal.protocol.metadata.RestoreOrigin;
 import io.tidemark.internal.quorum.ClusterIdentityCheck;
 import io.tidemark.internal.quorum.model.QuorumMember;
 import java.util.List;
@@ -83,7 +83,7 @@ final class QuorumMemberIdentity {
   NodeIdentity self() {
     QuorumMember me = parts.member();
     LogState log = parts.quorum().log();
-    Origin origin = image.get().backups().origin();
+    RestoreOrigin origin = image.get().backups().origin();
     // The clients of the original must not move to a rehearsal.
     var source =
         origin.exists() && !origin.rehearsal()

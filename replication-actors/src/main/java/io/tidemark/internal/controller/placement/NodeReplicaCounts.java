@@ -7,8 +7,8 @@ import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.internal.protocol.metadata.Hosting;
 import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -58,7 +58,7 @@ public final class NodeReplicaCounts {
     for (String topic : image.hostings().keySet()) {
       List<Integer> running =
           image.hostsOf(topic).stream()
-              .map(Hosting.Host::brokerId)
+              .map(StateMachineHosts.Host::brokerId)
               .filter(nodes::contains)
               .toList();
       if (TopicName.isOfMachines(topic) && !running.isEmpty() && running.size() < nodes.size()) {

@@ -5,7 +5,7 @@ import static io.tidemark.internal.controller.decision.ControllerRejections.refu
 import io.tidemark.common.BackupStatus;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.controller.config.FeatureLevelChanges;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.controller.decision.MetadataDecision;
@@ -17,15 +17,15 @@ import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
-import io.tidemark.internal.protocol.metadata.Hosting;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
-import io.tidemark.internal.protocol.metadata.Origin;
 import io.tidemark.internal.protocol.metadata.ReplicaCount;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.metadata.RestoreOrigin;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.protocol.metadata.RestoreState.Phase;
 import io.tidemark.internal.protocol.metadata.SettingsOwner;
-import io.tidemark.internal.protocol.metadata.StoreWriter;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
+import io.tidemark.internal.protocol.metadata.StoreOwnership;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -55,7 +55,7 @@ public final class BackupChanges {
     };
   }
 
-  public static MetadataDecision writer(UnaryOperator<StoreWriter> change) {
+  public static MetadataDecision writer(UnaryOperator<StoreOwnership> change) {
     return changes -> {
       changes.add(
           new MetadataRecord.StoreWriterChanged(change.apply(changes.image().backups().writer())));
@@ -102,7 +102,8 @@ public final class BackupChanges {
   }
 
   /** Begins the restore of a whole cluster. */
-  public static MetadataDecision seal(Cut cut, RestoreState restore, Origin origin) {
+  public static MetadataDecision seal(
+      BackupManifest cut, RestoreState restore, RestoreOrigin origin) {
     return changes -> {
       ControllerResponse refusal = refuseRestore(changes.image());
       refusal =
@@ -123,14 +124,14 @@ public final class BackupChanges {
   }
 
   /** Ends the check of a sealed cluster: the restore goes on, or never began. */
-  public static MetadataDecision checked(Cut cut, boolean isEmpty) {
+  public static MetadataDecision checked(BackupManifest cut, boolean isEmpty) {
     return changes -> {
       RestoreState restore = changes.image().backups().restore();
       if (restore.phase() != Phase.CHECKING) {
         return DONE;
       }
       if (!isEmpty || refuseRestore(changes.image()) != null) {
-        changes.add(new MetadataRecord.OriginChanged(Origin.NONE));
+        changes.add(new MetadataRecord.OriginChanged(RestoreOrigin.NONE));
         return enter(restore, Phase.NONE, changes);
       }
       long firstId = leap(cut, changes).producerIdAfter(cut.metadata().nextProducerId());
@@ -146,7 +147,7 @@ public final class BackupChanges {
    *
    * @param voters the topics wait for as many brokers, if they need them
    */
-  public static MetadataDecision create(Cut cut, int voters) {
+  public static MetadataDecision create(BackupManifest cut, int voters) {
     return changes -> {
       if (changes.image().backups().restore().phase() != Phase.CREATING) {
         return DONE;
@@ -195,7 +196,8 @@ public final class BackupChanges {
         .forEach(
             (topic, it) -> {
               // Without hosts, so that the nodes declare their types again for the restored topics.
-              Hosting restored = new Hosting(it.removals(), it.newest(), List.of());
+              StateMachineHosts restored =
+                  new StateMachineHosts(it.removals(), it.newest(), List.of());
               if (!restored.equals(image.hosting(topic))) {
                 records.add(new MetadataRecord.HostingChanged(topic, restored));
               }
@@ -204,7 +206,8 @@ public final class BackupChanges {
   }
 
   /** Begins the restore of one topic under a new name. */
-  public static MetadataDecision copy(Cut cut, RestoreState restore, UUID newId, int voters) {
+  public static MetadataDecision copy(
+      BackupManifest cut, RestoreState restore, UUID newId, int voters) {
     return changes -> {
       MetadataImage image = changes.image();
       TopicImage topic = cut.metadata().topicsByName().get(restore.copy().topic());
@@ -236,7 +239,12 @@ public final class BackupChanges {
 
   /** Adds a topic without leaders, and returns null; or refuses it. */
   private static ControllerResponse add(
-      Cut cut, TopicImage topic, String name, UUID id, int voters, MetadataBatchBuilder changes) {
+      BackupManifest cut,
+      TopicImage topic,
+      String name,
+      UUID id,
+      int voters,
+      MetadataBatchBuilder changes) {
     List<PartitionState> states =
         cut.metadata().partitionsOf(topic.name()).stream().map(cut.metadata()::partition).toList();
     int wanted =
@@ -286,7 +294,7 @@ public final class BackupChanges {
     return null;
   }
 
-  private static RestoreEpochBase leap(Cut cut, MetadataBatchBuilder changes) {
+  private static RestoreEpochBase leap(BackupManifest cut, MetadataBatchBuilder changes) {
     return new RestoreEpochBase(
         cut.backup().timeMs(), changes.image().backups().origin().sinceMs());
   }
@@ -378,7 +386,7 @@ public final class BackupChanges {
               ? RestoreState.CANCELLED_TEXT
               : "the restore still runs; repeat the call that started it to wait for its end");
     }
-    Origin origin = changes.image().backups().origin();
+    RestoreOrigin origin = changes.image().backups().origin();
     if (origin.rehearsal()) {
       changes.add(new MetadataRecord.OriginChanged(origin.with(origin.order(), false)));
     }

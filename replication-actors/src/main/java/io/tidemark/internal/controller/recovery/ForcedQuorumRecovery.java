@@ -4,8 +4,8 @@ import io.tidemark.common.BackupStatus;
 import io.tidemark.common.PartitionState;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.controller.decision.PartitionLeaderElection;
-import io.tidemark.internal.log.LogSnapshot;
 import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.log.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.MetadataSnapshotCodec;
@@ -13,9 +13,9 @@ import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.NodeState;
-import io.tidemark.internal.protocol.metadata.Origin;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
-import io.tidemark.internal.protocol.metadata.StoreWriter;
+import io.tidemark.internal.protocol.metadata.RestoreOrigin;
+import io.tidemark.internal.protocol.metadata.StoreOwnership;
 import io.tidemark.internal.quorum.EpochLimits;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,8 +53,8 @@ public final class ForcedQuorumRecovery {
    *
    * @param image the metadata of the whole log
    */
-  public static LogSnapshot snapshot(LogState log, MetadataImage image, Voter survivor) {
-    return new LogSnapshot(
+  public static QuorumLogSnapshot snapshot(LogState log, MetadataImage image, Voter survivor) {
+    return new QuorumLogSnapshot(
         log.endOffset() + OFFSET_LEAP,
         Math.max(log.lastEpoch(), EpochLimits.isDamaged(log) ? 0 : log.vote().epoch()) + EPOCH_LEAP,
         List.of(survivor),
@@ -70,8 +70,8 @@ public final class ForcedQuorumRecovery {
     changes.add(new MetadataRecord.ClusterNamed(cluster));
     changes.add(new MetadataRecord.BackupsChanged(BackupStatus.OFF));
     // A restore must not take it for the successor of the original's ancestors.
-    changes.add(new MetadataRecord.OriginChanged(Origin.NONE.with(RestoreOrder.NONE, true)));
-    changes.add(new MetadataRecord.StoreWriterChanged(StoreWriter.NONE));
+    changes.add(new MetadataRecord.OriginChanged(RestoreOrigin.NONE.with(RestoreOrder.NONE, true)));
+    changes.add(new MetadataRecord.StoreWriterChanged(StoreOwnership.NONE));
     return changes.image();
   }
 

@@ -12,11 +12,11 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.HostState;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RemoveMachineType;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
-import io.tidemark.internal.protocol.metadata.Hosting;
-import io.tidemark.internal.protocol.metadata.Hosting.Host;
+import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.ReplicaCount;
-import io.tidemark.internal.protocol.metadata.Retention;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts.Host;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -64,9 +64,9 @@ public final class StateTopicChanges {
     List<Host> hosts = new ArrayList<>(image.hostsOf(name));
     if (!hosts.contains(host)) {
       hosts.add(host);
-      Hosting before = image.hosting(name);
-      Hosting after =
-          new Hosting(before.removals(), newer(before.newest(), host.retention()), hosts);
+      StateMachineHosts before = image.hosting(name);
+      StateMachineHosts after =
+          new StateMachineHosts(before.removals(), newer(before.newest(), host.retention()), hosts);
       changes.add(new MetadataRecord.HostingChanged(name, after));
       if (TopicName.isOfMachines(name)) {
         keepEvents(changes.image().topicsByName().get(name), after.retention().eventsMs(), changes);
@@ -75,7 +75,7 @@ public final class StateTopicChanges {
     return DONE;
   }
 
-  private static Retention newer(Retention one, Retention other) {
+  private static DeclaredRetention newer(DeclaredRetention one, DeclaredRetention other) {
     if (one.version() == other.version()) {
       return one.max(other);
     }
@@ -135,7 +135,7 @@ public final class StateTopicChanges {
     changes.add(new MetadataRecord.TopicDeleted(topic.id()));
     changes.add(
         new MetadataRecord.HostingChanged(
-            topic.name(), new Hosting(removals, Retention.NONE, List.of())));
+            topic.name(), new StateMachineHosts(removals, DeclaredRetention.NONE, List.of())));
     return DONE;
   }
 
@@ -147,9 +147,9 @@ public final class StateTopicChanges {
     if (image.backups().restore().running()) {
       return "a restore runs. Wait for its end";
     }
-    if (image.hostings().values().stream().mapToInt(Hosting::removals).sum()
-        >= Hosting.MAX_REMOVALS) {
-      return "a cluster can remove types only %s times".formatted(Hosting.MAX_REMOVALS);
+    if (image.hostings().values().stream().mapToInt(StateMachineHosts::removals).sum()
+        >= StateMachineHosts.MAX_REMOVALS) {
+      return "a cluster can remove types only %s times".formatted(StateMachineHosts.MAX_REMOVALS);
     }
     List<Integer> hosts = image.hostsOf(topic).stream().map(Host::brokerId).sorted().toList();
     return hosts.isEmpty()

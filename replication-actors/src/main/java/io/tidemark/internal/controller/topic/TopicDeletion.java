@@ -6,7 +6,7 @@ import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
-import io.tidemark.internal.protocol.metadata.StoreWriter;
+import io.tidemark.internal.protocol.metadata.StoreOwnership;
 
 /** The deletion of a topic or a machine type, while its last records may still need a backup. */
 public record TopicDeletion(TopicImage topic, MetadataDecision decision) {
@@ -31,7 +31,7 @@ public record TopicDeletion(TopicImage topic, MetadataDecision decision) {
     return deletion.topic != null
             && deletion.topic.config().retentionBytes() != 0
             && image.backups().status().enabled()
-            && image.backups().writer().standing() != StoreWriter.Standing.FENCED
+            && image.backups().writer().standing() != StoreOwnership.Status.FENCED
             && !image.backups().fills(deletion.topic.id())
             && StateTopicGuard.refusal(request, image) == null
             && deletion.decision.decide(new MetadataBatchBuilder(image)).error() == ErrorCode.NONE

@@ -107,7 +107,7 @@ public final class GroupCoordinator
     GroupResponse invalid = GroupRequestRules.refuseId(request);
     if (invalid != null) {
       answer.accept(invalid);
-    } else if (request instanceof GroupRequest.OfPrincipal signed) {
+    } else if (request instanceof GroupRequest.WithPrincipal signed) {
       owners.on(signed, answer, () -> on(signed.request(), answer, now));
     } else if (request instanceof GroupRequest.JoinGroup join) {
       classic.join(join, answer, now);

@@ -38,7 +38,7 @@ final class GroupPrincipalLimits {
   /**
    * @param execute answers the client's request
    */
-  void on(GroupRequest.OfPrincipal signed, Consumer<GroupResponse> answer, Runnable execute) {
+  void on(GroupRequest.WithPrincipal signed, Consumer<GroupResponse> answer, Runnable execute) {
     String id = signed.groupId();
     int principal = signed.principal();
     if (groups.get(id) != null) {

@@ -6,8 +6,8 @@ import io.tidemark.common.QuorumDescription;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
-import io.tidemark.internal.log.LogSnapshot;
 import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.log.Voter;
 import io.tidemark.internal.log.VotersRecord;
 import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
@@ -192,7 +192,7 @@ public final class QuorumLeader {
 
   /** Sends a part of the snapshot. The request counts as a sign of life, like a fetch. */
   private void fetchSnapshot(long token, FetchSnapshotRequest request, QuorumStep step) {
-    LogSnapshot snapshot = writer.log().snapshot();
+    QuorumLogSnapshot snapshot = writer.log().snapshot();
     boolean isLatest =
         request.snapshotEnd() == snapshot.endOffset()
             && request.snapshotEpoch() == snapshot.epoch();

@@ -1,7 +1,7 @@
 package io.tidemark.internal.quorum.model;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.log.LogSnapshot;
+import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
@@ -37,7 +37,7 @@ public sealed interface QuorumEffect {
    * A snapshot replaces all records before its end. Users of the log must load it and continue
    * after it. Its content is committed.
    */
-  record SnapshotLoaded(LogSnapshot snapshot) implements QuorumEffect {}
+  record SnapshotLoaded(QuorumLogSnapshot snapshot) implements QuorumEffect {}
 
   /**
    * Committed records from the leader, which this member's log does not have. Users of the log
@@ -48,7 +48,7 @@ public sealed interface QuorumEffect {
   record RecordsRead(ByteBuffer batches, long endOffset) implements QuorumEffect {}
 
   /** The same for the leader's snapshot. */
-  record SnapshotRead(LogSnapshot snapshot) implements QuorumEffect {}
+  record SnapshotRead(QuorumLogSnapshot snapshot) implements QuorumEffect {}
 
   /** Recover the failed log. The result is {@code LogRecovered}, or {@code LogFailed} again. */
   record RecoverLog() implements QuorumEffect {}

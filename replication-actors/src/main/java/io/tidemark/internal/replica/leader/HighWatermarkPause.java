@@ -2,7 +2,7 @@ package io.tidemark.internal.replica.leader;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.format.LogRange;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.BackupResponse;
@@ -52,7 +52,7 @@ public final class HighWatermarkPause {
       endsAt = Math.min(endsAt, now + limit * ReplicaSettings.NANOS_PER_MS);
       leader.holdHighWatermark(true);
     } else if (request.kind() == BackupRequest.Kind.RELEASE) {
-      epochs = Cut.encode(LogRange.of(log, end).epochs());
+      epochs = BackupManifest.encode(LogRange.of(log, end).epochs());
       release();
     }
     return new BackupResponse(

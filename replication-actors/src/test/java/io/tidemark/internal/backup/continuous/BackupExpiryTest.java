@@ -8,7 +8,7 @@ import io.tidemark.internal.archive.store.ObjectStore;
 import io.tidemark.internal.backup.ScriptedCluster;
 import io.tidemark.internal.catalog.BackupCatalog;
 import io.tidemark.internal.catalog.BackupExpiryConstraints;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
@@ -22,14 +22,15 @@ class BackupExpiryTest {
   private final MemoryStore store = new MemoryStore();
   private final BackupCatalog catalog = new BackupCatalog(store);
   private final BackupExpiryConstraints holds = new BackupExpiryConstraints(catalog, CLUSTER);
-  private Cut newest;
+  private BackupManifest newest;
 
   BackupExpiryTest() {
     LongStream.of(100, 200, 300, 400, 500).forEach(this::take);
   }
 
   private void take(long ms) {
-    newest = new Cut(new Backup(CLUSTER, ms, ms), new ScriptedCluster(store).image, Map.of());
+    newest =
+        new BackupManifest(new Backup(CLUSTER, ms, ms), new ScriptedCluster(store).image, Map.of());
     catalog.write(newest);
   }
 

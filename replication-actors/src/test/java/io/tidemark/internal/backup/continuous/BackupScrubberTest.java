@@ -9,7 +9,7 @@ import io.tidemark.internal.archive.MemoryStore;
 import io.tidemark.internal.backup.ScriptedCluster;
 import io.tidemark.internal.backup.StorePort;
 import io.tidemark.internal.backup.context.BackupHealth;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.metadata.MetadataImage;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,12 +23,12 @@ class BackupScrubberTest {
   private final List<String> losses = new ArrayList<>();
   private final BackupScrubber scrub =
       new BackupScrubber(port, SETTINGS, new BackupHealth(port, SETTINGS), losses::add);
-  private final Cut last;
+  private final BackupManifest last;
   private final String manifest;
 
   BackupScrubberTest() {
     MetadataImage image = new ScriptedCluster(store).image;
-    last = new Cut(new Backup(image.clusterId(), 1, 1_000), image, Map.of());
+    last = new BackupManifest(new Backup(image.clusterId(), 1, 1_000), image, Map.of());
     port.catalog.write(last);
     manifest = store.list(image.clusterId() + "/cuts/", "", 1).get(0);
   }

@@ -15,7 +15,7 @@ import io.tidemark.internal.archive.ObjectUpload;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.ScriptedCluster;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.coordinator.transaction.TransactionRecord;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
@@ -94,7 +94,7 @@ class ContinuousBackupTest {
     run(20_000, cluster);
 
     List<Backup> partial = cluster.catalog.listPartial(cluster.image.clusterId());
-    Cut last = cluster.catalog.read(partial.get(partial.size() - 1));
+    BackupManifest last = cluster.catalog.read(partial.get(partial.size() - 1));
     assertEquals(before, cluster.backups());
     assertTrue(last.partitions().containsKey(orders));
     assertFalse(last.partitions().containsKey(scratch));

@@ -15,7 +15,7 @@ import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
 import io.tidemark.internal.backup.restore.EmptyClusterCheck;
 import io.tidemark.internal.catalog.BackupCatalog;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
@@ -38,7 +38,7 @@ class ManifestCaptureAttemptTest extends QuietPort {
 
   private final ReplicaRequestRounds rounds = new ReplicaRequestRounds(this);
   private final Map<Long, BackupRequest> asked = new LinkedHashMap<>();
-  private Cut cut;
+  private BackupManifest cut;
   private String failure;
 
   ManifestCaptureAttemptTest() {
@@ -138,18 +138,18 @@ class ManifestCaptureAttemptTest extends QuietPort {
     apply(new MetadataRecord.ClusterNamed(new UUID(2, 2)));
     LogRange range = new LogRange(0, 1, LeaderEpochs.EMPTY.assign(0, 0));
     LogRange empty = new LogRange(0, 0, LeaderEpochs.EMPTY);
-    Cut waiting =
-        new Cut(
+    BackupManifest waiting =
+        new BackupManifest(
             new Backup(image.clusterId(), 1, 1),
             image,
             Map.of(
                 new PartitionId(TOPIC, 0),
-                new Cut.Part(range, 1),
+                new BackupManifest.PartitionRange(range, 1),
                 new PartitionId(TOPIC, 1),
-                new Cut.Part(empty, 0)));
+                new BackupManifest.PartitionRange(empty, 0)));
     BackupCatalog catalog = new BackupCatalog(new MemoryStore());
     assertFalse(new PendingManifest(waiting, 1, 0).complete(catalog, null, image));
-    Cut earlier = new Cut(waiting.backup(), image, Map.of());
+    BackupManifest earlier = new BackupManifest(waiting.backup(), image, Map.of());
 
     apply(new MetadataRecord.TopicDeleted(TOPIC));
 

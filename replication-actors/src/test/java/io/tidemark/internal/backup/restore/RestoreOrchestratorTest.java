@@ -15,8 +15,8 @@ import io.tidemark.internal.backup.ScriptedCluster;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.protocol.metadata.BackupTask;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
-import io.tidemark.internal.protocol.metadata.Origin;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.metadata.RestoreOrigin;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Set;
@@ -143,7 +143,7 @@ class RestoreOrchestratorTest {
     UUID id = production.image.clusterId();
     var order = new RestoreOrder("shared", RestoreOrder.NO_CLUSTER, LATEST, false);
     return new MetadataRecord.OriginChanged(
-        new Origin(id, id, 3_000, List.of(), order, isRehearsal));
+        new RestoreOrigin(id, id, 3_000, List.of(), order, isRehearsal));
   }
 
   @Test

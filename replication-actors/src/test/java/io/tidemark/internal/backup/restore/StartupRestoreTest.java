@@ -14,7 +14,7 @@ import io.tidemark.internal.backup.QuietPort;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.catalog.BackupCatalog;
 import io.tidemark.internal.catalog.BackupCatalogProvider;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.controller.ControllerFixture;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.controller.decision.MetadataDecision;
@@ -22,8 +22,8 @@ import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
-import io.tidemark.internal.protocol.metadata.Origin;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.metadata.RestoreOrigin;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -100,7 +100,7 @@ class StartupRestoreTest extends QuietPort {
     return backUp(image.clusterId(), image.backups().origin());
   }
 
-  private Backup backUp(UUID cluster, Origin origin) {
+  private Backup backUp(UUID cluster, RestoreOrigin origin) {
     ControllerFixture source = ControllerFixture.withBrokers(1);
     PartitionId orders = source.create("orders", 1, Map.of());
     image = source.image;
@@ -109,10 +109,13 @@ class StartupRestoreTest extends QuietPort {
     nowMs += 1_000;
     Backup backup = new Backup(cluster, nowMs, nowMs);
     own.write(
-        new Cut(
+        new BackupManifest(
             backup,
             image,
-            Map.of(orders, new Cut.Part(new LogRange(0, 0, LeaderEpochs.of(List.of())), 0))));
+            Map.of(
+                orders,
+                new BackupManifest.PartitionRange(
+                    new LogRange(0, 0, LeaderEpochs.of(List.of())), 0))));
     return backup;
   }
 
@@ -184,8 +187,8 @@ class StartupRestoreTest extends QuietPort {
     Backup production = backUpNewCluster();
     start(LATEST);
     Backup staging = backUp();
-    Origin ofStaging = image.backups().origin();
-    backUp(production.clusterId(), Origin.NONE);
+    RestoreOrigin ofStaging = image.backups().origin();
+    backUp(production.clusterId(), RestoreOrigin.NONE);
     backUp(staging.clusterId(), ofStaging);
 
     assertWaits("several clusters", LATEST);
@@ -196,8 +199,8 @@ class StartupRestoreTest extends QuietPort {
     Backup first = backUpNewCluster();
     start(LATEST);
     UUID staging = image.clusterId();
-    Origin ofStaging = image.backups().origin().with(LATEST, true);
-    Backup last = backUp(first.clusterId(), Origin.NONE);
+    RestoreOrigin ofStaging = image.backups().origin().with(LATEST, true);
+    Backup last = backUp(first.clusterId(), RestoreOrigin.NONE);
     backUp(staging, ofStaging);
 
     assertEquals(last, start(order(last.clusterId(), Long.MAX_VALUE)));
@@ -206,7 +209,7 @@ class StartupRestoreTest extends QuietPort {
 
   @Test
   void the_restore_of_an_unfinished_fork_can_be_rehearsed() {
-    Backup fork = backUp(new UUID(8, 8), Origin.NONE.with(RestoreOrder.NONE, true));
+    Backup fork = backUp(new UUID(8, 8), RestoreOrigin.NONE.with(RestoreOrder.NONE, true));
 
     assertEquals(fork, start(new RestoreOrder("/store", NO_CLUSTER, Long.MAX_VALUE, true)));
   }
@@ -292,6 +295,6 @@ class StartupRestoreTest extends QuietPort {
     assertWaits("several clusters", LATEST);
     assertEquals(moved, start(order(moved.clusterId(), Long.MAX_VALUE)));
     assertEquals(original, start(new RestoreOrder("/store", NO_CLUSTER, Long.MAX_VALUE, true)));
-    assertEquals(backUp(original.clusterId(), Origin.NONE), start(LATEST));
+    assertEquals(backUp(original.clusterId(), RestoreOrigin.NONE), start(LATEST));
   }
 }

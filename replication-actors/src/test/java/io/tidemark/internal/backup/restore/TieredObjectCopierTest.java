@@ -17,7 +17,7 @@ import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.StorePort;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.producer.ProducerStates;
@@ -75,15 +75,16 @@ class TieredObjectCopierTest {
             new MetadataRecord.PartitionChanged(
                 ORDERS, new PartitionState(List.of(1), List.of(1), List.of(), 1, 0, 0, false)));
     Backup backup = new Backup(SOURCE, 1, 1_000);
-    Cut.Part part = new Cut.Part(new LogRange(0, 1, log.epochs()), 1);
-    port.catalog.write(new Cut(backup, image, Map.of(ORDERS, part)));
+    BackupManifest.PartitionRange part =
+        new BackupManifest.PartitionRange(new LogRange(0, 1, log.epochs()), 1);
+    port.catalog.write(new BackupManifest(backup, image, Map.of(ORDERS, part)));
     port.image = imageOf(new MetadataRecord.ClusterNamed(RESTORED));
     topic = image.topicsById().get(ORDERS.topicId());
     copies =
         new TieredObjectCopier(
             port,
             new RestoreState(
-                RestoreState.Phase.FILLING, "", backup, 0, RestoreState.Copy.NONE, true, 0));
+                RestoreState.Phase.FILLING, "", backup, 0, RestoreState.TopicCopy.NONE, true, 0));
     copies.haveCopied(topic);
     port.runOffloaded();
   }

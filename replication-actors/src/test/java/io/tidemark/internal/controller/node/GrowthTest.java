@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.Backup;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.controller.ControllerFixture;
 import io.tidemark.internal.controller.decision.ControllerInput;
 import io.tidemark.internal.controller.decision.MetadataDecision;
@@ -18,11 +18,11 @@ import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.DrainBroker;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
-import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
-import io.tidemark.internal.protocol.metadata.Origin;
+import io.tidemark.internal.protocol.metadata.RestoreOrigin;
 import io.tidemark.internal.protocol.metadata.RestoreState;
-import io.tidemark.internal.protocol.metadata.Retention;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -38,7 +38,9 @@ class GrowthTest {
   GrowthTest() {
     cluster.vote(1);
     cluster.heal();
-    var host = new Hosting.Host(1, cluster.image.brokers().get(1).incarnation(), Retention.NONE);
+    var host =
+        new StateMachineHosts.Host(
+            1, cluster.image.brokers().get(1).incarnation(), DeclaredRetention.NONE);
     succeeds(new ControllerRequest.HostState(topic(TopicName.JOURNAL, 1), host));
     succeeds(new ControllerRequest.HostState(topic(TopicName.LOCKS, 1), host));
     succeeds(new ControllerRequest.CreateInternalTopic(TopicName.GROUPS, cluster.topicId(), 8, 1));
@@ -182,15 +184,18 @@ class GrowthTest {
     ControllerFixture old = ControllerFixture.withBrokers(1, 2, 3);
     PartitionId id = new PartitionId(new UUID(99, 99), 0);
     old.ask(new CreateTopic(id.topicId(), "restored", 1, 3, Map.of()));
-    Cut cut =
-        new Cut(new Backup(new UUID(1, 1), 1, 1), old.image, Map.of(id, new Cut.Part(null, 0)));
+    BackupManifest cut =
+        new BackupManifest(
+            new Backup(new UUID(1, 1), 1, 1),
+            old.image,
+            Map.of(id, new BackupManifest.PartitionRange(null, 0)));
     decide(
         changes -> {
           UUID journal = cluster.image.topicsByName().get(TopicName.JOURNAL).id();
           changes.add(new MetadataRecord.TopicDeleted(journal));
           return new ControllerResponse.Done(ErrorCode.NONE);
         });
-    decide(BackupChanges.seal(cut, RestoreState.NONE, Origin.NONE));
+    decide(BackupChanges.seal(cut, RestoreState.NONE, RestoreOrigin.NONE));
     decide(BackupChanges.checked(cut, true));
     decide(BackupChanges.create(cut, 1));
     decide(BackupChanges.open(cluster.image.topicsByName().get("restored"), cluster.image));

@@ -3,14 +3,14 @@ package io.tidemark.internal.controller.recovery;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Backup;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.controller.ControllerFixture;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
-import io.tidemark.internal.protocol.metadata.Origin;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.metadata.RestoreOrigin;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import java.time.Instant;
 import java.util.List;
@@ -31,9 +31,13 @@ class RestoreEpochBaseTest {
   }
 
   private static MetadataImage restore(MetadataImage image, long backupMs, long nowMs) {
-    Cut cut =
-        new Cut(new Backup(CLUSTER, 1, backupMs), image, Map.of(ORDERS, new Cut.Part(null, 0)));
-    Origin origin = new Origin(CLUSTER, CLUSTER, nowMs, List.of(), RestoreOrder.NONE, false);
+    BackupManifest cut =
+        new BackupManifest(
+            new Backup(CLUSTER, 1, backupMs),
+            image,
+            Map.of(ORDERS, new BackupManifest.PartitionRange(null, 0)));
+    RestoreOrigin origin =
+        new RestoreOrigin(CLUSTER, CLUSTER, nowMs, List.of(), RestoreOrder.NONE, false);
     MetadataBatchBuilder changes = new MetadataBatchBuilder(ControllerFixture.withBrokers(1).image);
     BackupChanges.seal(cut, RestoreState.NONE, origin).decide(changes);
     BackupChanges.checked(cut, true).decide(changes);

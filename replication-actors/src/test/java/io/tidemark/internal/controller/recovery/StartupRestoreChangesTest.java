@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Backup;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.catalog.Cut;
+import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.controller.ControllerFixture;
 import io.tidemark.internal.controller.ControllerSettings;
 import io.tidemark.internal.controller.decision.ControllerInput;
@@ -22,8 +22,8 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.InitProducerId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
-import io.tidemark.internal.protocol.metadata.Origin;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import io.tidemark.internal.protocol.metadata.RestoreOrigin;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.protocol.metadata.RestoreState.Phase;
 import io.tidemark.internal.version.BuildVersion;
@@ -39,8 +39,8 @@ class StartupRestoreChangesTest {
   private static final RestoreOrder ORDER =
       new RestoreOrder("/store", NO_CLUSTER, Long.MAX_VALUE, false);
   private static final Backup BACKUP = new Backup(new UUID(7, 7), 1, 1);
-  private static final Cut OF_LEVEL_1 =
-      new Cut(
+  private static final BackupManifest OF_LEVEL_1 =
+      new BackupManifest(
           BACKUP,
           MetadataImage.EMPTY.apply(0, new MetadataRecord.FeatureLevelSet(FeatureLevel.of(1))),
           Map.of());
@@ -67,8 +67,9 @@ class StartupRestoreChangesTest {
 
   private ErrorCode begin(long timeMs) {
     var restore =
-        new RestoreState(Phase.NONE, "/store", BACKUP, timeMs, RestoreState.Copy.NONE, false, 0);
-    return decide(BackupChanges.seal(OF_LEVEL_1, restore, Origin.NONE));
+        new RestoreState(
+            Phase.NONE, "/store", BACKUP, timeMs, RestoreState.TopicCopy.NONE, false, 0);
+    return decide(BackupChanges.seal(OF_LEVEL_1, restore, RestoreOrigin.NONE));
   }
 
   private void restore(RestoreOrder order) {

@@ -18,8 +18,8 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.DeleteTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.HostState;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RemoveMachineType;
-import io.tidemark.internal.protocol.metadata.Hosting;
-import io.tidemark.internal.protocol.metadata.Retention;
+import io.tidemark.internal.protocol.metadata.DeclaredRetention;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -31,11 +31,12 @@ class StateTopicChangesTest {
   private final ControllerFixture cluster = ControllerFixture.withBrokers(1, 2, 3, 4, 5);
   private int incarnations = 1;
 
-  private HostState host(int node, String topic, Retention retention) {
+  private HostState host(int node, String topic, DeclaredRetention retention) {
     HostState request =
         new HostState(
             new CreateTopic(cluster.topicId(), topic, 10, 3, Map.of("min.compaction.lag.ms", "50")),
-            new Hosting.Host(node, cluster.image.brokers().get(node).incarnation(), retention));
+            new StateMachineHosts.Host(
+                node, cluster.image.brokers().get(node).incarnation(), retention));
     assertEquals(ErrorCode.NONE, cluster.error(request));
     return request;
   }
@@ -47,7 +48,7 @@ class StateTopicChangesTest {
 
   private long deploy(int node, int version, long ms) {
     restart(node);
-    host(node, TOPIC, new Retention(version, ms, ms));
+    host(node, TOPIC, new DeclaredRetention(version, ms, ms));
     long applied = topic(TOPIC).config().compaction().minLagMs();
     assertEquals(applied, cluster.image.hosting(TOPIC).retention().idempotencyMs());
     return applied;
@@ -81,7 +82,7 @@ class StateTopicChangesTest {
   void topic_requests_cannot_harm_machines_or_entities() {
     for (String name : List.of(TOPIC, TopicName.JOURNAL)) {
       refuses(new CreateTopic(cluster.topicId(), name, 1, 1, Map.of()));
-      host(1, name, new Retention(1, 50, 1));
+      host(1, name, new DeclaredRetention(1, 50, 1));
       refuses(new DeleteTopic(name, topic(name).id()));
       refuses(new CreatePartitions(name, 11, List.of(), false));
       refuses(new AlterTopicConfigs(name, Map.of(), List.of("delete.retention.ms"), false));
@@ -116,24 +117,24 @@ class StateTopicChangesTest {
 
   @Test
   void each_partition_has_a_replica_on_a_node_that_runs_the_type() {
-    host(5, TOPIC, Retention.NONE);
+    host(5, TOPIC, DeclaredRetention.NONE);
     assertEquals(10, cluster.image.partitionsOn(5).size());
     settle();
     assertEquals(10, cluster.image.partitionsOn(5).size());
 
-    host(4, TOPIC, Retention.NONE);
+    host(4, TOPIC, DeclaredRetention.NONE);
     restart(5);
     settle();
     assertEquals(10, cluster.image.partitionsOn(4).size());
 
-    IntStream.rangeClosed(1, 5).forEach(it -> host(it, TOPIC, Retention.NONE));
+    IntStream.rangeClosed(1, 5).forEach(it -> host(it, TOPIC, DeclaredRetention.NONE));
     settle();
     assertEquals(6, cluster.image.partitionsOn(4).size());
   }
 
   @Test
   void a_type_is_removed_only_without_hosts_and_late_requests_change_nothing() {
-    HostState first = host(1, TOPIC, Retention.NONE);
+    HostState first = host(1, TOPIC, DeclaredRetention.NONE);
     RemoveMachineType remove = new RemoveMachineType("cart", topic(TOPIC).id());
     refuses(remove);
     cluster.die(1);
@@ -142,7 +143,7 @@ class StateTopicChangesTest {
     assertEquals(ErrorCode.NONE, cluster.error(remove));
     refuses(first);
 
-    HostState second = host(1, TOPIC, Retention.NONE);
+    HostState second = host(1, TOPIC, DeclaredRetention.NONE);
     cluster.ask(remove);
     assertEquals(second.topic().topicId(), topic(TOPIC).id());
     assertEquals(1, cluster.image.hosting(TOPIC).removals());
@@ -153,7 +154,7 @@ class StateTopicChangesTest {
 
   @Test
   void the_locks_are_never_removed() {
-    host(1, TopicName.LOCKS, Retention.NONE);
+    host(1, TopicName.LOCKS, DeclaredRetention.NONE);
     restart(1);
     refuses(new RemoveMachineType("locks", topic(TopicName.LOCKS).id()));
   }

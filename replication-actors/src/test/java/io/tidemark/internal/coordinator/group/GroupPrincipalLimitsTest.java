@@ -15,7 +15,7 @@ class GroupPrincipalLimitsTest {
   private ErrorCode commit(int principal, String group) {
     var offset = new CommittedOffset(CoordinatorFixture.partition(0), 7, 3);
     var commit = new GroupRequest.CommitOffsets(group, "", 0, 0, 0, List.of(offset));
-    return coordinator.ask(new GroupRequest.OfPrincipal(principal, commit)).error();
+    return coordinator.ask(new GroupRequest.WithPrincipal(principal, commit)).error();
   }
 
   private int takeAll() {

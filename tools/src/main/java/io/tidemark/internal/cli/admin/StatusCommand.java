@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.internal.cli.console.ProgressBar;
 import io.tidemark.internal.cli.console.VersionProvider;
-import io.tidemark.management.internal.status.diagnosis.Status;
+import io.tidemark.management.internal.status.diagnosis.ClusterStatusReport;
 import java.io.IOException;
 import java.net.URI;
 import java.net.UnknownHostException;
@@ -58,7 +58,7 @@ public final class StatusCommand implements Callable<Integer> {
   private Outcome ask(URI uri, ObjectMapper mapper) {
     try {
       JsonNode answer = DashboardApiClient.fetch(uri, mapper, "problems");
-      Status status = mapper.treeToValue(answer, Status.class);
+      ClusterStatusReport status = mapper.treeToValue(answer, ClusterStatusReport.class);
       return new Outcome(
           status.healthy() ? 0 : 1, json ? answer.toString() : StatusFormatter.of(status));
     } catch (IOException e) {

@@ -4,8 +4,8 @@ import io.tidemark.management.internal.status.MachineSummary;
 import io.tidemark.management.internal.status.NodeReport;
 import io.tidemark.management.internal.status.QuantityFormatter;
 import io.tidemark.management.internal.status.Severity;
+import io.tidemark.management.internal.status.diagnosis.ClusterStatusReport;
 import io.tidemark.management.internal.status.diagnosis.Problem;
-import io.tidemark.management.internal.status.diagnosis.Status;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -22,7 +22,7 @@ final class StatusFormatter {
 
   private StatusFormatter() {}
 
-  static String of(Status status) {
+  static String of(ClusterStatusReport status) {
     List<String> lines = new ArrayList<>(List.of(status.summary(), ""));
     for (Problem problem : status.problems()) {
       lines.add("%-9s %s".formatted(problem.severity(), problem.text()));
@@ -38,7 +38,7 @@ final class StatusFormatter {
     lines.add(
         row.formatted(
             "node", "state", "quorum", "leads", "in sync", "free disk", "version", "address"));
-    for (Status.Node node : status.nodes()) {
+    for (ClusterStatusReport.Node node : status.nodes()) {
       String vote = node.voter() ? "voter" : "-";
       lines.add(
           row.formatted(
@@ -91,7 +91,7 @@ final class StatusFormatter {
         .collect(Collectors.joining(System.lineSeparator()));
   }
 
-  private static String backupLine(Status.LastBackup it) {
+  private static String backupLine(ClusterStatusReport.LastBackup it) {
     if (it == null) {
       return "Backups are off; 'node --backup URL' switches them on";
     }
@@ -102,7 +102,7 @@ final class StatusFormatter {
             .formatted(TIME.format(Instant.ofEpochMilli(it.lastCompleteMs())), age);
   }
 
-  private static String levelOf(Status status) {
+  private static String levelOf(ClusterStatusReport status) {
     String level = "Feature level " + status.featureLevel();
     if (status.commonLevel() > status.featureLevel()) {
       return "%s. All nodes support level %s: run 'tidemark raise-level' when you need no roll-back"
@@ -113,7 +113,7 @@ final class StatusFormatter {
         : level;
   }
 
-  private static String modeOf(Status.Node node) {
+  private static String modeOf(ClusterStatusReport.Node node) {
     return switch (node.mode()) {
       case ACTIVE -> "";
       case DRAINING -> " (draining)";

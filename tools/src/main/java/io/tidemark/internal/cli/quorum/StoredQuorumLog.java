@@ -11,8 +11,8 @@ import io.tidemark.internal.controller.recovery.ForcedQuorumRecovery;
 import io.tidemark.internal.journal.LocalStorage;
 import io.tidemark.internal.journal.directory.DirectoryIdentity;
 import io.tidemark.internal.log.LogEvent;
-import io.tidemark.internal.log.LogSnapshot;
 import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.log.Voter;
 import io.tidemark.internal.log.actor.PartitionLog;
 import io.tidemark.internal.log.read.BatchReader;
@@ -122,7 +122,7 @@ public final class StoredQuorumLog implements AutoCloseable {
   /** The metadata of all records, committed or not. */
   MetadataImage image() throws IOException, InterruptedException {
     LogState now = state();
-    LogSnapshot snapshot = now.snapshot();
+    QuorumLogSnapshot snapshot = now.snapshot();
     MetadataImage image =
         snapshot.endOffset() == 0
             ? MetadataImage.EMPTY

@@ -2,8 +2,8 @@ package io.tidemark.client.internal.core.session;
 
 import io.tidemark.client.internal.core.session.PartitionRequestSender.InFlightRequest;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.CommandTimeouts;
 import io.tidemark.internal.protocol.LengthPrefixedList;
-import io.tidemark.internal.protocol.TimesLeft;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
 import io.tidemark.internal.protocol.replica.SessionResponse;
@@ -156,8 +156,9 @@ final class CommandQueue {
   }
 
   private void send(Kind kind, List<ByteBuffer> bodies) {
-    TimesLeft times =
-        TimesLeft.of(bodies.size(), it -> calls.get(inFlight + it).timeLeft(admission, link.now()));
+    CommandTimeouts times =
+        CommandTimeouts.of(
+            bodies.size(), it -> calls.get(inFlight + it).timeLeft(admission, link.now()));
     SessionRequest request =
         new SessionRequest(
             link.partition,

@@ -5,13 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidemark.cluster.internal.journal.JournalCommand;
 import io.tidemark.cluster.internal.journal.JournalCommand.Append;
 import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
-import io.tidemark.cluster.internal.journal.JournalCommand.Hold;
 import io.tidemark.cluster.internal.journal.JournalCommand.Purge;
 import io.tidemark.cluster.internal.journal.JournalCommand.Result;
+import io.tidemark.cluster.internal.journal.JournalCommand.SetCompactionLimit;
 import io.tidemark.cluster.internal.journal.JournalReplicaStatus;
-import io.tidemark.cluster.internal.journal.LogEntry;
 import io.tidemark.cluster.internal.journal.MigrationJournalPartitions;
-import io.tidemark.cluster.internal.journal.Scan;
+import io.tidemark.cluster.internal.journal.ScanRequest;
+import io.tidemark.cluster.internal.journal.ScannedRecord;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.cluster.internal.journal.store.EntityStream;
 import io.tidemark.common.ErrorCode;
@@ -26,10 +26,10 @@ import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
-import io.tidemark.internal.stream.IndexCheckpoint;
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.stream.StreamIndex;
-import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamIndexCheckpoint;
+import io.tidemark.internal.stream.StreamLinkHeader;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -40,7 +40,7 @@ import java.util.function.Consumer;
 
 /**
  * One partition of the journal on one replica. A command is a {@link JournalCommand}. A query is a
- * stream's key, and its answer is the head; or it is a {@link Scan}.
+ * stream's key, and its answer is the head; or it is a {@link ScanRequest}.
  *
  * <p>Invariant: the index has only committed records, so it is never rewound. The leader checks an
  * append against the writes in flight first, and then against the index.
@@ -65,15 +65,15 @@ public final class JournalState implements ReplicatedState {
    */
   public record Setup(
       UUID salt,
-      IndexCheckpoint checkpoint,
-      Consumer<IndexCheckpoint> writer,
+      StreamIndexCheckpoint checkpoint,
+      Consumer<StreamIndexCheckpoint> writer,
       long checkpointBytes) {}
 
   /** A record in flight. Each has its own offset, so only the key's last one equals its entry. */
   private record Pending(String key, long offset, StreamHead head) {}
 
   private final ReplicatedStateContext host;
-  private final Consumer<IndexCheckpoint> writer;
+  private final Consumer<StreamIndexCheckpoint> writer;
   private final long checkpointBytes;
   private final Map<String, Pending> inFlight = new HashMap<>();
   private final Map<String, Long> holds = new TreeMap<>();
@@ -93,7 +93,7 @@ public final class JournalState implements ReplicatedState {
     this.host = host;
     this.writer = setup.writer();
     this.checkpointBytes = setup.checkpointBytes();
-    IndexCheckpoint checkpoint = host.isReload() ? null : setup.checkpoint();
+    StreamIndexCheckpoint checkpoint = host.isReload() ? null : setup.checkpoint();
     this.index = checkpoint == null ? new StreamIndex(setup.salt()) : checkpoint.index();
     this.indexMemory = host.memory(MemoryCategory.INDEXES);
     this.copyMemory = host.memory(MemoryCategory.COMPACTION);
@@ -115,7 +115,7 @@ public final class JournalState implements ReplicatedState {
 
   @Override
   public void apply(Record record, Object attachment) {
-    StreamLink link = record.value() == null ? null : StreamLink.in(record.headers());
+    StreamLinkHeader link = record.value() == null ? null : StreamLinkHeader.in(record.headers());
     if (startsWith(record.key(), HOLDS)) {
       holds.compute(
           UTF_8.decode(record.key().duplicate()).toString(),
@@ -192,11 +192,11 @@ public final class JournalState implements ReplicatedState {
       return purge(purge.persistenceId(), purge.stateTag());
     } else if (command instanceof JournalCommand.Recover it) {
       return isClosed() ? closed() : withPosition(true, headOf(it.key(), keyOf(it.key())));
-    } else if (command instanceof JournalCommand.Before it) {
+    } else if (command instanceof JournalCommand.WithDeadline it) {
       return log.timestamp() < it.deadlineMs()
           ? run(it.command())
           : withPosition(false, StreamHead.NONE);
-    } else if (command instanceof Hold hold) {
+    } else if (command instanceof SetCompactionLimit hold) {
       return hold(hold);
     }
     throw new IllegalArgumentException("unknown command " + command);
@@ -243,7 +243,8 @@ public final class JournalState implements ReplicatedState {
     for (Entry entry : append.entries()) {
       long offset = log.nextOffset();
       long previous = entry.previous() == JournalCommand.ANY ? head.offset() : entry.previous();
-      StreamLink link = new StreamLink(previous, Math.max(head.number(), entry.number()));
+      StreamLinkHeader link =
+          new StreamLinkHeader(previous, Math.max(head.number(), entry.number()));
       long keepFrom = Math.max(0, Math.min(entry.keepFrom(), offset));
       head = new StreamHead(link.number(), offset);
       List<Header> headers =
@@ -311,7 +312,7 @@ public final class JournalState implements ReplicatedState {
         purges.appended(name, log.nextOffset());
         List<Header> note =
             kind == StreamId.Kind.STATE
-                ? List.of(LogEntry.purgeNote(head.number() + 1, log.timestamp(), stateTag))
+                ? List.of(ScannedRecord.purgeNote(head.number() + 1, log.timestamp(), stateTag))
                 : List.of();
         write(name, keyOf(name), null, note, StreamHead.NONE);
       }
@@ -319,10 +320,13 @@ public final class JournalState implements ReplicatedState {
     return new Result(true, StreamHead.NONE).encode();
   }
 
-  private ByteBuffer hold(Hold hold) {
+  private ByteBuffer hold(SetCompactionLimit hold) {
     String name = HOLDS + hold.reader();
     Pending pending = inFlight.get(name);
-    long held = pending == null ? holds.getOrDefault(name, Hold.RELEASE) : pending.head().number();
+    long held =
+        pending == null
+            ? holds.getOrDefault(name, SetCompactionLimit.RELEASE)
+            : pending.head().number();
     boolean releases = hold.offset() < 0;
     if (name.length() > 255 || !releases && held < 0 && holds.size() >= MAX_HOLDS) {
       return Result.failure(
@@ -330,9 +334,9 @@ public final class JournalState implements ReplicatedState {
           "allowed are %s outboxes with names of 249 characters; remove one".formatted(MAX_HOLDS));
     }
     if (releases && held >= 0) {
-      write(name, keyOf(name), null, List.of(), new StreamHead(Hold.RELEASE, -1));
+      write(name, keyOf(name), null, List.of(), new StreamHead(SetCompactionLimit.RELEASE, -1));
     } else if (hold.offset() > held) {
-      List<Header> link = List.of(new StreamLink(-1, hold.offset()).header());
+      List<Header> link = List.of(new StreamLinkHeader(-1, hold.offset()).header());
       write(name, keyOf(name), ByteBuffer.allocate(0), link, new StreamHead(hold.offset(), -1));
     }
     return new Result(true, new StreamHead(Math.max(held, hold.offset()), -1)).encode();
@@ -356,7 +360,7 @@ public final class JournalState implements ReplicatedState {
 
   @Override
   public void query(ByteBuffer query, Consumer<ByteBuffer> answer) {
-    if (Scan.isScan(query)) {
+    if (ScanRequest.isScan(query)) {
       scans.query(query, answer);
     } else {
       answer.accept(new Result(true, index.get(query)).encode());
@@ -393,7 +397,7 @@ public final class JournalState implements ReplicatedState {
     rest.list(holds.entrySet(), (out, it) -> out.text(it.getKey()).number(it.getValue()));
     purges.write(rest);
     scans.write(rest);
-    IndexCheckpoint checkpoint = new IndexCheckpoint(index.copy(), rest.toArray());
+    StreamIndexCheckpoint checkpoint = new StreamIndexCheckpoint(index.copy(), rest.toArray());
     bytesSinceCheckpoint = 0;
     copyMemory.set(index.bytes());
     host.offload(

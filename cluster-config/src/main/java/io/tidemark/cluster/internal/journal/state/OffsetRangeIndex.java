@@ -1,6 +1,6 @@
 package io.tidemark.cluster.internal.journal.state;
 
-import io.tidemark.cluster.internal.journal.Term;
+import io.tidemark.cluster.internal.journal.IndexKey;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
 import java.util.Arrays;
@@ -31,7 +31,7 @@ final class OffsetRangeIndex {
   private int ranges;
 
   /** Offsets must not decrease. */
-  void add(Term term, long offset) {
+  void add(IndexKey term, long offset) {
     Ranges own = terms.computeIfAbsent(keyOf(term), key -> new Ranges());
     ranges += own.add(offset, offset + 1);
     if (ranges > MAX_RANGES) {
@@ -40,7 +40,7 @@ final class OffsetRangeIndex {
   }
 
   /** No entry is ever removed, so a term keeps its key. */
-  private long keyOf(Term term) {
+  private long keyOf(IndexKey term) {
     long own = term.indexKey();
     return terms.size() < MAX_TERMS || terms.containsKey(own)
         ? own
@@ -56,9 +56,9 @@ final class OffsetRangeIndex {
   }
 
   /** The first range at or after an offset that may have one of the terms. */
-  Range next(List<Term> wanted, long from) {
+  Range next(List<IndexKey> wanted, long from) {
     Range first = Range.NONE;
-    for (Term term : wanted) {
+    for (IndexKey term : wanted) {
       Ranges own = terms.get(keyOf(term));
       Range found = own == null ? Range.NONE : own.next(from);
       first = found.start() < first.start() ? found : first;

@@ -1,13 +1,13 @@
 package io.tidemark.cluster.internal.journal.state;
 
+import io.tidemark.cluster.internal.journal.IndexKey;
 import io.tidemark.cluster.internal.journal.JournalCommand;
-import io.tidemark.cluster.internal.journal.LogEntry;
 import io.tidemark.cluster.internal.journal.LogPosition;
-import io.tidemark.cluster.internal.journal.Scan;
 import io.tidemark.cluster.internal.journal.ScanFilter;
 import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.cluster.internal.journal.ScanRequest;
+import io.tidemark.cluster.internal.journal.ScannedRecord;
 import io.tidemark.cluster.internal.journal.StreamId;
-import io.tidemark.cluster.internal.journal.Term;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.protocol.replica.FetchRequest;
@@ -68,12 +68,12 @@ final class ScanExecutor {
   }
 
   void apply(Record record) {
-    LogEntry entry = LogEntry.of(record, -1);
+    ScannedRecord entry = ScannedRecord.of(record, -1);
     if (entry == null) {
       return;
     }
-    for (Term term : entry.terms()) {
-      if (term.by() != Term.By.ENTITY) {
+    for (IndexKey term : entry.terms()) {
+      if (term.by() != IndexKey.Attribute.ENTITY) {
         index.add(term, record.offset());
       }
     }
@@ -95,9 +95,9 @@ final class ScanExecutor {
   }
 
   void query(ByteBuffer query, Consumer<ByteBuffer> answer) {
-    Scan scan;
+    ScanRequest scan;
     try {
-      scan = Scan.decode(query);
+      scan = ScanRequest.decode(query);
     } catch (IllegalArgumentException e) {
       answer.accept(JournalCommand.Result.failure(ErrorCode.INVALID_REQUEST, "this is no scan"));
       return;
@@ -131,10 +131,10 @@ final class ScanExecutor {
     }
   }
 
-  private List<LogEntry> lastPurges(Scan scan) {
+  private List<ScannedRecord> lastPurges(ScanRequest scan) {
     return scan.filter().terms().stream()
         .map(it -> it.kind().of(it.name()))
-        .map(id -> LogEntry.purge(id, purges.lastOf(id), -1, LogEntry.NO_VALUE))
+        .map(id -> ScannedRecord.purge(id, purges.lastOf(id), -1, ScannedRecord.NO_VALUE))
         .filter(it -> it.offset() >= 0)
         .toList();
   }
@@ -175,8 +175,8 @@ final class ScanExecutor {
   }
 
   /** Returns null if the log cannot be read now. The client then asks the leader. */
-  private ByteBuffer pageOf(Scan scan, long start, long limit, FetchResponse fetched) {
-    List<LogEntry> found = new ArrayList<>();
+  private ByteBuffer pageOf(ScanRequest scan, long start, long limit, FetchResponse fetched) {
+    List<ScannedRecord> found = new ArrayList<>();
     long cleanedTo = fetched.cleaned().highWatermark();
     long room = Math.min(scan.maxBytes(), host.maxBytes() / 2);
     long next = start;
@@ -185,7 +185,7 @@ final class ScanExecutor {
         break;
       }
       for (RecordReader reader = batch.reader(); reader.next() && reader.offset() < limit; ) {
-        LogEntry entry =
+        ScannedRecord entry =
             reader.offset() < start
                 ? null
                 : select(scan.filter(), reader.record(), batch.leaderEpoch(), limit);
@@ -204,8 +204,8 @@ final class ScanExecutor {
   }
 
   /** Returns null for a record that the scan leaves out. */
-  private LogEntry select(ScanFilter filter, Record record, int epoch, long limit) {
-    LogEntry entry = LogEntry.of(record, epoch);
+  private ScannedRecord select(ScanFilter filter, Record record, int epoch, long limit) {
+    ScannedRecord entry = ScannedRecord.of(record, epoch);
     if (entry == null || !filter.matches(entry) || purges.hides(entry.id(), entry.offset())) {
       return null;
     }
@@ -213,14 +213,16 @@ final class ScanExecutor {
       StreamHead head = heads.get(record.key());
       if (head.number() > entry.link().number()) {
         // Otherwise a state that changes all the time would never be found.
-        return head.offset() < limit ? null : entry.with(LogEntry.Status.REPLACED, entry.value());
+        return head.offset() < limit
+            ? null
+            : entry.with(ScannedRecord.Status.REPLACED, entry.value());
       }
     }
     boolean hasValue = filter.needsValues() && entry.id().kind() != StreamId.Kind.SNAPSHOTS;
-    return hasValue ? entry : entry.with(entry.status(), LogEntry.NO_VALUE);
+    return hasValue ? entry : entry.with(entry.status(), ScannedRecord.NO_VALUE);
   }
 
-  private ByteBuffer page(boolean isCut, long next, long cleanedTo, List<LogEntry> found) {
+  private ByteBuffer page(boolean isCut, long next, long cleanedTo, List<ScannedRecord> found) {
     LogPosition end = positionAt(host.applied());
     return new ScanPage(
             false, isCut, positionAt(next), end, lastEntry, purges.last(), cleanedTo, found)

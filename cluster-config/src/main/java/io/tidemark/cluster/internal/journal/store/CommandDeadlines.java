@@ -43,7 +43,8 @@ public final class CommandDeadlines {
         .apply(
             ahead == UNKNOWN
                 ? command
-                : new JournalCommand.Before(nanos.getAsLong() / MS + ahead + validMs, command))
+                : new JournalCommand.WithDeadline(
+                    nanos.getAsLong() / MS + ahead + validMs, command))
         .thenCompose(
             result -> {
               if (result.position() >= 0) {

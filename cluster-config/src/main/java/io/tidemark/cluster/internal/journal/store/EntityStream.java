@@ -210,7 +210,7 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
                 writer[0] =
                     "the writer %s on node %s".formatted(it.events().get(0).writer(), it.node());
               } else {
-                return !(value instanceof JournalRecord.Large);
+                return !(value instanceof JournalRecord.LargeValueCommit);
               }
               return false;
             })

@@ -6,7 +6,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.stream.StreamHead;
-import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamLinkHeader;
 import io.tidemark.internal.stream.StreamWalk;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -100,7 +100,7 @@ public final class EventReplay {
               ErrorCode.CORRUPT_MESSAGE, "its write at offset %s lacks a part".formatted(loaded)));
     }
     loaded = unread.element().offset();
-    var large = (JournalRecord.Large) JournalRecord.decode(unread.element().value());
+    var large = (JournalRecord.LargeValueCommit) JournalRecord.decode(unread.element().value());
     return LargeValueStore.load(stream, large)
         .thenApply(
             value -> {
@@ -151,7 +151,7 @@ public final class EventReplay {
   private List<StoredEvent> takeUntilLarge(List<StoredEvent> events) {
     while (!unread.isEmpty()) {
       JournalRecord value = JournalRecord.decode(unread.element().value());
-      if (value instanceof JournalRecord.Large) {
+      if (value instanceof JournalRecord.LargeValueCommit) {
         break;
       }
       take(value, events);
@@ -173,7 +173,7 @@ public final class EventReplay {
         }
       }
     }
-    from = Math.max(from, StreamLink.in(record.headers()).number() + 1);
+    from = Math.max(from, StreamLinkHeader.in(record.headers()).number() + 1);
   }
 
   private JournalException purged() {
@@ -183,7 +183,7 @@ public final class EventReplay {
   /** A deletion hides no event that follows it, even if a purge has lowered the numbers. */
   static long deletedBy(Record record) {
     return JournalRecord.fieldsOf(record.value()) instanceof JournalRecord.EventsDeleted it
-        ? Math.min(it.toSequenceNr(), StreamLink.in(record.headers()).number())
+        ? Math.min(it.toSequenceNr(), StreamLinkHeader.in(record.headers()).number())
         : 0;
   }
 }

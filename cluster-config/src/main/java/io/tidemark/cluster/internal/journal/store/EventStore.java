@@ -8,7 +8,7 @@ import io.tidemark.cluster.internal.journal.StoredEvent;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.common.JournalException;
 import io.tidemark.internal.stream.StreamHead;
-import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamLinkHeader;
 import io.tidemark.internal.stream.StreamWalk;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -81,7 +81,7 @@ public final class EventStore {
                   new StreamWalk(head.offset(), 0, 0, 0, Integer.MAX_VALUE),
                   record -> {
                     JournalRecord value = JournalRecord.decode(record.value());
-                    if (value instanceof JournalRecord.Large
+                    if (value instanceof JournalRecord.LargeValueCommit
                         || (countsDeletions && value instanceof JournalRecord.EventsDeleted)
                         || (value instanceof JournalRecord.Events it && !it.events().isEmpty())) {
                       found[0] = record.offset();
@@ -121,10 +121,12 @@ public final class EventStore {
                 head.offset(), 0, to, EntityStream.PAGE_BYTES, JournalRecord.FIELDS_BYTES),
             record -> {
               JournalRecord value = JournalRecord.fieldsOf(record.value());
-              if (StreamLink.in(record.headers()).number() > to
-                  || value instanceof JournalRecord.Part) {
+              if (StreamLinkHeader.in(record.headers()).number() > to
+                  || value instanceof JournalRecord.LargeValuePart) {
                 keepFrom[0] =
-                    value instanceof JournalRecord.Large it ? it.firstPart() : record.offset();
+                    value instanceof JournalRecord.LargeValueCommit it
+                        ? it.firstPart()
+                        : record.offset();
               }
               isNeeded[0] &= EventReplay.deletedBy(record) < to;
               return isNeeded[0];

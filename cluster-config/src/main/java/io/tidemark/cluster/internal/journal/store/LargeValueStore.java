@@ -4,8 +4,8 @@ import io.tidemark.cluster.internal.journal.JournalCommand;
 import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
 import io.tidemark.cluster.internal.journal.JournalPartitions;
 import io.tidemark.cluster.internal.journal.JournalRecord;
-import io.tidemark.cluster.internal.journal.JournalRecord.Large;
-import io.tidemark.cluster.internal.journal.JournalRecord.Part;
+import io.tidemark.cluster.internal.journal.JournalRecord.LargeValueCommit;
+import io.tidemark.cluster.internal.journal.JournalRecord.LargeValuePart;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.stream.StreamHead;
@@ -19,9 +19,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Atomic writes and durable states that exceed a record (J1). Their bytes are {@link Part}s, which
- * leave the highest number as it is. One {@link Large} record then makes them count. Its link skips
- * the parts, so a walk meets only those of unfinished writes.
+ * Atomic writes and durable states that exceed a record (J1). Their bytes are {@link
+ * LargeValuePart}s, which leave the highest number as it is. One {@link LargeValueCommit} record
+ * then makes them count. Its link skips the parts, so a walk meets only those of unfinished writes.
  *
  * <p>Invariant: no other record of the stream is between the first part and the large record.
  */
@@ -33,7 +33,7 @@ public final class LargeValueStore {
 
   /** The encoded events or state; empty if they were deleted, and the cleaner has removed them. */
   public static CompletionStage<Optional<ByteBuffer>> load(
-      JournalPartitions streams, StreamId id, Large large) {
+      JournalPartitions streams, StreamId id, LargeValueCommit large) {
     return load(new EntityStream(streams, id), large)
         .thenApply(Optional::of)
         .exceptionallyCompose(
@@ -43,18 +43,18 @@ public final class LargeValueStore {
                     : CompletableFuture.failedFuture(it));
   }
 
-  static CompletionStage<ByteBuffer> load(EntityStream stream, Large large) {
+  static CompletionStage<ByteBuffer> load(EntityStream stream, LargeValueCommit large) {
     long most = Math.min(MAX_BYTES, (large.lastPart() - large.firstPart() + 1) * stream.room());
     return stream.withMemory(most, () -> join(stream, large));
   }
 
-  private static CompletionStage<ByteBuffer> join(EntityStream stream, Large large) {
+  private static CompletionStage<ByteBuffer> join(EntityStream stream, LargeValueCommit large) {
     Deque<ByteBuffer> parts = new ArrayDeque<>();
     return stream
         .walk(
             new StreamWalk(
                 large.lastPart(), large.firstPart(), 0, EntityStream.PAGE_BYTES, Integer.MAX_VALUE),
-            it -> parts.offerFirst(((Part) JournalRecord.decode(it.value())).bytes()))
+            it -> parts.offerFirst(((LargeValuePart) JournalRecord.decode(it.value())).bytes()))
         .thenApply(
             done -> {
               ByteBuffer all =
@@ -91,10 +91,11 @@ public final class LargeValueStore {
     if (record instanceof JournalRecord.Events write) {
       List<String> tags =
           write.events().stream().flatMap(it -> it.tags().stream()).distinct().toList();
-      return new Large(firstPart, lastPart, write.migrated(), tags).encode();
+      return new LargeValueCommit(firstPart, lastPart, write.migrated(), tags).encode();
     }
     var state = (JournalRecord.State) record;
-    return new Large(firstPart, lastPart, state.node() < 0, List.of(state.tag())).encode();
+    return new LargeValueCommit(firstPart, lastPart, state.node() < 0, List.of(state.tag()))
+        .encode();
   }
 
   /**
@@ -146,7 +147,7 @@ public final class LargeValueStore {
         return stream.appendBehind(
             highest, last, List.of(new Entry(whole.number(), keepFrom, before, large)));
       }
-      ByteBuffer part = new Part(all.slice(all.position() + written, size)).encode();
+      ByteBuffer part = new LargeValuePart(all.slice(all.position() + written, size)).encode();
       return stream
           .appendBehind(highest, last, List.of(new Entry(0, Entry.KEEP_ALL, part)))
           .thenCompose(

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.cluster.internal.journal.JournalCommand;
 import io.tidemark.cluster.internal.journal.JournalPartitions;
-import io.tidemark.cluster.internal.journal.LogEntry;
+import io.tidemark.cluster.internal.journal.ScannedRecord;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
@@ -25,13 +25,13 @@ import java.util.concurrent.CompletionStage;
  */
 public record SkippedEventStore(JournalPartitions streams, String reader) {
   /** Replaces the reader's last failure in this partition. */
-  public CompletionStage<?> noteFailure(LogEntry write, long sequenceNr) {
+  public CompletionStage<?> noteFailure(ScannedRecord write, long sequenceNr) {
     FieldWriter value =
         new FieldWriter().text(hashOf(write.id(), sequenceNr)).number(write.offset());
     return put(partitionOf(write.id()), failureKey(), value.toBuffer());
   }
 
-  public CompletionStage<Boolean> isSkipped(LogEntry write, long sequenceNr) {
+  public CompletionStage<Boolean> isSkipped(ScannedRecord write, long sequenceNr) {
     return streams
         .head(partitionOf(write.id()), skipKey(write.offset(), sequenceNr))
         .thenApply(head -> head.offset() >= 0);

@@ -6,7 +6,7 @@ import io.tidemark.cluster.internal.journal.JournalPartitions;
 import io.tidemark.cluster.internal.journal.JournalRecord;
 import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotPart;
 import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotRange;
-import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.SerializedPayload;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.PerEntitySequencer;
@@ -14,7 +14,7 @@ import io.tidemark.internal.record.Record;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
 import io.tidemark.internal.stream.StreamHead;
-import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamLinkHeader;
 import io.tidemark.internal.stream.StreamWalk;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -39,7 +39,10 @@ public final class SnapshotStore {
    * @param timestamp ms since the epoch
    */
   public record Snapshot(
-      long sequenceNr, long timestamp, Payload state, Optional<Payload> metadata) {}
+      long sequenceNr,
+      long timestamp,
+      SerializedPayload state,
+      Optional<SerializedPayload> metadata) {}
 
   private final JournalPartitions streams;
   private final PerEntitySequencer order = new PerEntitySequencer();
@@ -57,8 +60,8 @@ public final class SnapshotStore {
    */
   public CompletionStage<Void> save(String persistenceId, Snapshot snapshot, long since) {
     FieldWriter out = new FieldWriter();
-    Payload.write(out, snapshot.state());
-    Payload.writeOptional(out, snapshot.metadata());
+    SerializedPayload.write(out, snapshot.state());
+    SerializedPayload.writeOptional(out, snapshot.metadata());
     return order.run(
         persistenceId,
         () -> save(stream(persistenceId, since), snapshot, out.toBuffer(), 0, JournalCommand.ANY));
@@ -200,7 +203,8 @@ public final class SnapshotStore {
         }
         best.push(part);
       }
-      long possible = Math.min(range.maxSequenceNr(), StreamLink.in(record.headers()).number());
+      long possible =
+          Math.min(range.maxSequenceNr(), StreamLinkHeader.in(record.headers()).number());
       return best.isEmpty() || isIncomplete() || best.peek().sequenceNr() < possible;
     }
 
@@ -225,7 +229,10 @@ public final class SnapshotStore {
       FieldReader in = new FieldReader(all.flip());
       return Optional.of(
           new Snapshot(
-              first.sequenceNr(), first.timestamp(), Payload.read(in), Payload.readOptional(in)));
+              first.sequenceNr(),
+              first.timestamp(),
+              SerializedPayload.read(in),
+              SerializedPayload.readOptional(in)));
     }
   }
 }

@@ -5,7 +5,7 @@ import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
 import io.tidemark.cluster.internal.journal.JournalPartitions;
 import io.tidemark.cluster.internal.journal.JournalRecord;
 import io.tidemark.cluster.internal.journal.JournalRecord.State;
-import io.tidemark.cluster.internal.journal.Payload;
+import io.tidemark.cluster.internal.journal.SerializedPayload;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.PerEntitySequencer;
@@ -47,7 +47,7 @@ public final class StateStore {
   }
 
   public CompletionStage<Void> put(
-      String persistenceId, long revision, long timestamp, String tag, Payload value) {
+      String persistenceId, long revision, long timestamp, String tag, SerializedPayload value) {
     State state = new State(streams.node(), revision, timestamp, tag, Optional.of(value));
     return replace(persistenceId, revision - 1, state);
   }
@@ -93,11 +93,11 @@ public final class StateStore {
             new StreamWalk(head.offset(), 0, 1, 0, Integer.MAX_VALUE),
             it -> {
               last[0] = JournalRecord.decode(it.value());
-              return last[0] instanceof JournalRecord.Part;
+              return last[0] instanceof JournalRecord.LargeValuePart;
             })
         .thenCompose(
             done ->
-                last[0] instanceof JournalRecord.Large large
+                last[0] instanceof JournalRecord.LargeValueCommit large
                     ? LargeValueStore.load(stream, large).thenApply(JournalRecord::decode)
                     : CompletableFuture.completedFuture(last[0]))
         .thenApply(it -> Optional.ofNullable((State) it));

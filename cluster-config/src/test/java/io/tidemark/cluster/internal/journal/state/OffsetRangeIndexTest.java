@@ -3,17 +3,17 @@ package io.tidemark.cluster.internal.journal.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.cluster.internal.journal.IndexKey;
 import io.tidemark.cluster.internal.journal.StreamId;
-import io.tidemark.cluster.internal.journal.Term;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class OffsetRangeIndexTest {
-  private static Term termAt(int record) {
+  private static IndexKey termAt(int record) {
     String tag = record % 2 == 0 ? "frequent" + record % 50 : "once" + record;
-    return Term.tag(StreamId.Kind.EVENTS, record % 50_000 == 0 ? "rare" : tag);
+    return IndexKey.tag(StreamId.Kind.EVENTS, record % 50_000 == 0 ? "rare" : tag);
   }
 
   @Test

@@ -35,7 +35,7 @@ final class IdempotencyKeyLookup {
   /**
    * @param use null if the key has none, or after an error
    */
-  record Result(KeyRecord use, ErrorCode error, int bytes) {
+  record Result(IdempotencyKeyRecord use, ErrorCode error, int bytes) {
     static final Result UNUSED = new Result(null, ErrorCode.NONE, 0);
   }
 
@@ -104,7 +104,7 @@ final class IdempotencyKeyLookup {
       end(search, null, response.error(), 0);
     } else {
       ByteBuffer value = response.page().records().get(0).value();
-      KeyRecord use = KeyRecord.read(value);
+      IdempotencyKeyRecord use = IdempotencyKeyRecord.read(value);
       if (use.name().equals(search.name())) {
         end(search, use, ErrorCode.NONE, value.remaining());
       } else if (read.candidate() + 1 < search.candidates().size()) {
@@ -115,7 +115,7 @@ final class IdempotencyKeyLookup {
     }
   }
 
-  private void end(Search search, KeyRecord use, ErrorCode error, int valueBytes) {
+  private void end(Search search, IdempotencyKeyRecord use, ErrorCode error, int valueBytes) {
     Result result = new Result(use, error, RESULT_BYTES + search.name().remaining() + valueBytes);
     memory.add(result.bytes());
     Iterator<Result> oldest = results.values().iterator();

@@ -76,12 +76,12 @@ public final class IdempotencyKeys {
       periods.removeIf(it -> it.endOffset <= below);
       isRemoving = false;
     } else {
-      add(KeyRecord.read(record.value()), record.offset());
+      add(IdempotencyKeyRecord.read(record.value()), record.offset());
     }
     memory.set(index.bytes());
   }
 
-  private void add(KeyRecord use, long offset) {
+  private void add(IdempotencyKeyRecord use, long offset) {
     stopwatch.applied(use.usedMs());
     index.add(use.name(), offset);
     if (!uncommitted.isEmpty()) {
@@ -116,7 +116,7 @@ public final class IdempotencyKeys {
    * @throws MachineFailure when the key belongs to another command, or its record is unreadable
    */
   public ByteBuffer replyTo(MachineCall call, ByteBuffer name) {
-    KeyRecord use = lastUse(name);
+    IdempotencyKeyRecord use = lastUse(name);
     if (use == null) {
       return null;
     }
@@ -134,9 +134,9 @@ public final class IdempotencyKeys {
                     : first.type()));
   }
 
-  private KeyRecord lastUse(ByteBuffer name) {
+  private IdempotencyKeyRecord lastUse(ByteBuffer name) {
     if (uncommitted.containsKey(name)) {
-      return KeyRecord.read(uncommitted.get(name));
+      return IdempotencyKeyRecord.read(uncommitted.get(name));
     }
     IdempotencyKeyLookup.Result found = searches.find(name);
     if (found != null && found.error() != ErrorCode.NONE) {
@@ -169,9 +169,9 @@ public final class IdempotencyKeys {
   public long append(
       ByteBuffer name, Payload command, ByteBuffer reply, long room, ReplicatedStateLog log) {
     long left = room - 3L * command.type().length() - command.bytes().remaining();
-    KeyRecord use = new KeyRecord(name, stopwatch.read(), reply, 0, command);
+    IdempotencyKeyRecord use = new IdempotencyKeyRecord(name, stopwatch.read(), reply, 0, command);
     ByteBuffer value = (left < 0 ? use.withDigestOnly() : use).value();
-    log.append(KeyRecord.KEY, value, KeyRecord.HEADERS, null);
+    log.append(IdempotencyKeyRecord.KEY, value, IdempotencyKeyRecord.HEADERS, null);
     uncommitted.put(name, value);
     return left < 0 ? room : left;
   }
@@ -208,7 +208,7 @@ public final class IdempotencyKeys {
     }
     if (below > 0 && !isRemoving) {
       isRemoving = true;
-      log.append(KeyRecord.KEY, null, List.of(KeepFromHeader.header(below)), null);
+      log.append(IdempotencyKeyRecord.KEY, null, List.of(KeepFromHeader.header(below)), null);
       log.endGroup();
     }
   }

@@ -10,7 +10,7 @@ import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.internal.standby.TimeSlice;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MessageEnvelope;
-import io.tidemark.machine.internal.core.model.Result;
+import io.tidemark.machine.internal.core.model.ResultCommand;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -189,7 +189,7 @@ public final class MessageReceiver {
 
   private void accept(PendingDelivery it, MessageEnvelope next) {
     try {
-      long asker = Result.askerOf(it.delivery.from().topicId());
+      long asker = ResultCommand.askerOf(it.delivery.from().topicId());
       runner.accept(new ReceivedMessage(it.delivery.type(), asker, next));
       it.accepted++;
     } catch (MachineFailure e) {

@@ -15,7 +15,7 @@ import io.tidemark.machine.internal.core.model.MachineRecords;
 import io.tidemark.machine.internal.core.model.MachineReply;
 import io.tidemark.machine.internal.core.model.MessageEnvelope;
 import io.tidemark.machine.internal.core.model.Payload;
-import io.tidemark.machine.internal.core.model.Result;
+import io.tidemark.machine.internal.core.model.ResultCommand;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -135,7 +135,9 @@ public final class MessageSender {
     if (it.wantsResult()) {
       return MessageEnvelope.Role.REQUEST;
     }
-    return Result.isOne(it.command()) ? MessageEnvelope.Role.RESULT : MessageEnvelope.Role.COMMAND;
+    return ResultCommand.isOne(it.command())
+        ? MessageEnvelope.Role.RESULT
+        : MessageEnvelope.Role.COMMAND;
   }
 
   /** Its own acknowledgements say nothing new. */

@@ -13,7 +13,7 @@ import io.tidemark.machine.internal.core.model.MachineLogic;
 import io.tidemark.machine.internal.core.model.MachineRecords;
 import io.tidemark.machine.internal.core.model.MessageEnvelope;
 import io.tidemark.machine.internal.core.model.MonotonicClusterTime;
-import io.tidemark.machine.internal.core.model.Parked;
+import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 import io.tidemark.machine.internal.core.timers.MachineTimers;
@@ -36,7 +36,7 @@ public final class ParkedMessages {
   public static final char KIND = 'q';
 
   /** The name of all messages for the {@code TimerCrashGuard}, and the start of their keys. */
-  public static final String NAME = Parked.MESSAGE_KEY_PREFIX;
+  public static final String NAME = ParkedWorkEntry.MESSAGE_KEY_PREFIX;
 
   /** So many messages of a queue are read from the log together. */
   private static final int WOKEN = 64;

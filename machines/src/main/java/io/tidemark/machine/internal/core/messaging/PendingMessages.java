@@ -8,7 +8,7 @@ import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
-import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamLinkHeader;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineRecords;
@@ -36,7 +36,7 @@ public final class PendingMessages {
   public static final char KIND = 'm';
 
   /** A message replaces nothing, and can be read by its offset. */
-  static final List<Header> HEADERS = new StreamLink(-1, 0).headers(0);
+  static final List<Header> HEADERS = new StreamLinkHeader(-1, 0).headers(0);
 
   /** With its place in a queue. */
   private static final int ENTRY_BYTES = 64;

@@ -3,20 +3,21 @@ package io.tidemark.machine.internal.core.messaging;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MessageEnvelope;
 import io.tidemark.machine.internal.core.model.Payload;
-import io.tidemark.machine.internal.core.model.Result;
+import io.tidemark.machine.internal.core.model.ResultCommand;
 import java.util.UUID;
 
 /**
  * A message at its receiver.
  *
  * @param type of the sending machine
- * @param asker see {@link Result#askerOf}
+ * @param asker see {@link ResultCommand#askerOf}
  */
 public record ReceivedMessage(String type, long asker, MessageEnvelope envelope) {
   /** Returns whether it is a result for which another topic has asked. */
   public boolean isStray(UUID topic) {
     Payload command = envelope.payload();
-    return Result.isOne(command)
-        && MachineFailure.parsed(() -> Result.askerIn(command)) != Result.askerOf(topic);
+    return ResultCommand.isOne(command)
+        && MachineFailure.parsed(() -> ResultCommand.askerIn(command))
+            != ResultCommand.askerOf(topic);
   }
 }

@@ -48,7 +48,7 @@ public final class ExternalCallRecords {
 
   public static boolean isCall(TimerRecord record) {
     Payload command = record.timer().command();
-    return isKey(record.timer().key()) && command != null && !Result.isOne(command);
+    return isKey(record.timer().key()) && command != null && !ResultCommand.isOne(command);
   }
 
   /** Null for a timer, a cancellation or a result. */
@@ -64,7 +64,8 @@ public final class ExternalCallRecords {
   }
 
   public static TimerRecord resultOf(TimerRecord call, Payload reply) {
-    Payload result = new Result(0, Result.OUTSIDE, callOf(call).request(), reply).toCommand();
+    Payload result =
+        new ResultCommand(0, ResultCommand.OUTSIDE, callOf(call).request(), reply).toCommand();
     return new TimerRecord(
         call.id(), new MachineLogic.Timer(call.timer().key(), result, 0, -1), call.startedMs());
   }

@@ -92,7 +92,7 @@ public record MachineCall(Operation operation, String id, String key, Payload me
     String id = checked("machine ID", in.text());
     String key = in.text();
     Payload message = Payload.read(in);
-    if (Result.isOne(message)) {
+    if (ResultCommand.isOne(message)) {
       throw new IllegalArgumentException("a client cannot send the result of a message or a call");
     }
     return new MachineCall(

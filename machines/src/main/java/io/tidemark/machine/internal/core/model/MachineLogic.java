@@ -84,11 +84,11 @@ public interface MachineLogic<S> {
     return true;
   }
 
-  /** Reads a command, a query or a {@link Result}, and runs no handler. */
+  /** Reads a command, a query or a {@link ResultCommand}, and runs no handler. */
   Object decodeCall(Payload call);
 
   /**
-   * @param command may be a {@link Result}, whose reply is empty
+   * @param command may be a {@link ResultCommand}, whose reply is empty
    */
   Decision<S> decide(S state, Payload command, Context context);
 

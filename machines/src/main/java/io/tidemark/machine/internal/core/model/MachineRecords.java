@@ -4,7 +4,7 @@ import io.tidemark.common.Header;
 import io.tidemark.internal.log.compaction.KeepFromHeader;
 import io.tidemark.internal.record.encoding.Varint;
 import io.tidemark.internal.stream.FieldReader;
-import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamLinkHeader;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -23,7 +23,7 @@ public final class MachineRecords {
   private static final String SNAPSHOT = "tidemark.snapshot";
 
   /** For a timer: a stream of one record, which a replica can read back by its offset. */
-  public static final List<Header> ALONE = List.of(new StreamLink(-1, 0).header());
+  public static final List<Header> ALONE = List.of(new StreamLinkHeader(-1, 0).header());
 
   /** A snapshot in one record, which replaces all before it. */
   public static final char WHOLE = 'w';
@@ -89,7 +89,7 @@ public final class MachineRecords {
     return new String(copy, StandardCharsets.UTF_8);
   }
 
-  public static List<Header> eventHeaders(StreamLink link, String type, Check check) {
+  public static List<Header> eventHeaders(StreamLinkHeader link, String type, Check check) {
     ByteBuffer more = link.fields(Integer.BYTES + Varint.MAX_INT_BYTES).putInt(check.fingerprint());
     Varint.put(more, check.version());
     return List.of(new Header(TYPE, key(type)), new Header(KeepFromHeader.KEEP_ALL, more.flip()));
@@ -97,7 +97,7 @@ public final class MachineRecords {
 
   /** For the headers of an event. */
   public static Check checkOf(List<Header> headers) {
-    FieldReader more = StreamLink.laterFields(headers);
+    FieldReader more = StreamLinkHeader.laterFields(headers);
     int fingerprint = more.fixedInt();
     return new Check((int) more.number(), fingerprint);
   }
@@ -105,7 +105,7 @@ public final class MachineRecords {
   /**
    * @param keepFrom the record replaces those below this offset
    */
-  public static List<Header> snapshotHeaders(StreamLink link, Part part, long keepFrom) {
+  public static List<Header> snapshotHeaders(StreamLinkHeader link, Part part, long keepFrom) {
     return link.headers(keepFrom, new Header(SNAPSHOT, key(part.kind() + part.type())));
   }
 

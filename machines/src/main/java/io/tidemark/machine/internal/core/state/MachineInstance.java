@@ -2,7 +2,7 @@ package io.tidemark.machine.internal.core.state;
 
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.record.Record;
-import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamLinkHeader;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineLogic;
 import io.tidemark.machine.internal.core.model.MachineRecords;
@@ -128,7 +128,7 @@ final class MachineInstance<S> {
 
   /** Returns a snapshot to compare with the own state, or null. */
   Snapshot<S> apply(Record record) {
-    StreamLink link = StreamLink.in(record.headers());
+    StreamLinkHeader link = StreamLinkHeader.in(record.headers());
     if (link.previous() < 0) {
       begin(record.offset());
     } else if (link.previous() != tip.offset()) {

@@ -4,7 +4,7 @@ import io.tidemark.common.Header;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
-import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamLinkHeader;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineLogic;
 import io.tidemark.machine.internal.core.model.MachineRecords;
@@ -78,7 +78,7 @@ public final class MachineWriter<S> {
   public MachineState<S> appendEvent(MachineState<S> before, Payload event, MachineState<S> after) {
     MachineRecords.Check check =
         new MachineRecords.Check(logic.settings().version(), after.fingerprint());
-    StreamLink link = new StreamLink(before.offset(), after.number());
+    StreamLinkHeader link = new StreamLinkHeader(before.offset(), after.number());
     return append(after, event.bytes(), MachineRecords.eventHeaders(link, event.type(), check));
   }
 
@@ -107,7 +107,7 @@ public final class MachineWriter<S> {
   }
 
   private void appendPart(MachineState<S> before, char kind, Payload part, long keepFrom) {
-    StreamLink link = new StreamLink(before.offset(), before.number());
+    StreamLinkHeader link = new StreamLinkHeader(before.offset(), before.number());
     MachineRecords.Part header = new MachineRecords.Part(kind, part.type());
     append(
         before.with(log.nextOffset(), before.number(), before.state()),

@@ -3,7 +3,7 @@ package io.tidemark.machine.internal.core.timers;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineView.Progress;
-import io.tidemark.machine.internal.core.model.Parked;
+import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.SerializedThrowable;
 import io.tidemark.machine.internal.core.model.TimerRecord;
@@ -18,7 +18,7 @@ public final class ParkedWorkList {
   private static final int MAX_LISTED = 1_000;
   private static final long WARN_NANOS = 10_000_000_000L;
 
-  private record Entry(Parked work, String trace) {}
+  private record Entry(ParkedWorkEntry work, String trace) {}
 
   private final ReplicatedStateContext host;
   private final Map<Long, Entry> byOffset = new LinkedHashMap<>();
@@ -39,12 +39,12 @@ public final class ParkedWorkList {
     lastReason = reason.equals(lastReason) ? lastReason : reason;
     Entry before = byOffset.get(due.offset());
     long attempts = 1 + (before == null ? due.failures() : before.work().attempts());
-    Parked shown =
+    ParkedWorkEntry shown =
         timer == null
-            ? new Parked("?", "?", "?", attempts, lastReason)
-            : new Parked(
+            ? new ParkedWorkEntry("?", "?", "?", attempts, lastReason)
+            : new ParkedWorkEntry(
                 timer.id(),
-                Parked.shownKey(timer.timer().key(), due.offset()),
+                ParkedWorkEntry.shownKey(timer.timer().key(), due.offset()),
                 timer.timer().command().type(),
                 attempts,
                 lastReason);
@@ -59,7 +59,7 @@ public final class ParkedWorkList {
       warnAt = host.now() + WARN_NANOS;
       host.warn(
           "%s of machine '%s' failed. It is parked and retried; 'tidemark machine' lists all such work: %s"
-              .formatted(Parked.nameOf(shown.key()), shown.id(), reason));
+              .formatted(ParkedWorkEntry.nameOf(shown.key()), shown.id(), reason));
     }
   }
 
@@ -90,11 +90,12 @@ public final class ParkedWorkList {
   }
 
   /** Null without one. */
-  public Parked oldest() {
+  public ParkedWorkEntry oldest() {
     return byOffset.isEmpty() ? null : byOffset.values().iterator().next().work();
   }
 
   Payload encode() {
-    return Parked.encode(byOffset.values().stream().map(Entry::work).toList(), host.maxBytes());
+    return ParkedWorkEntry.encode(
+        byOffset.values().stream().map(Entry::work).toList(), host.maxBytes());
   }
 }

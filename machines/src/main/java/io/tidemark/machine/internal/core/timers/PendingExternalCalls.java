@@ -62,9 +62,10 @@ public final class PendingExternalCalls {
     return (long) COHORT_BYTES * cohorts.size();
   }
 
-  public CallsStatus status(long nowMs) {
+  public ExternalCallsStatus status(long nowMs) {
     return size == 0
-        ? CallsStatus.NONE
-        : new CallsStatus(size, Math.max(0, nowMs - cohorts.firstEntry().getValue().startedMs));
+        ? ExternalCallsStatus.NONE
+        : new ExternalCallsStatus(
+            size, Math.max(0, nowMs - cohorts.firstEntry().getValue().startedMs));
   }
 }

@@ -12,7 +12,7 @@ import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineRecords;
 import io.tidemark.machine.internal.core.model.MachineReply;
 import io.tidemark.machine.internal.core.model.MonotonicClusterTime;
-import io.tidemark.machine.internal.core.model.Parked;
+import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 import io.tidemark.machine.internal.core.timers.TimerRecordReader.Read;
@@ -297,12 +297,12 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
   public ByteBuffer change(MachineCall call) {
     boolean discards = call.operation() == Operation.DISCARD_TIMER;
     require(discards || call.operation() == Operation.RETRY_TIMER, call);
-    String name = Parked.timerKey(call.key());
+    String name = ParkedWorkEntry.timerKey(call.key());
     ByteBuffer key = TimerRecord.keyOf(call.id(), name);
     TimerIndexEntry due = uncommitted.containsKey(key) ? null : timers.find(key);
     boolean isFound =
         due != null
-            && call.key().equals(Parked.shownKey(name, due.offset()))
+            && call.key().equals(ParkedWorkEntry.shownKey(name, due.offset()))
             && (due.failures() > 0 || (!discards && isDueTimer(due)))
             && !runner.isBehind(call.id(), call.key());
     if (isFound && discards) {
@@ -310,7 +310,7 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
       runner.discarded(call.id(), call.key());
       host.warn(
           "discards the parked %s of machine '%s' on request"
-              .formatted(Parked.nameOf(call.key()), call.id()));
+              .formatted(ParkedWorkEntry.nameOf(call.key()), call.id()));
     } else if (isFound && !timers.isTaken(due)) {
       timers.move(key, due, due.movedTo(0, due.failures()));
     }

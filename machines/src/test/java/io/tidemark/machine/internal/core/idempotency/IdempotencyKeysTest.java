@@ -11,7 +11,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
-import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.record.Record;
@@ -68,7 +68,7 @@ class IdempotencyKeysTest {
                 switch (method.getName()) {
                   case "now" -> nowMs * 1_000_000;
                   case "settings" -> settings;
-                  case "hosting" -> Hosting.NONE;
+                  case "hosting" -> StateMachineHosts.NONE;
                   case "memory" -> memory.open((MemoryCategory) it[0], "wallet");
                   case "partition", "endGroup" -> null;
                   case "askLog" ->

@@ -17,10 +17,10 @@ import io.tidemark.machine.MachineType;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineReply;
 import io.tidemark.machine.internal.core.model.MachineView;
-import io.tidemark.machine.internal.core.model.Parked;
+import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machine.internal.core.model.Payload;
-import io.tidemark.machine.internal.core.model.Result;
-import io.tidemark.machine.internal.core.timers.CallsStatus;
+import io.tidemark.machine.internal.core.model.ResultCommand;
+import io.tidemark.machine.internal.core.timers.ExternalCallsStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -108,7 +108,7 @@ class CallsTest {
     leaders.pass(61_000);
     assertEquals(state, orders.state("a"));
     assertEquals(attempts, charges.size());
-    assertEquals(CallsStatus.NONE, orders.status().calls());
+    assertEquals(ExternalCallsStatus.NONE, orders.status().calls());
     assertEquals(0, orders.status().parked() + orders.status().timers());
   }
 
@@ -166,7 +166,7 @@ class CallsTest {
 
     assertTrue(mails == 6 || mails == 7, mails + " attempts");
     assertEquals(records, orders.log.size());
-    assertEquals(new CallsStatus(1, 60_000), orders.status().calls());
+    assertEquals(new ExternalCallsStatus(1, 60_000), orders.status().calls());
     assertTrue(orders.status().oldestParked().reason().contains("a bug"));
     hasBug = false;
     assertEnds("", 0);
@@ -324,7 +324,7 @@ class CallsTest {
     charges.get(1).completeExceptionally(new IllegalStateException("down"));
     String own = parkedKey();
     assertFalse(discard(key));
-    assertEquals("call 'card'", Parked.nameOf(own));
+    assertEquals("call 'card'", ParkedWorkEntry.nameOf(own));
     assertEquals(
         own,
         MachineView.decode(orders.read(MachineView.request("a", -1)).value()).work().get(0).key());
@@ -526,7 +526,8 @@ class CallsTest {
 
   @Test
   void a_client_cannot_send_a_result() {
-    Payload forged = new Result(0, Result.OUTSIDE, Payload.NONE, Payload.NONE).toCommand();
+    Payload forged =
+        new ResultCommand(0, ResultCommand.OUTSIDE, Payload.NONE, Payload.NONE).toCommand();
 
     assertEquals(ErrorCode.INVALID_REQUEST, orders.call(new MachineCall("a", "", forged)).error());
   }

@@ -11,7 +11,7 @@ import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
-import io.tidemark.internal.protocol.metadata.Origin;
+import io.tidemark.internal.protocol.metadata.RestoreOrigin;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
@@ -99,7 +99,9 @@ public final class Leaders implements ExternalCallAttempts.Port {
   }
 
   void setRehearsal(boolean isOn) {
-    change(new MetadataRecord.OriginChanged(Origin.NONE.with(Origin.NONE.order(), isOn)));
+    change(
+        new MetadataRecord.OriginChanged(
+            RestoreOrigin.NONE.with(RestoreOrigin.NONE.order(), isOn)));
   }
 
   void change(MetadataRecord record) {

@@ -10,14 +10,14 @@ import io.tidemark.common.Header;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.LengthPrefixedList;
-import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
-import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamLinkHeader;
 import io.tidemark.internal.stream.StreamPage;
 import io.tidemark.internal.stream.StreamWalk;
 import io.tidemark.machine.internal.core.MachineHost;
@@ -114,7 +114,7 @@ class MachineInstanceTest {
                 switch (method.getName()) {
                   case "now" -> 0L;
                   case "version" -> 1;
-                  case "hosting" -> Hosting.NONE;
+                  case "hosting" -> StateMachineHosts.NONE;
                   case "peers" -> List.of();
                   case "isCaughtUp" -> true;
                   case "maxBytes" -> 1 << 20;
@@ -136,8 +136,8 @@ class MachineInstanceTest {
                 });
   }
 
-  private StreamLink link() {
-    return new StreamLink(next - 1, 0);
+  private StreamLinkHeader link() {
+    return new StreamLinkHeader(next - 1, 0);
   }
 
   private Record apply(String value, List<Header> headers) {

@@ -7,7 +7,7 @@ import io.tidemark.machine.MachineType;
 import io.tidemark.machine.internal.core.HostedPartition;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineLogic;
-import io.tidemark.machine.internal.core.model.Parked;
+import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 import java.util.List;
@@ -35,7 +35,9 @@ class ParkedWorkListTest {
 
   private void assertListed(int first, int last) {
     List<String> expected = IntStream.rangeClosed(first, last).mapToObj(it -> "m" + it).toList();
-    assertEquals(expected, Parked.decode(parked.encode()).stream().map(Parked::id).toList());
+    assertEquals(
+        expected,
+        ParkedWorkEntry.decode(parked.encode()).stream().map(ParkedWorkEntry::id).toList());
   }
 
   @Test

@@ -10,7 +10,7 @@ import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineLogic;
 import io.tidemark.machine.internal.core.model.MachineReply;
-import io.tidemark.machine.internal.core.model.Parked;
+import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 import java.nio.ByteBuffer;
@@ -152,7 +152,7 @@ class TimerSchedulerTest {
     breakHandler();
     leader.pass(10);
     assertEquals(1_500, leader.timers.parked());
-    assertEquals(1_000, Parked.decode(leader.due.parked.encode()).size());
+    assertEquals(1_000, ParkedWorkEntry.decode(leader.due.parked.encode()).size());
 
     leader.handler = it -> {};
     leader.due.close();

@@ -5,9 +5,9 @@ import static java.util.stream.Collectors.toSet;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.machine.internal.core.MachinesStatus;
-import io.tidemark.machine.internal.core.model.Parked;
+import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.management.internal.status.ClusterView;
-import io.tidemark.management.internal.status.MachineReplica;
+import io.tidemark.management.internal.status.MachineReplicaReport;
 import io.tidemark.management.internal.status.NodeReport;
 import io.tidemark.management.internal.status.QuantityFormatter;
 import io.tidemark.management.internal.status.diagnosis.Problem.Kind;
@@ -65,7 +65,7 @@ final class MachineDiagnosis {
                     QuantityFormatter.duration(it.silentMs())))
         .ifPresent(found::add);
     Set<PartitionId> running =
-        report.machines().stream().map(MachineReplica::partition).collect(toSet());
+        report.machines().stream().map(MachineReplicaReport::partition).collect(toSet());
     view.image().partitionsOn(node).stream()
         .filter(it -> report.uptimeMs() > START_MS && !running.contains(it))
         .filter(it -> view.replica(it, node).endOffset() > 0)
@@ -91,11 +91,11 @@ final class MachineDiagnosis {
   private static Problem parked(int node, MachinesStatus first, NodeReport report) {
     long all =
         report.machines().stream()
-            .map(MachineReplica::state)
+            .map(MachineReplicaReport::state)
             .filter(it -> it.type().equals(first.type()))
             .mapToLong(MachinesStatus::parked)
             .sum();
-    Parked oldest = first.oldestParked();
+    ParkedWorkEntry oldest = first.oldestParked();
     return Kind.WORK_PARKED.of(
         "Node %s has parked %s of type '%s'.%s",
         node,
@@ -105,17 +105,17 @@ final class MachineDiagnosis {
             ? ""
             : " The %s of machine '%s' fails: %s"
                 .formatted(
-                    Parked.nameOf(oldest.key()),
+                    ParkedWorkEntry.nameOf(oldest.key()),
                     oldest.id(),
                     oldest.reason().lines().findFirst().orElse("")));
   }
 
-  private static Optional<MachineReplica> first(
-      NodeReport report, Predicate<MachineReplica> wrong) {
+  private static Optional<MachineReplicaReport> first(
+      NodeReport report, Predicate<MachineReplicaReport> wrong) {
     return report.machines().stream().filter(wrong).findFirst();
   }
 
-  private static String example(MachineReplica replica) {
+  private static String example(MachineReplicaReport replica) {
     return replica.state().problems().entrySet().stream()
         .findFirst()
         .map(it -> " Machine '%s': %s".formatted(it.getKey(), it.getValue()))

@@ -4,7 +4,7 @@ import io.tidemark.common.Header;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
-import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamLinkHeader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,8 +17,8 @@ import java.util.function.Consumer;
  * @param link has the number 0 for a purge
  * @param value an encoded {@link JournalRecord}, or empty. The purge of a state has its deletion
  */
-public record LogEntry(
-    StreamId id, long offset, int epoch, StreamLink link, Status status, ByteBuffer value) {
+public record ScannedRecord(
+    StreamId id, long offset, int epoch, StreamLinkHeader link, Status status, ByteBuffer value) {
   /** The header of a tombstone with the value for its readers. */
   private static final String PURGE_NOTE = "tidemark.purged";
 
@@ -45,14 +45,14 @@ public record LogEntry(
   }
 
   /** Returns null if the record belongs to no entity. */
-  public static LogEntry of(Record record, int epoch) {
+  public static ScannedRecord of(Record record, int epoch) {
     StreamId id = StreamId.parse(record.key());
     if (id == null) {
       return null;
     }
-    StreamLink link = record.value() == null ? null : StreamLink.in(record.headers());
+    StreamLinkHeader link = record.value() == null ? null : StreamLinkHeader.in(record.headers());
     if (link != null) {
-      return new LogEntry(id, record.offset(), epoch, link, Status.VALID, record.value());
+      return new ScannedRecord(id, record.offset(), epoch, link, Status.VALID, record.value());
     }
     ByteBuffer note = NO_VALUE;
     for (Header header : record.headers()) {
@@ -61,19 +61,19 @@ public record LogEntry(
     return purge(id, record.offset(), epoch, note);
   }
 
-  public static LogEntry purge(StreamId id, long offset, int epoch, ByteBuffer note) {
-    return new LogEntry(id, offset, epoch, new StreamLink(-1, 0), Status.PURGE, note);
+  public static ScannedRecord purge(StreamId id, long offset, int epoch, ByteBuffer note) {
+    return new ScannedRecord(id, offset, epoch, new StreamLinkHeader(-1, 0), Status.PURGE, note);
   }
 
-  public LogEntry with(Status newStatus, ByteBuffer newValue) {
-    return new LogEntry(id, offset, epoch, link, newStatus, newValue);
+  public ScannedRecord with(Status newStatus, ByteBuffer newValue) {
+    return new ScannedRecord(id, offset, epoch, link, newStatus, newValue);
   }
 
   /** Returns whether it has events that a migration has copied. */
   public boolean isMigrated() {
     JournalRecord fields = value.hasRemaining() ? JournalRecord.fieldsOf(value) : null;
     return fields instanceof JournalRecord.Events write && write.migrated()
-        || fields instanceof JournalRecord.Large large && large.migrated();
+        || fields instanceof JournalRecord.LargeValueCommit large && large.migrated();
   }
 
   public boolean isPurge() {
@@ -91,7 +91,7 @@ public record LogEntry(
   }
 
   /** May have a term twice. A part that counts only with a later record has none. */
-  public List<Term> terms() {
+  public List<IndexKey> terms() {
     JournalRecord content;
     try {
       content = content();
@@ -99,18 +99,18 @@ public record LogEntry(
       // Leaders accept any value, so it must not fail a replica. It fails the entity's readers.
       content = null;
     }
-    if (content instanceof JournalRecord.Part
+    if (content instanceof JournalRecord.LargeValuePart
         || (content instanceof JournalRecord.SnapshotPart part && !part.isLast())) {
       return List.of();
     }
-    List<Term> terms = new ArrayList<>();
-    terms.add(Term.all(id.kind()));
-    terms.add(Term.type(id.kind(), id.entityType()));
-    terms.add(Term.entity(id));
-    Consumer<String> addTag = tag -> terms.add(Term.tag(id.kind(), tag));
+    List<IndexKey> terms = new ArrayList<>();
+    terms.add(IndexKey.all(id.kind()));
+    terms.add(IndexKey.type(id.kind(), id.entityType()));
+    terms.add(IndexKey.entity(id));
+    Consumer<String> addTag = tag -> terms.add(IndexKey.tag(id.kind(), tag));
     if (content instanceof JournalRecord.Events write) {
       write.events().forEach(it -> it.tags().forEach(addTag));
-    } else if (content instanceof JournalRecord.Large large) {
+    } else if (content instanceof JournalRecord.LargeValueCommit large) {
       large.tags().forEach(addTag);
     } else if (content instanceof JournalRecord.State state) {
       addTag.accept(state.tag());
@@ -118,18 +118,18 @@ public record LogEntry(
     return terms;
   }
 
-  static void write(FieldWriter out, LogEntry it) {
+  static void write(FieldWriter out, ScannedRecord it) {
     out.text(it.id.key()).number(it.offset).number(it.epoch);
     out.number(it.link.previous()).number(it.link.number());
     out.text(it.status.name()).bytes(it.value);
   }
 
-  static LogEntry read(FieldReader in) {
-    return new LogEntry(
+  static ScannedRecord read(FieldReader in) {
+    return new ScannedRecord(
         StreamId.parse(in.bytes()),
         in.number(),
         (int) in.number(),
-        new StreamLink(in.number(), in.number()),
+        new StreamLinkHeader(in.number(), in.number()),
         Status.valueOf(in.text()),
         copyOf(in.bytes()));
   }

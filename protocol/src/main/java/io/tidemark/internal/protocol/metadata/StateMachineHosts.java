@@ -11,8 +11,9 @@ import java.util.UUID;
  *     roll-back nor an outage shortens them
  * @param hosts those whose processes are no longer registered stay until the next change
  */
-public record Hosting(int removals, Retention newest, List<Host> hosts) {
-  public static final Hosting NONE = new Hosting(0, Retention.NONE, List.of());
+public record StateMachineHosts(int removals, DeclaredRetention newest, List<Host> hosts) {
+  public static final StateMachineHosts NONE =
+      new StateMachineHosts(0, DeclaredRetention.NONE, List.of());
 
   /** The revisions of one more topic would not fit into a long. */
   public static final int MAX_REMOVALS = Short.MAX_VALUE;
@@ -20,15 +21,15 @@ public record Hosting(int removals, Retention newest, List<Host> hosts) {
   private static final int OFFSET_BITS = 48;
 
   /** A process that has started the state. */
-  public record Host(int brokerId, UUID incarnation, Retention retention) {}
+  public record Host(int brokerId, UUID incarnation, DeclaredRetention retention) {}
 
-  public Hosting {
+  public StateMachineHosts {
     hosts = List.copyOf(hosts);
   }
 
   /** The times that apply. */
-  public Retention retention() {
-    return hosts.stream().map(Host::retention).reduce(newest, Retention::max);
+  public DeclaredRetention retention() {
+    return hosts.stream().map(Host::retention).reduce(newest, DeclaredRetention::max);
   }
 
   /** With this added, a revision is above all those of removed topics of this name. */

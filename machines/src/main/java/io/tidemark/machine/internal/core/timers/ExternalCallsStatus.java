@@ -5,6 +5,6 @@ package io.tidemark.machine.internal.core.timers;
  *
  * @param oldestPendingMs the age of the oldest one, to about a second; 0 without one
  */
-public record CallsStatus(long pending, long oldestPendingMs) {
-  public static final CallsStatus NONE = new CallsStatus(0, 0);
+public record ExternalCallsStatus(long pending, long oldestPendingMs) {
+  public static final ExternalCallsStatus NONE = new ExternalCallsStatus(0, 0);
 }

@@ -13,7 +13,7 @@ import java.util.List;
  * @param command the stored type of its command
  * @param attempts by this leader
  */
-public record Parked(String id, String key, String command, long attempts, String reason) {
+public record ParkedWorkEntry(String id, String key, String command, long attempts, String reason) {
   /** A parked message is stored as a timer whose key starts with this prefix. */
   public static final String MESSAGE_KEY_PREFIX = "tidemark.message";
 
@@ -40,10 +40,10 @@ public record Parked(String id, String key, String command, long attempts, Strin
   }
 
   /** Writes the first ones, as far as they fit. */
-  public static Payload encode(List<Parked> all, int maxBytes) {
+  public static Payload encode(List<ParkedWorkEntry> all, int maxBytes) {
     List<ByteBuffer> entries = new ArrayList<>();
     int room = maxBytes / 2;
-    for (Parked it : all) {
+    for (ParkedWorkEntry it : all) {
       FieldWriter out = new FieldWriter().text(it.id).text(it.key).text(it.command);
       ByteBuffer entry = out.number(it.attempts).text(it.reason).toBuffer();
       room -= entry.remaining();
@@ -56,12 +56,12 @@ public record Parked(String id, String key, String command, long attempts, Strin
   }
 
   /** Each entry has a length, so a later release can add fields. */
-  public static List<Parked> decode(Payload list) {
+  public static List<ParkedWorkEntry> decode(Payload list) {
     return new FieldReader(list.bytes())
         .list(
             all -> {
               FieldReader in = new FieldReader(all.bytes());
-              return new Parked(in.text(), in.text(), in.text(), in.number(), in.text());
+              return new ParkedWorkEntry(in.text(), in.text(), in.text(), in.number(), in.text());
             });
   }
 }

@@ -5,14 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Test;
 
-class TimesLeftTest {
+class CommandTimeoutsTest {
   private static final long MS = 1_000_000;
 
   @Test
   void a_time_never_ends_late_and_at_most_a_sixteenth_early() {
     for (long ms = 1; ms < 480_000; ms += 1 + ms / 100) {
       long nanos = ms * MS;
-      TimesLeft times = TimesLeft.of(1, it -> nanos);
+      CommandTimeouts times = CommandTimeouts.of(1, it -> nanos);
 
       assertTrue(times.isOver(0, nanos) && times.after(nanos).isOver(0, 0), ms + " ms");
       assertFalse(times.isOver(0, nanos * 15 / 16), ms + " ms");
@@ -21,7 +21,7 @@ class TimesLeftTest {
 
   @Test
   void a_time_in_the_past_is_over_and_a_very_long_one_never() {
-    assertTrue(TimesLeft.of(1, it -> -5 * MS).isOver(0, 0));
-    assertFalse(TimesLeft.of(1, it -> 600_000 * MS).isOver(0, Long.MAX_VALUE));
+    assertTrue(CommandTimeouts.of(1, it -> -5 * MS).isOver(0, 0));
+    assertFalse(CommandTimeouts.of(1, it -> 600_000 * MS).isOver(0, Long.MAX_VALUE));
   }
 }

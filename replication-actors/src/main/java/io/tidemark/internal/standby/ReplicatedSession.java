@@ -14,7 +14,7 @@ import java.util.List;
  * @param acknowledged commands below this number never run, and their replies are not needed
  * @param kept never empty
  */
-record Session(long id, long secret, long acknowledged, List<Replies> kept) {
+record ReplicatedSession(long id, long secret, long acknowledged, List<Replies> kept) {
   private static final byte VERSION = 1;
   private static final int SECRET_AT = 1;
   private static final int ACKNOWLEDGED_AT = SECRET_AT + Long.BYTES;
@@ -48,7 +48,7 @@ record Session(long id, long secret, long acknowledged, List<Replies> kept) {
   /**
    * @param before null for the first record that is left of the session
    */
-  static Session after(Session before, long id, Replies added) {
+  static ReplicatedSession after(ReplicatedSession before, long id, Replies added) {
     long acknowledged = added.value().getLong(ACKNOWLEDGED_AT);
     List<Replies> kept = new ArrayList<>(2);
     for (Replies older : before == null ? List.<Replies>of() : before.kept) {
@@ -57,7 +57,7 @@ record Session(long id, long secret, long acknowledged, List<Replies> kept) {
       }
     }
     kept.add(added);
-    return new Session(id, added.value().getLong(SECRET_AT), acknowledged, kept);
+    return new ReplicatedSession(id, added.value().getLong(SECRET_AT), acknowledged, kept);
   }
 
   /** The number of the next new command. */

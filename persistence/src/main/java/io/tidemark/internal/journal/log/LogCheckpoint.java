@@ -20,14 +20,14 @@ import java.util.zip.CRC32C;
  *     if the entry was acknowledged but may be lost
  * @param salt the salt of that segment
  */
-public record LogMarks(long deleted, long durable, long position, int salt) {
-  public static final LogMarks NONE = new LogMarks(0, 0, 0, 0);
+public record LogCheckpoint(long deleted, long durable, long position, int salt) {
+  public static final LogCheckpoint NONE = new LogCheckpoint(0, 0, 0, 0);
   public static final String FILE = "marks";
   private static final int MAGIC = 0x544d4d4b;
   private static final int VERSION = 1;
   private static final int SIZE = 40;
 
-  public static LogMarks read(String persistenceId, Path folder) throws IOException {
+  public static LogCheckpoint read(String persistenceId, Path folder) throws IOException {
     Path file = folder.resolve(FILE);
     if (!DurableFiles.exists(file)) {
       return NONE;
@@ -44,7 +44,7 @@ public record LogMarks(long deleted, long durable, long position, int salt) {
     if (!whole || content.length != SIZE) {
       throw new DamagedLogException(persistenceId, file, 0, 1, "marks file is unreadable");
     }
-    return new LogMarks(bytes.getLong(), bytes.getLong(), bytes.getLong(), bytes.getInt());
+    return new LogCheckpoint(bytes.getLong(), bytes.getLong(), bytes.getLong(), bytes.getInt());
   }
 
   /**
@@ -52,10 +52,10 @@ public record LogMarks(long deleted, long durable, long position, int salt) {
    *
    * @param last the log's last segment; null if there is none
    */
-  static LogMarks of(long deleted, long durable, Segment last) {
+  static LogCheckpoint of(long deleted, long durable, Segment last) {
     return last == null
-        ? new LogMarks(deleted, durable, SegmentHeader.SIZE, 0)
-        : new LogMarks(deleted, durable, last.end(), last.header.salt());
+        ? new LogCheckpoint(deleted, durable, SegmentHeader.SIZE, 0)
+        : new LogCheckpoint(deleted, durable, last.end(), last.header.salt());
   }
 
   /** Returns whether this is the segment that was checked up to {@link #position}. */
@@ -82,7 +82,7 @@ public record LogMarks(long deleted, long durable, long position, int salt) {
     // An earlier start may have written these marks and failed to flush them. The reason for the
     // claim will be deleted now.
     DurableFiles.forceDirectory(folder);
-    LogMarks marks;
+    LogCheckpoint marks;
     try {
       marks = read(folder.getFileName().toString(), folder);
     } catch (DamagedLogException e) {
@@ -90,7 +90,7 @@ public record LogMarks(long deleted, long durable, long position, int salt) {
       return;
     }
     if (sequenceNr > Math.max(marks.deleted(), marks.durable())) {
-      new LogMarks(marks.deleted(), sequenceNr, 0, 0).write(folder);
+      new LogCheckpoint(marks.deleted(), sequenceNr, 0, 0).write(folder);
     }
   }
 

@@ -5,7 +5,7 @@ import io.tidemark.internal.log.compaction.KeepFromHeader;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
-import io.tidemark.internal.stream.StreamLink;
+import io.tidemark.internal.stream.StreamLinkHeader;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineRecords;
 import io.tidemark.machine.internal.core.model.Payload;
@@ -22,7 +22,7 @@ import java.util.List;
  * @param digest of the bytes of a command that is null here; otherwise 0
  * @param command null if it did not fit beside its events
  */
-public record KeyRecord(
+public record IdempotencyKeyRecord(
     ByteBuffer name, long usedMs, ByteBuffer reply, long digest, Payload command) {
   public static final char KIND = 'i';
 
@@ -32,7 +32,7 @@ public record KeyRecord(
    */
   static final ByteBuffer KEY = MachineRecords.key(KIND, "", "").asReadOnlyBuffer();
 
-  static final List<Header> HEADERS = new StreamLink(-1, 0).headers(0);
+  static final List<Header> HEADERS = new StreamLinkHeader(-1, 0).headers(0);
   private static final int VERSION = 1;
 
   /** The machine's ID and the key; null for a call without a key. No ID contains a zero. */
@@ -40,8 +40,8 @@ public record KeyRecord(
     return call.key().isEmpty() ? null : MachineRecords.key(call.id() + "\0" + call.key());
   }
 
-  KeyRecord withDigestOnly() {
-    return new KeyRecord(name, usedMs, reply, digestOf(command), null);
+  IdempotencyKeyRecord withDigestOnly() {
+    return new IdempotencyKeyRecord(name, usedMs, reply, digestOf(command), null);
   }
 
   boolean hasBytesOf(Payload other) {
@@ -65,10 +65,10 @@ public record KeyRecord(
   }
 
   /** The buffers are views of the value. */
-  static KeyRecord read(ByteBuffer value) {
+  static IdempotencyKeyRecord read(ByteBuffer value) {
     FieldReader in = new FieldReader(value);
     NewerFormatException.check("idempotency key", (int) in.number(), VERSION);
-    return new KeyRecord(
+    return new IdempotencyKeyRecord(
         in.bytes(),
         in.number(),
         in.bytes(),

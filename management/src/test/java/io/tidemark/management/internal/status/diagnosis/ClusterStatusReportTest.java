@@ -16,26 +16,26 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.CommittedOffset;
 import io.tidemark.internal.protocol.group.GroupResponse.ListedGroup;
 import io.tidemark.internal.protocol.group.GroupResponse.ListedMember;
-import io.tidemark.internal.protocol.metadata.Hosting;
+import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.NodeState;
-import io.tidemark.internal.protocol.metadata.Origin;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
-import io.tidemark.internal.protocol.metadata.Retention;
+import io.tidemark.internal.protocol.metadata.RestoreOrigin;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.replica.ArchiveStatus;
 import io.tidemark.internal.replica.ReplicaStatus;
 import io.tidemark.internal.replica.compaction.CompactionStatus;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.machine.internal.core.MachinesStatus;
 import io.tidemark.machine.internal.core.messaging.MessagesStatus;
-import io.tidemark.machine.internal.core.model.Parked;
-import io.tidemark.machine.internal.core.timers.CallsStatus;
+import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
+import io.tidemark.machine.internal.core.timers.ExternalCallsStatus;
 import io.tidemark.management.internal.status.ClusterHistory;
 import io.tidemark.management.internal.status.ClusterHistoryEvent;
 import io.tidemark.management.internal.status.ClusterView;
 import io.tidemark.management.internal.status.GroupLag;
 import io.tidemark.management.internal.status.GroupLagTracker;
-import io.tidemark.management.internal.status.MachineReplica;
+import io.tidemark.management.internal.status.MachineReplicaReport;
 import io.tidemark.management.internal.status.MachineSummary;
 import io.tidemark.management.internal.status.NodeObservation;
 import io.tidemark.management.internal.status.NodeObservation.Contact;
@@ -56,7 +56,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Each fault is named as itself, and as nothing else. Node 1 looks; most faults are on node 3. */
-class StatusTest {
+class ClusterStatusReportTest {
   private static final long NOW_MS = 1_800_000_000_000L;
 
   private static final PartitionId ORDERS = new PartitionId(new UUID(1, 1), 0);
@@ -76,7 +76,7 @@ class StatusTest {
   private Set<PartitionId> loaded = Set.of();
   private boolean hasOutdatedVoters;
 
-  StatusTest() {
+  ClusterStatusReportTest() {
     for (int id = 1; id <= 3; id++) {
       UUID uuid = new UUID(0, id);
       apply(
@@ -125,8 +125,8 @@ class StatusTest {
     return new ClusterView(1, image, controller, voters, peers, NOW_MS);
   }
 
-  private Status status() {
-    return Status.of(view(), stalled, new ClusterHistory(), List.of());
+  private ClusterStatusReport status() {
+    return ClusterStatusReport.of(view(), stalled, new ClusterHistory(), List.of());
   }
 
   @Test
@@ -143,7 +143,7 @@ class StatusTest {
 
   @Test
   void a_fork_holds_its_work_but_not_its_retention() {
-    apply(new MetadataRecord.OriginChanged(Origin.NONE.with(RestoreOrder.NONE, true)));
+    apply(new MetadataRecord.OriginChanged(RestoreOrigin.NONE.with(RestoreOrder.NONE, true)));
 
     assertOnly(Kind.RESTORE_UNFINISHED, "projections and elections wait");
   }
@@ -278,12 +278,13 @@ class StatusTest {
 
   @Test
   void a_state_is_healthy_only_when_a_second_replica_has_loaded_it() {
-    var host = new Hosting.Host(1, image.brokers().get(1).incarnation(), Retention.NONE);
+    var host =
+        new StateMachineHosts.Host(1, image.brokers().get(1).incarnation(), DeclaredRetention.NONE);
     apply(new MetadataRecord.TopicCreated("__journal", SHOWS.topicId(), Map.of()));
     apply(new MetadataRecord.PartitionChanged(SHOWS, image.partition(ORDERS)));
     apply(
         new MetadataRecord.HostingChanged(
-            "__journal", new Hosting(0, Retention.NONE, List.of(host))));
+            "__journal", new StateMachineHosts(0, DeclaredRetention.NONE, List.of(host))));
     loaded = Set.of(SHOWS);
     reports(1, SOUND, WHOLE);
     assertOnly(Kind.NO_STANDBY, "topic '__journal'");
@@ -292,7 +293,7 @@ class StatusTest {
     assertTrue(status().healthy());
   }
 
-  private Parked parked;
+  private ParkedWorkEntry parked;
   private MessagesStatus messages = MessagesStatus.NONE;
 
   private void runs(int id, boolean leads, long silentMs, int divergences, int unavailable) {
@@ -311,11 +312,12 @@ class StatusTest {
             unavailable,
             Map.of("hamlet", "no handler"),
             messages,
-            CallsStatus.NONE);
-    reportsShows(id, List.of(new MachineReplica(SHOWS, leads, unavailable == 0, silentMs, state)));
+            ExternalCallsStatus.NONE);
+    reportsShows(
+        id, List.of(new MachineReplicaReport(SHOWS, leads, unavailable == 0, silentMs, state)));
   }
 
-  private void reportsShows(int id, List<MachineReplica> machines) {
+  private void reportsShows(int id, List<MachineReplicaReport> machines) {
     var replicas = List.of(WHOLE, new ReplicaStatus(SHOWS, 0, 9, 9, null, false));
     var broker = new BrokerStatus(1, voters, replicas, List.of());
     peers.put(
@@ -352,7 +354,7 @@ class StatusTest {
     assertOnly(Kind.MACHINE_DIVERGED, "On node 3, machines of type 'show' differed");
     runs(3, false, 20_000, 0, 0);
     assertOnly(Kind.MACHINES_BLOCKED, "blocked for 20 s");
-    parked = new Parked("hamlet", "end", "Expire", 3, "no handler");
+    parked = new ParkedWorkEntry("hamlet", "end", "Expire", 3, "no handler");
     runs(3, true, 0, 0, 0);
     assertOnly(
         Kind.WORK_PARKED,

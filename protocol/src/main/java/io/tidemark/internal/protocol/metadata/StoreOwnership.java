@@ -14,15 +14,15 @@ import java.util.List;
  * @param addresses a hash of each node's ID and address when the processes were admitted
  * @param rival an address of a fenced cluster that wants the folder, too; empty for none
  */
-public record StoreWriter(
-    List<Mark> marks,
+public record StoreOwnership(
+    List<FencingToken> marks,
     List<Long> processes,
     List<Integer> addresses,
-    Standing standing,
+    Status standing,
     String rival) {
 
-  public static final StoreWriter NONE =
-      new StoreWriter(List.of(new Mark(0, 0)), List.of(), List.of(), Standing.NORMAL, "");
+  public static final StoreOwnership NONE =
+      new StoreOwnership(List.of(new FencingToken(0, 0)), List.of(), List.of(), Status.NORMAL, "");
 
   private static final int MAX_TERMS = 16;
 
@@ -30,10 +30,10 @@ public record StoreWriter(
    * @param number the cluster's stopwatch: about the ms for which it has run with backups
    * @param term the process that has taken the folder
    */
-  public record Mark(long number, long term) {}
+  public record FencingToken(long number, long term) {}
 
   /** How the cluster treats a mark that it does not know. */
-  public enum Standing {
+  public enum Status {
     NORMAL,
     /** A forced recovery may have lost the last marks. */
     RECOVERED,
@@ -41,17 +41,17 @@ public record StoreWriter(
     FENCED
   }
 
-  public StoreWriter {
+  public StoreOwnership {
     marks = List.copyOf(marks);
     processes = List.copyOf(processes);
     addresses = List.copyOf(addresses);
   }
 
-  public Mark mark() {
+  public FencingToken mark() {
     return marks.get(marks.size() - 1);
   }
 
-  public boolean knows(Mark mark) {
+  public boolean knows(FencingToken mark) {
     return marks.stream().anyMatch(it -> it.term() == mark.term() && it.number() >= mark.number());
   }
 
@@ -60,10 +60,10 @@ public record StoreWriter(
   }
 
   /** Never lowers the number. */
-  public StoreWriter advancedTo(long number) {
-    List<Mark> all = new ArrayList<>(marks);
-    all.set(all.size() - 1, new Mark(Math.max(number, mark().number()), mark().term()));
-    return new StoreWriter(all, processes, addresses, standing, rival);
+  public StoreOwnership advancedTo(long number) {
+    List<FencingToken> all = new ArrayList<>(marks);
+    all.set(all.size() - 1, new FencingToken(Math.max(number, mark().number()), mark().term()));
+    return new StoreOwnership(all, processes, addresses, standing, rival);
   }
 
   /**
@@ -71,23 +71,23 @@ public record StoreWriter(
    *
    * @param stored the store's mark, which stays known; null for none
    */
-  public StoreWriter beginning(Mark first, Mark stored) {
-    List<Mark> all = new ArrayList<>(marks);
+  public StoreOwnership beginning(FencingToken first, FencingToken stored) {
+    List<FencingToken> all = new ArrayList<>(marks);
     all.removeIf(it -> it.term() == first.term());
     if (all.size() == MAX_TERMS) {
       all.remove(stored != null && all.get(0).term() == stored.term() ? 1 : 0);
     }
     all.add(first);
-    return new StoreWriter(all, List.of(), addresses, standing, rival);
+    return new StoreOwnership(all, List.of(), addresses, standing, rival);
   }
 
-  public StoreWriter admitting(
+  public StoreOwnership admitting(
       List<Long> running, List<Integer> theirAddresses, String otherCluster) {
-    return new StoreWriter(marks, running, theirAddresses, Standing.NORMAL, otherCluster);
+    return new StoreOwnership(marks, running, theirAddresses, Status.NORMAL, otherCluster);
   }
 
-  public StoreWriter fenced() {
-    return new StoreWriter(marks, List.of(), addresses, Standing.FENCED, "");
+  public StoreOwnership fenced() {
+    return new StoreOwnership(marks, List.of(), addresses, Status.FENCED, "");
   }
 
   /**
@@ -96,14 +96,14 @@ public record StoreWriter(
    * @param registered the addresses before the recovery, for a survivor that has missed even the
    *     first admission
    */
-  public StoreWriter recovered(List<Integer> registered) {
-    return standing == Standing.FENCED
+  public StoreOwnership recovered(List<Integer> registered) {
+    return standing == Status.FENCED
         ? this
-        : new StoreWriter(
+        : new StoreOwnership(
             marks,
             List.of(),
             addresses.isEmpty() ? registered : addresses,
-            Standing.RECOVERED,
+            Status.RECOVERED,
             rival);
   }
 }

@@ -9,5 +9,5 @@ import io.tidemark.machine.internal.core.MachinesStatus;
  * @param loaded whether it could lead at once
  * @param silentMs for how long its thread has not reported
  */
-public record MachineReplica(
+public record MachineReplicaReport(
     PartitionId partition, boolean leads, boolean loaded, long silentMs, MachinesStatus state) {}

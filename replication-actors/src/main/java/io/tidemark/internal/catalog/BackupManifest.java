@@ -27,10 +27,10 @@ import java.util.stream.Collectors;
  * @param older the partitions that were unavailable, each with the time of the earlier backup whose
  *     part it has
  */
-public record Cut(
+public record BackupManifest(
     Backup backup,
     MetadataImage metadata,
-    Map<PartitionId, Part> partitions,
+    Map<PartitionId, PartitionRange> partitions,
     Map<PartitionId, Long> older) {
 
   private static final byte VERSION = 4;
@@ -42,18 +42,19 @@ public record Cut(
    * @param range from the log's start to its high watermark
    * @param stable the last stable offset
    */
-  public record Part(LogRange range, long stable) {}
+  public record PartitionRange(LogRange range, long stable) {}
 
-  public Cut(Backup backup, MetadataImage metadata, Map<PartitionId, Part> partitions) {
+  public BackupManifest(
+      Backup backup, MetadataImage metadata, Map<PartitionId, PartitionRange> partitions) {
     this(backup, metadata, partitions, Map.of());
   }
 
   /** Leaves out the whole topics of these partitions. */
-  public Cut withoutTopicsOf(Collection<PartitionId> ids) {
+  public BackupManifest withoutTopicsOf(Collection<PartitionId> ids) {
     Set<UUID> topics = ids.stream().map(PartitionId::topicId).collect(Collectors.toSet());
-    Map<PartitionId, Part> others = new LinkedHashMap<>(partitions);
+    Map<PartitionId, PartitionRange> others = new LinkedHashMap<>(partitions);
     others.keySet().removeIf(it -> topics.contains(it.topicId()));
-    return new Cut(backup, metadata, others, older);
+    return new BackupManifest(backup, metadata, others, older);
   }
 
   /** Names the first of the older partitions; empty if there is none. */
@@ -98,7 +99,7 @@ public record Cut(
   ByteBuffer encode() {
     ByteBuffer snapshot = MetadataSnapshotCodec.of(metadata);
     int bytes = Integer.BYTES + HEAD_BYTES + snapshot.remaining();
-    for (Part part : partitions.values()) {
+    for (PartitionRange part : partitions.values()) {
       bytes += PART_BYTES + EPOCH_BYTES * part.range().epochs().entries().size();
     }
     ByteBuffer out = ByteBuffer.allocate(bytes).putInt(0).put(VERSION);
@@ -115,7 +116,7 @@ public record Cut(
   }
 
   /** Returns null when the checksum is wrong. */
-  static Cut decode(ByteBuffer object) {
+  static BackupManifest decode(ByteBuffer object) {
     ByteBuffer in = object.slice();
     if (in.remaining() < Integer.BYTES + HEAD_BYTES || in.getInt() != checksumOf(in)) {
       return null;
@@ -129,7 +130,7 @@ public record Cut(
     }
     Backup backup = new Backup(uuid(in), in.getLong(), in.getLong());
     MetadataImage metadata = MetadataSnapshotCodec.load(bytes(in), backup.id());
-    Map<PartitionId, Part> partitions = new LinkedHashMap<>();
+    Map<PartitionId, PartitionRange> partitions = new LinkedHashMap<>();
     Map<PartitionId, Long> older = new LinkedHashMap<>();
     for (int left = in.getInt(); left > 0; left--) {
       PartitionId id = new PartitionId(uuid(in), in.getInt());
@@ -139,9 +140,10 @@ public record Cut(
       }
       long start = in.getLong();
       long stable = in.getLong();
-      partitions.put(id, new Part(new LogRange(start, in.getLong(), epochsIn(bytes(in))), stable));
+      partitions.put(
+          id, new PartitionRange(new LogRange(start, in.getLong(), epochsIn(bytes(in))), stable));
     }
-    return new Cut(backup, metadata, partitions, older);
+    return new BackupManifest(backup, metadata, partitions, older);
   }
 
   private static int checksumOf(ByteBuffer object) {

@@ -13,10 +13,11 @@ import java.util.List;
  * @param content the state that the application built from the records, as record batches; must
  *     never be written to
  */
-public record LogSnapshot(long endOffset, int epoch, List<Voter> voters, ByteBuffer content) {
-  public static final LogSnapshot NONE = new LogSnapshot(0, -1, List.of(), ByteBuffer.allocate(0));
+public record QuorumLogSnapshot(long endOffset, int epoch, List<Voter> voters, ByteBuffer content) {
+  public static final QuorumLogSnapshot NONE =
+      new QuorumLogSnapshot(0, -1, List.of(), ByteBuffer.allocate(0));
 
-  public LogSnapshot {
+  public QuorumLogSnapshot {
     voters = List.copyOf(voters);
   }
 
@@ -36,9 +37,10 @@ public record LogSnapshot(long endOffset, int epoch, List<Voter> voters, ByteBuf
   }
 
   /** The result shares the buffer's bytes. */
-  static LogSnapshot get(ByteBuffer in) {
+  static QuorumLogSnapshot get(ByteBuffer in) {
     return ExtensibleFields.read(
-        in, f -> new LogSnapshot(f.getLong(), f.getInt(), VoterCodec.getVoters(f), contentIn(f)));
+        in,
+        f -> new QuorumLogSnapshot(f.getLong(), f.getInt(), VoterCodec.getVoters(f), contentIn(f)));
   }
 
   private static ByteBuffer contentIn(ByteBuffer in) {

@@ -27,7 +27,7 @@ import java.util.List;
  * @param events newest first
  * @param backup null while backups are off
  */
-public record Status(
+public record ClusterStatusReport(
     boolean healthy,
     String summary,
     List<Problem> problems,
@@ -69,7 +69,7 @@ public record Status(
   /**
    * @param stalled the groups that have not moved for too long
    */
-  public static Status of(
+  public static ClusterStatusReport of(
       ClusterView view,
       List<GroupLag> stalled,
       ClusterHistory history,
@@ -82,7 +82,7 @@ public record Status(
             .filter(it -> !TopicName.isInternal(view.topicOf(it)))
             .mapToLong(it -> Math.max(0, view.furthest(it).highWatermark()))
             .sum();
-    return new Status(
+    return new ClusterStatusReport(
         serious == 0 && counts.underReplicated() == 0,
         ClusterDiagnosis.summary(view, counts, serious),
         problems,
@@ -99,8 +99,8 @@ public record Status(
   }
 
   /** For visitors who may not read the application's records. */
-  public Status withoutData() {
-    return new Status(
+  public ClusterStatusReport withoutData() {
+    return new ClusterStatusReport(
         healthy,
         summary,
         problems.stream().map(Problem::withoutData).toList(),

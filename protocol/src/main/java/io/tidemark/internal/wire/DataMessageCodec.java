@@ -16,7 +16,7 @@ import java.nio.ByteBuffer;
  * ref in a request, the {@link ExtensibleFields}, and the length of the tail if the type can have
  * one. The tail contains record batches without changes.
  */
-public final class WireMessages {
+public final class DataMessageCodec {
   private static final byte VERSION = 1;
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
@@ -30,7 +30,7 @@ public final class WireMessages {
     <T> ActorRef<T> get(ByteBuffer in);
   }
 
-  private WireMessages() {}
+  private DataMessageCodec() {}
 
   /** The letter that identifies the message's type. */
   public static byte kindOf(Data message) {

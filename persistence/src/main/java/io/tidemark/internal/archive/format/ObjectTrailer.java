@@ -20,7 +20,7 @@ import java.util.List;
  * @param state the epochs, producers and open transactions at the object's end
  * @param earliest the same at the first of its {@link ObjectName#ends}; null if it has only one
  */
-public record Trailer(
+public record ObjectTrailer(
     List<Range> ranges,
     AbortedTransactionIndex aborted,
     long tombstonesRemovedBelow,
@@ -47,11 +47,11 @@ public record Trailer(
   public ByteBuffer encode() {
     int entries = ranges.size() + aborted.entries().size();
     ByteBuffer out = ByteBuffer.allocate(32 + entries * ENTRY_BYTES + stateBytes());
-    ExtensibleFields.write(out.putInt(0).put(VERSION), this, Trailer::put);
+    ExtensibleFields.write(out.putInt(0).put(VERSION), this, ObjectTrailer::put);
     return out.putInt(0, Crc32cCombiner.of(out, Integer.BYTES, out.position())).flip();
   }
 
-  private static void put(ByteBuffer out, Trailer trailer) {
+  private static void put(ByteBuffer out, ObjectTrailer trailer) {
     out.putInt(trailer.ranges.size());
     for (Range it : trailer.ranges) {
       out.putLong(it.end).putLong(it.maxTimestamp).putInt(it.position).putInt(it.bytes);
@@ -74,16 +74,16 @@ public record Trailer(
    *
    * @throws NewerFormatException when only a later release can read it
    */
-  static Trailer decode(ByteBuffer in) {
+  static ObjectTrailer decode(ByteBuffer in) {
     if (in.remaining() <= Integer.BYTES
         || in.getInt() != Crc32cCombiner.of(in, in.position(), in.limit())) {
       return null;
     }
     NewerFormatException.check("the trailer of an object", in.get(), VERSION);
-    return ExtensibleFields.read(in, Trailer::get);
+    return ExtensibleFields.read(in, ObjectTrailer::get);
   }
 
-  private static Trailer get(ByteBuffer in) {
+  private static ObjectTrailer get(ByteBuffer in) {
     List<Range> ranges = new ArrayList<>();
     for (int left = in.getInt(); left > 0; left--) {
       ranges.add(new Range(in.getLong(), in.getLong(), in.getInt(), in.getInt(), in.getInt()));
@@ -94,7 +94,7 @@ public record Trailer(
           new AbortedTransactionIndex.Entry(
               in.getLong(), in.getLong(), in.getLong(), in.getLong()));
     }
-    return new Trailer(
+    return new ObjectTrailer(
         List.copyOf(ranges),
         AbortedTransactionIndex.of(aborted),
         in.getLong(),

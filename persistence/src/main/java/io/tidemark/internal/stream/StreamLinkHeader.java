@@ -14,7 +14,7 @@ import java.util.List;
  * @param previous offset of the stream's record before this one; −1 for none
  * @param number the stream's highest sequence number with this record. It never decreases
  */
-public record StreamLink(long previous, long number) {
+public record StreamLinkHeader(long previous, long number) {
   public static final String NAME = "tidemark.link";
 
   /**
@@ -56,10 +56,10 @@ public record StreamLink(long previous, long number) {
   }
 
   /** Returns null without such a header, or if it is too short. Later fields are skipped. */
-  public static StreamLink in(List<Header> headers) {
+  public static StreamLinkHeader in(List<Header> headers) {
     FieldReader in = fieldsIn(headers);
     try {
-      return in == null ? null : new StreamLink(in.number(), in.number());
+      return in == null ? null : new StreamLinkHeader(in.number(), in.number());
     } catch (IllegalArgumentException e) {
       return null;
     }

@@ -5,12 +5,12 @@ package io.tidemark.internal.protocol.metadata;
  *
  * @param version the type's version in that release
  */
-public record Retention(int version, long eventsMs, long idempotencyMs) {
-  public static final Retention NONE = new Retention(0, 0, 0);
+public record DeclaredRetention(int version, long eventsMs, long idempotencyMs) {
+  public static final DeclaredRetention NONE = new DeclaredRetention(0, 0, 0);
 
   /** Satisfies both. */
-  public Retention max(Retention other) {
-    return new Retention(
+  public DeclaredRetention max(DeclaredRetention other) {
+    return new DeclaredRetention(
         Math.max(version, other.version),
         Math.max(eventsMs, other.eventsMs),
         Math.max(idempotencyMs, other.idempotencyMs));

@@ -11,7 +11,7 @@ import java.util.UUID;
  * @param asker see {@link #askerOf}; 0 for a call
  * @param source the type of the machine that has replied; {@link #OUTSIDE} for a call
  */
-public record Result(long asker, String source, Payload request, Payload reply) {
+public record ResultCommand(long asker, String source, Payload request, Payload reply) {
   public static final String OUTSIDE = "";
 
   /** The name of a class has no space. */
@@ -38,9 +38,9 @@ public record Result(long asker, String source, Payload request, Payload reply) 
   }
 
   /** The parts are views of the command. */
-  public static Result of(Payload command) {
+  public static ResultCommand of(Payload command) {
     FieldReader in = new FieldReader(command.bytes());
-    return new Result(
+    return new ResultCommand(
         in.number(),
         in.text(),
         new Payload(command.type().substring(PREFIX.length()), in.bytes()),

@@ -14,7 +14,7 @@ import java.util.UUID;
  * @param order the nodes' settings at that time
  * @param rehearsal whether timers, jobs and outboxes still wait for the operator
  */
-public record Origin(
+public record RestoreOrigin(
     UUID root,
     UUID parent,
     long sinceMs,
@@ -22,11 +22,11 @@ public record Origin(
     RestoreOrder order,
     boolean rehearsal) {
   /** Of a cluster that was never restored. */
-  public static final Origin NONE =
-      new Origin(
+  public static final RestoreOrigin NONE =
+      new RestoreOrigin(
           RestoreOrder.NO_CLUSTER, RestoreOrder.NO_CLUSTER, 0, List.of(), RestoreOrder.NONE, false);
 
-  public Origin {
+  public RestoreOrigin {
     replaced = List.copyOf(replaced);
   }
 
@@ -34,7 +34,7 @@ public record Origin(
     return !equals(NONE);
   }
 
-  public Origin with(RestoreOrder newOrder, boolean isRehearsal) {
-    return new Origin(root, parent, sinceMs, replaced, newOrder, isRehearsal);
+  public RestoreOrigin with(RestoreOrder newOrder, boolean isRehearsal) {
+    return new RestoreOrigin(root, parent, sinceMs, replaced, newOrder, isRehearsal);
   }
 }

@@ -11,14 +11,14 @@ import java.nio.ByteBuffer;
  * @param maxBytes size of the page, which its first record may exceed. With 0, the replica only
  *     checks the position, and reads nothing
  */
-public record Scan(ScanFilter filter, LogPosition from, long until, int maxBytes) {
-  public static Scan check(LogPosition position) {
-    return new Scan(ScanFilter.of(), position, position.offset(), 0);
+public record ScanRequest(ScanFilter filter, LogPosition from, long until, int maxBytes) {
+  public static ScanRequest check(LogPosition position) {
+    return new ScanRequest(ScanFilter.of(), position, position.offset(), 0);
   }
 
   /** Its page has the stream's last purge as an entry, if the replica knows one. */
-  public static Scan lastPurgeOf(StreamId id) {
-    return new Scan(ScanFilter.of(Term.entity(id)), LogPosition.START, 0, 0);
+  public static ScanRequest lastPurgeOf(StreamId id) {
+    return new ScanRequest(ScanFilter.of(IndexKey.entity(id)), LogPosition.START, 0, 0);
   }
 
   /** No key of a stream begins with a zero. */
@@ -27,7 +27,7 @@ public record Scan(ScanFilter filter, LogPosition from, long until, int maxBytes
   }
 
   public ByteBuffer encode() {
-    FieldWriter out = new FieldWriter().number(0).list(filter.terms(), Term::write);
+    FieldWriter out = new FieldWriter().number(0).list(filter.terms(), IndexKey::write);
     out.number(filter.minSlice()).number(filter.maxSlice()).number(filter.needsValues() ? 1 : 0);
     return from.write(out).number(until).number(maxBytes).toBuffer();
   }
@@ -35,11 +35,12 @@ public record Scan(ScanFilter filter, LogPosition from, long until, int maxBytes
   /**
    * @throws IllegalArgumentException when the bytes are no scan
    */
-  public static Scan decode(ByteBuffer bytes) {
+  public static ScanRequest decode(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);
     in.number();
     ScanFilter filter =
-        new ScanFilter(in.list(Term::read), (int) in.number(), (int) in.number(), in.number() == 1);
-    return new Scan(filter, LogPosition.read(in), in.number(), (int) in.number());
+        new ScanFilter(
+            in.list(IndexKey::read), (int) in.number(), (int) in.number(), in.number() == 1);
+    return new ScanRequest(filter, LogPosition.read(in), in.number(), (int) in.number());
   }
 }

@@ -11,31 +11,31 @@ import java.util.function.IntToLongFunction;
  * @param codes a byte for each command: milliseconds with 4 bits of exponent and 4 of mantissa,
  *     rounded down. A command without one, or with more than 8 minutes, has no limit
  */
-public record TimesLeft(int ageMs, ByteBuffer codes) {
-  public static final TimesLeft UNLIMITED = new TimesLeft(0, LengthPrefixedList.NONE);
+public record CommandTimeouts(int ageMs, ByteBuffer codes) {
+  public static final CommandTimeouts UNLIMITED = new CommandTimeouts(0, LengthPrefixedList.NONE);
 
   private static final long MS = 1_000_000;
   private static final int STEPS = 16;
   private static final int NO_LIMIT = 0xff;
 
-  public TimesLeft {
+  public CommandTimeouts {
     if (codes.remaining() > LengthPrefixedList.MAX_COUNT) {
       codes = codes.slice(codes.position(), LengthPrefixedList.MAX_COUNT);
     }
   }
 
-  public static TimesLeft of(int count, IntToLongFunction nanosOf) {
+  public static CommandTimeouts of(int count, IntToLongFunction nanosOf) {
     byte[] codes = new byte[count];
     for (int i = 0; i < count; i++) {
       long ms = Math.max(0, nanosOf.applyAsLong(i) + MS - 1) / MS;
       int shift = Long.SIZE - Long.numberOfLeadingZeros(ms / (2 * STEPS));
       codes[i] = (byte) Math.min(NO_LIMIT, (long) shift * STEPS + (ms >> shift));
     }
-    return new TimesLeft(0, ByteBuffer.wrap(codes));
+    return new CommandTimeouts(0, ByteBuffer.wrap(codes));
   }
 
-  public TimesLeft after(long nanos) {
-    return new TimesLeft((int) Math.min(Integer.MAX_VALUE, ageMs + nanos / MS), codes);
+  public CommandTimeouts after(long nanos) {
+    return new CommandTimeouts((int) Math.min(Integer.MAX_VALUE, ageMs + nanos / MS), codes);
   }
 
   /** Returns whether a command's time is over, so many nanoseconds after its arrival. */

@@ -11,7 +11,7 @@ import java.util.Map;
  * The records that the runtime of standbys writes for itself, and their committed state. Their keys
  * have the bytes 0, 0 and a letter.
  */
-public final class RuntimeRecords {
+public final class StandbyRuntimeRecords {
   private static final byte MARKER = 'l';
   private static final byte VERSION = 'v';
   private static final byte SESSION = 's';
@@ -26,7 +26,7 @@ public final class RuntimeRecords {
   static final ByteBuffer VERSION_KEY = key(VERSION, 0).asReadOnlyBuffer();
   static final ByteBuffer REVISIONS_KEY = key(REVISIONS, 0).asReadOnlyBuffer();
 
-  final Map<Long, Session> sessions = new LinkedHashMap<>();
+  final Map<Long, ReplicatedSession> sessions = new LinkedHashMap<>();
   int version = 1;
   long timestamp;
   RevisionMapping revisions = RevisionMapping.NONE;
@@ -34,7 +34,7 @@ public final class RuntimeRecords {
   /** The partition's last unclean election when the first record was applied. */
   int uncleanEpoch;
 
-  RuntimeRecords() {}
+  StandbyRuntimeRecords() {}
 
   private static ByteBuffer key(byte kind, int moreBytes) {
     return ByteBuffer.allocate(PREFIX_BYTES + moreBytes).put(PREFIX_BYTES - 1, kind);
@@ -71,7 +71,7 @@ public final class RuntimeRecords {
     byte kind = key.get(key.position() + PREFIX_BYTES - 1);
     if (kind == SESSION) {
       long id = key.getLong(key.position() + PREFIX_BYTES);
-      if (attachment instanceof Session session) {
+      if (attachment instanceof ReplicatedSession session) {
         sessions.put(id, session);
       } else if (record.value() == null) {
         sessions.remove(id);
@@ -89,7 +89,10 @@ public final class RuntimeRecords {
   }
 
   private void add(long id, long offset, ByteBuffer value) {
-    sessions.put(id, Session.after(sessions.get(id), id, Session.Replies.read(offset, value)));
+    sessions.put(
+        id,
+        ReplicatedSession.after(
+            sessions.get(id), id, ReplicatedSession.Replies.read(offset, value)));
   }
 
   /** The heap that the sessions take. */
@@ -99,16 +102,16 @@ public final class RuntimeRecords {
 
   ByteBuffer checkpoint(long applied) {
     int bytes = 1 + 2 * Long.BYTES + 2 * Integer.BYTES + RevisionMapping.BYTES;
-    for (Session session : sessions.values()) {
-      for (Session.Replies each : session.kept()) {
+    for (ReplicatedSession session : sessions.values()) {
+      for (ReplicatedSession.Replies each : session.kept()) {
         bytes += 2 * Long.BYTES + LengthPrefixedList.bytesOf(each.value());
       }
     }
     ByteBuffer out = ByteBuffer.allocate(bytes).put(CHECKPOINT_VERSION);
     out.putLong(applied).putLong(timestamp).putInt(version).putInt(uncleanEpoch);
     out.put(revisions.bytes());
-    for (Session session : sessions.values()) {
-      for (Session.Replies each : session.kept()) {
+    for (ReplicatedSession session : sessions.values()) {
+      for (ReplicatedSession.Replies each : session.kept()) {
         out.putLong(session.id()).putLong(each.offset());
         out.putInt(each.value().remaining()).put(each.value().duplicate());
       }

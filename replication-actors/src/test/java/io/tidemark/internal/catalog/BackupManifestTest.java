@@ -11,15 +11,17 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-class CutTest {
+class BackupManifestTest {
   @Test
   void a_backup_in_an_older_format_is_refused() {
     ByteBuffer older =
-        new Cut(new Backup(new UUID(1, 1), 1, 1), MetadataImage.EMPTY, Map.of()).encode();
+        new BackupManifest(new Backup(new UUID(1, 1), 1, 1), MetadataImage.EMPTY, Map.of())
+            .encode();
     older.put(4, (byte) 1).putInt(0, Crc32cCombiner.of(older, 4, older.limit() - 4));
 
     String message =
-        assertThrows(IllegalArgumentException.class, () -> Cut.decode(older)).getMessage();
+        assertThrows(IllegalArgumentException.class, () -> BackupManifest.decode(older))
+            .getMessage();
 
     assertTrue(message.contains("format version 1, from a build before"), message);
   }

@@ -18,7 +18,7 @@ import java.util.zip.CheckedOutputStream;
  * @param rest the other state of the replica, with the offset. Its runtime checks that it fits
  */
 @SuppressWarnings("ArrayRecordComponent") // Checkpoints are never compared.
-public record IndexCheckpoint(StreamIndex index, byte[] rest) {
+public record StreamIndexCheckpoint(StreamIndex index, byte[] rest) {
   private static final int VERSION = 1;
   private static final int HEADER_BYTES = 32;
   private static final int CHUNK_LONGS = 8 << 10;
@@ -45,7 +45,7 @@ public record IndexCheckpoint(StreamIndex index, byte[] rest) {
    * @param bytes the length of the input
    * @throws IOException also when it is damaged, or has another version
    */
-  public static IndexCheckpoint read(InputStream from, long bytes) throws IOException {
+  public static StreamIndexCheckpoint read(InputStream from, long bytes) throws IOException {
     CheckedInputStream checked = new CheckedInputStream(from, new CRC32C());
     DataInputStream in = new DataInputStream(checked);
     int version = in.readInt();
@@ -73,6 +73,6 @@ public record IndexCheckpoint(StreamIndex index, byte[] rest) {
     if (in.readInt() != computed) {
       throw new IOException("its checksum does not match");
     }
-    return new IndexCheckpoint(new StreamIndex(salt, table, size), rest);
+    return new StreamIndexCheckpoint(new StreamIndex(salt, table, size), rest);
   }
 }

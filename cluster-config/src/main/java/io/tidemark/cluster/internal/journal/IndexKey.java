@@ -1,0 +1,46 @@
+package io.tidemark.cluster.internal.journal;
+
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+
+/** A property by which a scan selects records. */
+public record IndexKey(StreamId.Kind kind, Attribute by, String name) {
+  /** The meaning of the name. */
+  public enum Attribute {
+    ALL,
+    TYPE,
+    ENTITY,
+    TAG
+  }
+
+  public static IndexKey all(StreamId.Kind kind) {
+    return new IndexKey(kind, Attribute.ALL, "");
+  }
+
+  public static IndexKey type(StreamId.Kind kind, String entityType) {
+    return new IndexKey(kind, Attribute.TYPE, entityType);
+  }
+
+  public static IndexKey entity(StreamId id) {
+    return new IndexKey(id.kind(), Attribute.ENTITY, id.persistenceId());
+  }
+
+  public static IndexKey tag(StreamId.Kind kind, String tag) {
+    return new IndexKey(kind, Attribute.TAG, tag);
+  }
+
+  /** The same in each process. Entities are too many for the index, so they have their type's. */
+  public int indexKey() {
+    return by == Attribute.ENTITY
+        ? type(kind, kind.of(name).entityType()).indexKey()
+        : 31 * (31 * name.hashCode() + kind.name().hashCode()) + by.name().hashCode();
+  }
+
+  static void write(FieldWriter out, IndexKey it) {
+    out.text(it.kind.name()).text(it.by.name()).text(it.name);
+  }
+
+  static IndexKey read(FieldReader in) {
+    return new IndexKey(StreamId.Kind.valueOf(in.text()), Attribute.valueOf(in.text()), in.text());
+  }
+}

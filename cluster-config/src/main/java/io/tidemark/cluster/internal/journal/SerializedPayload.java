@@ -1,0 +1,25 @@
+package io.tidemark.cluster.internal.journal;
+
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+
+/** An object of the application, as one of Akka's serializers wrote it. */
+public record SerializedPayload(int serializerId, String manifest, ByteBuffer bytes) {
+  public static void write(FieldWriter out, SerializedPayload it) {
+    out.number(it.serializerId).text(it.manifest).bytes(it.bytes);
+  }
+
+  public static SerializedPayload read(FieldReader in) {
+    return new SerializedPayload((int) in.number(), in.text(), in.bytes());
+  }
+
+  public static void writeOptional(FieldWriter out, Optional<SerializedPayload> it) {
+    out.list(it.stream().toList(), SerializedPayload::write);
+  }
+
+  public static Optional<SerializedPayload> readOptional(FieldReader in) {
+    return in.list(SerializedPayload::read).stream().findFirst();
+  }
+}
