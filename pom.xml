@@ -96,6 +96,7 @@
     <!-- jqwik and scalatest-junit-runner are built for JUnit 5, and the test kit must work with it. -->
     <junit.version>5.14.5</junit.version>
     <jqwik.version>1.9.3</jqwik.version>
+    <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.4.0</awaitility.version>
     <commons-io.version>2.22.0</commons-io.version>
     <archunit.version>1.5.0</archunit.version>
@@ -609,6 +610,12 @@
         <dependency>
           <groupId>net.jqwik</groupId>
           <artifactId>jqwik</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.assertj</groupId>
+          <artifactId>assertj-core</artifactId>
+          <version>${assertj.version}</version>
           <scope>test</scope>
         </dependency>
         <dependency>
