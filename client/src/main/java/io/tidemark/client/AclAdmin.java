@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import akka.Done;
 import io.tidemark.common.Acl;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
@@ -24,19 +25,19 @@ public final class AclAdmin {
   }
 
   /** Adds up to {@value Acl#MAX_PER_MESSAGE} rules in one step. Existing ones are ignored. */
-  public CompletionStage<Void> create(List<Acl> acls) {
+  public CompletionStage<Done> create(List<Acl> acls) {
     return pool.deliver(
         metadata
             .require(null, new ControllerRequest.AlterAcls(acls, List.of()))
-            .thenApply(done -> null));
+            .thenApply(done -> Done.getInstance()));
   }
 
   /** Deletes up to {@value Acl#MAX_PER_MESSAGE} rules in one step. Unknown ones are ignored. */
-  public CompletionStage<Void> delete(List<Acl> acls) {
+  public CompletionStage<Done> delete(List<Acl> acls) {
     return pool.deliver(
         metadata
             .require(null, new ControllerRequest.AlterAcls(List.of(), acls))
-            .thenApply(done -> null));
+            .thenApply(done -> Done.getInstance()));
   }
 
   /** All rules, sorted by principal. */

@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import akka.Done;
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupCheck;
 import io.tidemark.common.BackupProgress;
@@ -91,8 +92,9 @@ public final class BackupAdmin {
    * calls, jobs and outboxes after a rehearsal. <b>Records that are older than their topic's
    * retention are then deleted.</b> Fails while a restore runs.
    */
-  public CompletionStage<Void> finishRestore() {
-    return pool.deliver(require(new ControllerRequest.FinishRestore()).thenApply(done -> null));
+  public CompletionStage<Done> finishRestore() {
+    return pool.deliver(
+        require(new ControllerRequest.FinishRestore()).thenApply(done -> Done.getInstance()));
   }
 
   /**
@@ -100,9 +102,10 @@ public final class BackupAdmin {
    * of a topic is deleted. A half restored cluster stays closed: start its nodes again with empty
    * directories.
    */
-  public CompletionStage<Void> cancelRestore() {
+  public CompletionStage<Done> cancelRestore() {
     return pool.deliver(
-        run(new BackupTask(Kind.CANCEL_RESTORE, ""), progress -> {}).thenApply(done -> null));
+        run(new BackupTask(Kind.CANCEL_RESTORE, ""), progress -> {})
+            .thenApply(done -> Done.getInstance()));
   }
 
   /** Whether backups are on, and how old the last complete one is. */

@@ -2,6 +2,7 @@ package io.tidemark.client;
 
 import static java.util.Objects.requireNonNull;
 
+import akka.Done;
 import akka.actor.typed.ActorSystem;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
@@ -181,7 +182,7 @@ final class GroupAdmin {
                                 committed, latest, lags ? Math.max(0, latest - committed) : 0)));
   }
 
-  CompletionStage<Void> setOffsets(String groupId, Map<TopicPartition, Long> offsets) {
+  CompletionStage<Done> setOffsets(String groupId, Map<TopicPartition, Long> offsets) {
     Map<TopicPartition, Long> requestedOffsets = Map.copyOf(offsets);
     List<String> topics =
         requestedOffsets.keySet().stream().map(TopicPartition::topic).distinct().toList();
@@ -213,17 +214,19 @@ final class GroupAdmin {
     return new PartitionId(topic.topicId(), partition.partition());
   }
 
-  CompletionStage<Void> delete(String groupId) {
-    return groups.ask(new DeleteGroup(groupId), GroupResponse.Done.class).thenApply(done -> null);
+  CompletionStage<Done> delete(String groupId) {
+    return groups
+        .ask(new DeleteGroup(groupId), GroupResponse.Done.class)
+        .thenApply(done -> Done.getInstance());
   }
 
-  CompletionStage<Void> deleteOffsets(String groupId, TopicDescription topic) {
+  CompletionStage<Done> deleteOffsets(String groupId, TopicDescription topic) {
     List<PartitionId> all =
         IntStream.range(0, topic.partitions().size())
             .mapToObj(i -> new PartitionId(topic.topicId(), i))
             .toList();
     return groups
         .ask(new DeleteOffsets(groupId, all), GroupResponse.Done.class)
-        .thenApply(done -> null);
+        .thenApply(done -> Done.getInstance());
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import akka.Done;
 import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.client.internal.transport.RequestRetrier;
 import io.tidemark.common.ErrorCode;
@@ -44,9 +45,9 @@ final class GroupCoordinatorClient {
   /**
    * Commits like a consumer that is not a member of the group. Fails with {@link GroupException}.
    */
-  CompletionStage<Void> commit(String groupId, List<CommittedOffset> offsets) {
+  CompletionStage<Done> commit(String groupId, List<CommittedOffset> offsets) {
     return ask(new CommitOffsets(groupId, "", 0, 0, 0, offsets), GroupResponse.Done.class)
-        .thenApply(done -> null);
+        .thenApply(done -> Done.getInstance());
   }
 
   /** Fails with {@link GroupException}. */

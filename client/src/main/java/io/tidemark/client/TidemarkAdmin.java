@@ -2,6 +2,7 @@ package io.tidemark.client;
 
 import static java.util.Objects.requireNonNull;
 
+import akka.Done;
 import io.tidemark.client.internal.TopicDiscovery;
 import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.client.internal.transport.RequestRetrier;
@@ -100,7 +101,7 @@ public final class TidemarkAdmin {
   }
 
   /** Fails as {@link #createTopic} would, but creates nothing. */
-  public CompletionStage<Void> validateTopic(NewTopic topic) {
+  public CompletionStage<Done> validateTopic(NewTopic topic) {
     return pool.deliver(change(topic.name(), topic.request(true)));
   }
 
@@ -126,7 +127,7 @@ public final class TidemarkAdmin {
    * <p>With backups, it first takes one. It fails with {@link TopicException} if that does not
    * complete, unless the topic's {@code retention-bytes} is 0.
    */
-  public CompletionStage<Void> deleteTopic(String topic) {
+  public CompletionStage<Done> deleteTopic(String topic) {
     return pool.deliver(
         describeTopic(topic)
             .thenCompose(found -> change(topic, new DeleteTopic(topic, found.topicId()))));
@@ -141,7 +142,7 @@ public final class TidemarkAdmin {
    *
    * @param type the type's name; {@code map.NAME} for a map
    */
-  public CompletionStage<Void> removeMachineType(String type) {
+  public CompletionStage<Done> removeMachineType(String type) {
     String topic = TopicName.MACHINES + type;
     return pool.deliver(
         describeTopic(topic)
@@ -157,7 +158,7 @@ public final class TidemarkAdmin {
    * @param total the new number of partitions
    * @param assignment the brokers of each new partition; empty lets the controller choose
    */
-  public CompletionStage<Void> createPartitions(
+  public CompletionStage<Done> createPartitions(
       String topic, int total, List<List<Integer>> assignment) {
     return pool.deliver(change(topic, new CreatePartitions(topic, total, assignment, false)));
   }
@@ -175,13 +176,13 @@ public final class TidemarkAdmin {
    *
    * @param reset settings that get their defaults again
    */
-  public CompletionStage<Void> alterTopicConfigs(
+  public CompletionStage<Done> alterTopicConfigs(
       String topic, Map<String, String> set, List<String> reset) {
     return pool.deliver(change(topic, new AlterTopicConfigs(topic, set, reset, false)));
   }
 
   /** Makes the partition's first replica its leader. Fails when that replica is not in sync. */
-  public CompletionStage<Void> electPreferredLeader(String topic, int partition) {
+  public CompletionStage<Done> electPreferredLeader(String topic, int partition) {
     return pool.deliver(change(topic, new ElectLeader(topic, partition, false)));
   }
 
@@ -189,7 +190,7 @@ public final class TidemarkAdmin {
    * If the partition has no leader, elects the live replica with the longest log. <b>Acknowledged
    * records can be lost.</b>
    */
-  public CompletionStage<Void> electUncleanLeader(String topic, int partition) {
+  public CompletionStage<Done> electUncleanLeader(String topic, int partition) {
     return pool.deliver(change(topic, new ElectLeader(topic, partition, true)));
   }
 
@@ -215,22 +216,22 @@ public final class TidemarkAdmin {
    * Starts to move a broker's replicas and its vote to other brokers. It gets no new ones, also
    * after a restart. Fails when too few brokers would be left for a partition's replicas.
    */
-  public CompletionStage<Void> drainBroker(int brokerId) {
+  public CompletionStage<Done> drainBroker(int brokerId) {
     return pool.deliver(change(null, new DrainBroker(brokerId)));
   }
 
   /** Undoes {@link #drainBroker}: the broker gets its share of replicas again. */
-  public CompletionStage<Void> activateBroker(int brokerId) {
+  public CompletionStage<Done> activateBroker(int brokerId) {
     return pool.deliver(change(null, new ControllerRequest.ActivateBroker(brokerId)));
   }
 
   /** The controller starts no moves of replicas until {@link #resumeMoves}. Running ones finish. */
-  public CompletionStage<Void> pauseMoves() {
+  public CompletionStage<Done> pauseMoves() {
     return pool.deliver(change(null, ControllerRequest.AlterSettings.pauseMoves(true)));
   }
 
   /** Undoes {@link #pauseMoves}. */
-  public CompletionStage<Void> resumeMoves() {
+  public CompletionStage<Done> resumeMoves() {
     return pool.deliver(change(null, ControllerRequest.AlterSettings.pauseMoves(false)));
   }
 
@@ -238,12 +239,12 @@ public final class TidemarkAdmin {
    * Lets the controller balance a topic again. It does not move partitions for balance whose
    * replicas were chosen by hand, for example with {@link #reassignPartition}.
    */
-  public CompletionStage<Void> unpinTopic(String topic) {
+  public CompletionStage<Done> unpinTopic(String topic) {
     return pool.deliver(change(topic, new ControllerRequest.UnpinTopic(topic)));
   }
 
   /** Forgets a broker that has stopped, and has no replicas. */
-  public CompletionStage<Void> unregisterBroker(int brokerId) {
+  public CompletionStage<Done> unregisterBroker(int brokerId) {
     return pool.deliver(change(null, new UnregisterBroker(brokerId)));
   }
 
@@ -267,8 +268,8 @@ public final class TidemarkAdmin {
             .thenApply(found -> ((QuorumDescribed) found).quorum()));
   }
 
-  private CompletionStage<Void> change(@Nullable String topic, ControllerRequest request) {
-    return metadata.require(topic, request).thenApply(done -> null);
+  private CompletionStage<Done> change(@Nullable String topic, ControllerRequest request) {
+    return metadata.require(topic, request).thenApply(done -> Done.getInstance());
   }
 
   /** All groups with members or offsets. Fails with {@link GroupException}. */
@@ -280,7 +281,7 @@ public final class TidemarkAdmin {
    * Deletes a group's offsets. Fails with {@link GroupException} when it has members, belongs to an
    * outbox, or does not exist.
    */
-  public CompletionStage<Void> deleteGroup(String groupId) {
+  public CompletionStage<Done> deleteGroup(String groupId) {
     return pool.deliver(groups.delete(groupId));
   }
 
@@ -288,7 +289,7 @@ public final class TidemarkAdmin {
    * Deletes a group's offsets in one topic. Fails with {@link GroupException} while members read
    * that topic.
    */
-  public CompletionStage<Void> deleteGroupOffsets(String groupId, String topic) {
+  public CompletionStage<Done> deleteGroupOffsets(String groupId, String topic) {
     return pool.deliver(
         describeTopic(topic).thenCompose(found -> groups.deleteOffsets(groupId, found)));
   }
@@ -314,7 +315,7 @@ public final class TidemarkAdmin {
    * @param offsets the next record to read in each partition, from 0; the group's other partitions
    *     keep their offsets
    */
-  public CompletionStage<Void> setGroupOffsets(String groupId, Map<TopicPartition, Long> offsets) {
+  public CompletionStage<Done> setGroupOffsets(String groupId, Map<TopicPartition, Long> offsets) {
     return pool.deliver(groups.setOffsets(groupId, offsets));
   }
 
@@ -368,7 +369,7 @@ public final class TidemarkAdmin {
    *
    * @param brokers the preferred leader first; null cancels a move. It replaces a move under way
    */
-  public CompletionStage<Void> reassignPartition(
+  public CompletionStage<Done> reassignPartition(
       String topic, int partition, @Nullable List<Integer> brokers) {
     return pool.deliver(change(topic, new AlterPartitionReassignment(topic, partition, brokers)));
   }
@@ -378,7 +379,7 @@ public final class TidemarkAdmin {
    * quorum's log, and completes when the change is committed. Use an odd number of voters. Fails
    * with {@link VoterException}.
    */
-  public CompletionStage<Void> addVoter(int brokerId) {
+  public CompletionStage<Done> addVoter(int brokerId) {
     return pool.deliver(changeVoters(new AddVoter(brokerId), brokerId));
   }
 
@@ -386,12 +387,12 @@ public final class TidemarkAdmin {
    * Removes a voter. If it is the active controller, another voter takes over. Fails with {@link
    * VoterException}.
    */
-  public CompletionStage<Void> removeVoter(int brokerId) {
+  public CompletionStage<Done> removeVoter(int brokerId) {
     return pool.deliver(changeVoters(new RemoveVoter(brokerId), brokerId));
   }
 
   /** Sends the request to one broker only, because a completed change cannot be repeated. */
-  private CompletionStage<Void> changeVoters(ControllerRequest change, int brokerId) {
+  private CompletionStage<Done> changeVoters(ControllerRequest change, int brokerId) {
 
     CompletionStage<ControllerAnswered> answer =
         metadata
@@ -415,7 +416,7 @@ public final class TidemarkAdmin {
         .thenCompose(
             answered -> {
               if (answered.response() instanceof ControllerResponse.Done) {
-                return CompletableFuture.completedFuture(null);
+                return CompletableFuture.completedFuture(Done.getInstance());
               }
               String reason =
                   answered.response() instanceof ControllerResponse.Failed failed

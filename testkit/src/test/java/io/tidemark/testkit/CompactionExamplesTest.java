@@ -150,7 +150,7 @@ class CompactionExamplesTest {
             "compact",
             "max.compaction.lag.ms",
             String.valueOf(Duration.ofDays(7).toMillis()));
-    CompletionStage<Void> changed =
+    CompletionStage<Done> changed =
         tidemark.admin().alterTopicConfigs("customers", erasure, List.of());
 
     await(changed);

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import akka.Done;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
@@ -162,7 +163,7 @@ class OperatingExamplesTest {
     TopicPartition partition = new TopicPartition("cups", 0);
     long offset = 4;
     // docs: reset
-    CompletionStage<Void> reset =
+    CompletionStage<Done> reset =
         tidemark.admin().setGroupOffsets("billing", Map.of(partition, offset));
     // docs: end
     InProcessNodes.await(reset);
